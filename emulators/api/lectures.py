@@ -5,13 +5,31 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.api.namespaces import consensus, election, layout, multicast, peek, textbook, words
+    from emulators.api.namespaces import (
+        consensus,
+        election,
+        layout,
+        multicast,
+        peek,
+        textbook,
+        words,
+    )
     from emulators.base.cannot_tell import CannotTell, Missing
     from emulators.base.errors import StudentError
     from emulators.base.usage_error import UsageError
     from emulators.check.factories import Declared, PropertyFactory, configured
     from emulators.check.property import Property, frozen, when_quiet
-    from emulators.course.declaration import Algorithm, Assumptions, Command, Constant, Lecture, Measure, MeasuredRun, Picture, Score
+    from emulators.course.declaration import (
+        Algorithm,
+        Assumptions,
+        Command,
+        Constant,
+        Lecture,
+        Measure,
+        MeasuredRun,
+        Picture,
+        Score,
+    )
     from emulators.course.earlier_templates import EarlierTemplates
     from emulators.inspection.legacy_syntax import index_for
     from emulators.kernel.time_units import ROUND, Limits, seconds, ticks
@@ -25,4 +43,50 @@ if TYPE_CHECKING:
 else:
     __getattr__, __dir__ = lazy_exports()
 
-__all__ = ['ROUND', 'Algorithm', 'Assumptions', 'CannotTell', 'Command', 'Constant', 'Declared', 'EarlierTemplates', 'Envelope', 'Event', 'Lecture', 'Liar', 'Limits', 'Measure', 'MeasuredRun', 'Missing', 'Network', 'Picture', 'Property', 'PropertyFactory', 'RunView', 'Score', 'StudentError', 'UsageError', 'attribute', 'configured', 'consensus', 'draw', 'election', 'frozen', 'happened_before', 'index_for', 'index_of', 'layout', 'multicast', 'observe', 'parts', 'peek', 'required', 'seconds', 'table', 'textbook', 'ticks', 'when_quiet', 'words']
+__all__ = [
+    "ROUND",
+    "Algorithm",
+    "Assumptions",
+    "CannotTell",
+    "Command",
+    "Constant",
+    "Declared",
+    "EarlierTemplates",
+    "Envelope",
+    "Event",
+    "Lecture",
+    "Liar",
+    "Limits",
+    "Measure",
+    "MeasuredRun",
+    "Missing",
+    "Network",
+    "Picture",
+    "Property",
+    "PropertyFactory",
+    "RunView",
+    "Score",
+    "StudentError",
+    "UsageError",
+    "attribute",
+    "configured",
+    "consensus",
+    "draw",
+    "election",
+    "frozen",
+    "happened_before",
+    "index_for",
+    "index_of",
+    "layout",
+    "multicast",
+    "observe",
+    "parts",
+    "peek",
+    "required",
+    "seconds",
+    "table",
+    "textbook",
+    "ticks",
+    "when_quiet",
+    "words",
+]

@@ -11,7 +11,13 @@ if TYPE_CHECKING:
     from emulators.grading.stage import Stage
     from emulators.grading.submission import Submission
     from emulators.grading.suites import case
-    from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotPassed, NotYetImplemented
+    from emulators.grading.verdict import (
+        CouldNotRun,
+        Failed,
+        NotAsked,
+        NotPassed,
+        NotYetImplemented,
+    )
     from emulators.grading.work_beside import WorkBeside
     from emulators.requests import uses_request
     from emulators.simulation.faults.adversary import Adversary
@@ -19,4 +25,24 @@ if TYPE_CHECKING:
 else:
     __getattr__, __dir__ = lazy_exports()
 
-__all__ = ['Adversary', 'Answer', 'Bounds', 'CouldNotRun', 'Failed', 'GradedRun', 'Judgement', 'NotAsked', 'NotPassed', 'NotYetImplemented', 'Runs', 'Stage', 'Submission', 'WorkBeside', 'byzantine', 'case', 'graded_run', 'result_in', 'uses_request']
+__all__ = [
+    "Adversary",
+    "Answer",
+    "Bounds",
+    "CouldNotRun",
+    "Failed",
+    "GradedRun",
+    "Judgement",
+    "NotAsked",
+    "NotPassed",
+    "NotYetImplemented",
+    "Runs",
+    "Stage",
+    "Submission",
+    "WorkBeside",
+    "byzantine",
+    "case",
+    "graded_run",
+    "result_in",
+    "uses_request",
+]

@@ -58,6 +58,9 @@ class Property(PropertyInterface):
     """Those of `calls` that no class of the program has."""
     needs_clock = False
     """Whether it looks at the times of events. A search has none, and says that it left it out."""
+    clock_optional = False
+    """Whether it stays right where all times and numbers of rounds are 0, as in a search. If any
+    other property reads one there, the search cannot tell."""
     needs_pace = False
     """Whether it holds only if devices are about equally fast, so not with a clock for each."""
 

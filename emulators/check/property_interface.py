@@ -36,8 +36,8 @@ class PropertyInterface(Observer):
 
     events_only = False
     """Whether its methods for events neither look at devices nor run code of the program;
-    `on_change` and `on_quiet` may. That is much faster. In a search it gets 0 for every time, and
-    answers for that itself. Only subclasses in the same file inherit this."""
+    `on_change` and `on_quiet` may. That is much faster.
+    Only subclasses in the same file inherit this."""
     raw_events = False
     """The former name of `events_only`."""
 

@@ -13,9 +13,8 @@ from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import promised
-from emulators.course.unfinished import UNTOUCHED
 from emulators.course.template_choice import template_of_file
-from emulators.course.unfinished import adds_nothing_to, is_given, is_open, open_parts
+from emulators.course.unfinished import UNTOUCHED, adds_nothing_to, is_given, is_open, open_parts
 from emulators.grading.coverage import Coverage
 from emulators.grading.former_methods import FormerMethods
 from emulators.grading.graded_run import GradedRun, Judgement, graded_run

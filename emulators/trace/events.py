@@ -41,7 +41,7 @@ class Envelope(NamedTuple):
     serial: int
     sender: int
     destination: Any
-    cls: type[MessageStub]
+    cls: type
     fields: dict[str, Any]
     plain: bool
     sent: int
@@ -224,7 +224,7 @@ class Observer:
     method of its kind. `on_call` gets method calls that a property wants to see.
     """
 
-    on_event: Callable[[RawEvent], Any]
+    on_event: Callable[[Any], Any]
 
 
 Listeners = dict[str, list[Callable[[RawEvent], Any]]]

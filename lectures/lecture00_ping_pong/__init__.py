@@ -5,25 +5,30 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Algorithm, Lecture, Picture
-from emulators.course.attributes import kept, size_of, whole
+from emulators.api.lectures import Algorithm, Lecture, Picture, peek
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.factories import plain
-    from emulators.check.properties.reception import AllReceived
+    from emulators.api.lectures import configured, textbook
 
-    return (plain(AllReceived, "PingMessage"),)
+    return (configured(textbook.AllReceived, "PingMessage"),)
 
 
 def _marks(device: object) -> dict[str, Any]:
     """Return the pongs that the sender of the pings has got, or the pings of another device."""
-    pings, pongs = whole(kept(device, "rec_ping")), whole(kept(device, "rec_pong"))
-    if type(device).__name__ == "PingPong" and kept(device, "is_ping", bool) and pongs is not None:
-        return {"pips": {"pongs": (pongs, size_of(device) - 1)}}
+    pings, pongs = (
+        peek.whole(peek.attribute(device, "rec_ping")),
+        peek.whole(peek.attribute(device, "rec_pong")),
+    )
+    if (
+        type(device).__name__ == "PingPong"
+        and peek.attribute(device, "is_ping", bool)
+        and pongs is not None
+    ):
+        return {"pips": {"pongs": (pongs, peek.number_of_devices(device) - 1)}}
     return {} if pings is None else {"values": {"pings": pings}}
 
 

@@ -2,31 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
 
-from emulators.course import Algorithm, Assumptions, Lecture
+from emulators.api.lectures import Algorithm, Assumptions, Lecture
 from lectures.lecture01_gossip.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Constants, Declared
-    from emulators.check.property import Property
+    from emulators.api.lectures import Declared, Property
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.factories import PropertyFactory, plain
-    from emulators.check.properties.deadlock_and_termination import MessageBudget
+    from emulators.api.lectures import PropertyFactory, configured, textbook
     from lectures.lecture01_gossip.properties import EveryoneKnowsAll, NothingInvented
     from lectures.lecture02_routing.properties import NeighborsOnly, ring_of
 
-    def budget(constants: Constants, most: int | None = None) -> Property:
-        return MessageBudget(_least_messages if most is None else most)
+    def budget(constants: Mapping[str, Any], most: int | None = None) -> Property:
+        return textbook.MessageBudget(_least_messages if most is None else most)
 
     return (
         EveryoneKnowsAll,
         NothingInvented,
-        plain(NeighborsOnly, ring_of),
-        PropertyFactory(MessageBudget, budget, numbered=True),
+        configured(NeighborsOnly, ring_of),
+        PropertyFactory(textbook.MessageBudget, budget, numbered=True),
     )
 
 

@@ -9,17 +9,15 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course.earlier_templates import EarlierTemplates
+from emulators.api.lectures import EarlierTemplates, index_of
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
-    from emulators.grading.graded_run import GradedRun
-    from emulators.trace.events import RawEvent
+    from emulators.api.lectures import Declared, Event
+    from emulators.api.suites import GradedRun
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.factories import PropertyFactory
-    from emulators.check.properties.deadlock_and_termination import MessageBudget
+    from emulators.api.lectures import PropertyFactory, textbook
     from lectures.lecture01_gossip.properties import EveryoneKnowsAll, told
 
     class EveryoneKnowsOrHasHeard(EveryoneKnowsAll):
@@ -29,21 +27,23 @@ def _properties() -> Sequence[Declared]:
             super().__init__()
             self.passed: dict[int, set[Hashable]] = {}
 
-        def on_send(self, event: RawEvent) -> None:
+        def on_send(self, event: Event) -> None:
             """Note which secrets a device has."""
-            self.passed.setdefault(event[2], set()).update(told(event))
+            self.passed.setdefault(event.device, set()).update(told(event))
 
         on_receive = on_send
 
         def known_by(self, device: Any) -> set[Hashable]:
             """Return the secrets that a device has dealt with, as far as it still holds them."""
-            passed = self.passed.get(device._id, set())
+            passed = self.passed.get(index_of(device), set())
             return passed if (held := _held(device, passed)) is None else held
 
-    def budget(constants: object, most: int | None = None) -> MessageBudget:
-        return MessageBudget((lambda size: 2 * _least_calls(size)) if most is None else most)
+    def budget(constants: object, most: int | None = None) -> textbook.MessageBudget:
+        return textbook.MessageBudget(
+            (lambda size: 2 * _least_calls(size)) if most is None else most
+        )
 
-    return EveryoneKnowsOrHasHeard, PropertyFactory(MessageBudget, budget, numbered=True)
+    return EveryoneKnowsOrHasHeard, PropertyFactory(textbook.MessageBudget, budget, numbered=True)
 
 
 EARLIER = EarlierTemplates(
@@ -59,7 +59,7 @@ EARLIER = EarlierTemplates(
 
 def _held(device: Any, wanted: set[Hashable]) -> set[Hashable] | None:
     """Return `_secrets` and the wanted secrets in other collections; None without `_secrets`."""
-    from emulators.check.property import frozen, parts
+    from emulators.api.lectures import frozen, parts
     from lectures.lecture01_gossip.properties import secrets_of
 
     known = secrets_of(device)

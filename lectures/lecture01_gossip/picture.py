@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import beside, kept, size_of, whole
+from emulators.api.lectures import Picture, peek
 
 _ON_RING = ("RingGossip", "ImprovedRingGossip")
 
@@ -13,28 +12,30 @@ _ON_RING = ("RingGossip", "ImprovedRingGossip")
 def _secrets(holder: object) -> set[Any] | None:
     from lectures.lecture01_gossip.properties import secrets_in
 
-    found = kept(holder, "secrets")
+    found = peek.attribute(holder, "secrets")
     return None if found is None else secrets_in(found)
 
 
 def _marks(device: object) -> dict[str, Any]:
     """Return the secrets of a device; only their number if they are no indices."""
-    secrets, size = _secrets(device), size_of(device)
+    secrets, size = _secrets(device), peek.number_of_devices(device)
     if secrets is None:
         return {}
-    if all(whole(secret) in range(size) for secret in secrets):
+    if all(peek.whole(secret) in range(size) for secret in secrets):
         return {"dots": {"knows": secrets}}
     return {"pips": {"secrets": (len(secrets), size)}}
 
 
 def _message_marks(message: object) -> dict[str, Any]:
     secrets = _secrets(message)
-    return {"dots": {"secrets": secrets}} if secrets and None not in map(whole, secrets) else {}
+    return (
+        {"dots": {"secrets": secrets}} if secrets and None not in map(peek.whole, secrets) else {}
+    )
 
 
 def _neighbors(device: object) -> tuple[int, int] | None:
     """Return the two neighbors of a device on the ring; None on the complete graph."""
-    return beside(device) if type(device).__name__ in _ON_RING else None
+    return peek.ring_neighbors(device) if type(device).__name__ in _ON_RING else None
 
 
 PICTURE = Picture(

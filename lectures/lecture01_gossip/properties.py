@@ -4,17 +4,23 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
+from enum import Enum
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.describe_violations import listed
-from emulators.check.property import Missing, Property, attribute, field, frozen, required
-from emulators.inspection.legacy_syntax import CallableInt
-from emulators.trace.copies import all_immutable
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import (
+    Event,
+    Missing,
+    Property,
+    attribute,
+    frozen,
+    index_of,
+    required,
+    words,
+)
 from lectures.lecture02_routing.properties import counted, under_way
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 
 def secrets_of(device: Any) -> Collection[Hashable] | None:
@@ -47,22 +53,22 @@ class EveryoneKnowsAll(Property):
         self.crashed: set[int] = set()
         self._is_early = False
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Leave a crashed device out."""
-        self.crashed.add(event[2])
+        self.crashed.add(event.device)
 
-    def on_restart(self, event: RawEvent) -> None:
+    def on_restart(self, event: Event) -> None:
         """Include a restarted device again."""
-        self.crashed.discard(event[2])
+        self.crashed.discard(event.device)
 
     def known_by(self, device: Any) -> set[Hashable]:
         """Return the secrets that a device knows."""
         return set(self._known(device) or ())
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a device that does not know all secrets, unless they may be on their way."""
         living = set(run.ids) - self.crashed
-        known = {device._id: self.known_by(device) for device in run.devices}
+        known = {index_of(device): self.known_by(device) for device in run.devices}
         are_indices = sum(index in secrets for index, secrets in known.items()) * 2 >= len(known)
         for index in sorted(living & known.keys()):
             missing = sorted(living - known[index]) if are_indices else []
@@ -73,7 +79,7 @@ class EveryoneKnowsAll(Property):
                 return
 
     def _report(self, index: int, missing: list[int], count: int) -> None:
-        lack = f"does not know secret{'s' * (len(missing) > 1)} {listed(missing)}"
+        lack = f"does not know secret{'s' * (len(missing) > 1)} {words.listed(missing)}"
         few = f"knows {count} of {self.number_of_devices} secrets"
         self.violated(
             f"device {index} {lack if missing else few}",
@@ -104,7 +110,7 @@ class NothingInvented(Property):
     name = "no_secret_invented"
     sentence = "Nobody passes on a secret that it does not know."
     vacuous = ("own", "nobody has sent a secret")
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
@@ -112,14 +118,14 @@ class NothingInvented(Property):
         self.own: dict[int, Hashable] = {}
         self._messages = 0
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note which secrets a device receives."""
-        heard = self.heard.setdefault(event[2], set())
+        heard = self.heard.setdefault(event.device, set())
         heard |= _news(event, heard)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Report a secret that the device has not received and that is not its own."""
-        device, heard = event[2], self.heard.get(event[2], set())
+        device, heard = event.device, self.heard.get(event.device, set())
         unheard = _news(event, heard)
         self._messages += bool(unheard) or _tells_any(event, heard)
         if device not in self.own and unheard:
@@ -127,7 +133,7 @@ class NothingInvented(Property):
         invented = unheard - {self.own.get(device)}
         if invented:
             self.violated(
-                f"device {device} passes on {listed(sorted(map(repr, invented)))}, "
+                f"device {device} passes on {words.listed(sorted(map(repr, invented)))}, "
                 "and has not heard of it",
                 event,
                 hint="a message carries what its sender knows at that moment, and no more",
@@ -138,39 +144,48 @@ class NothingInvented(Property):
         return counted(self._messages, "message")
 
 
-def _news(event: RawEvent, heard: set[Hashable]) -> set[Hashable]:
+def _news(event: Event, heard: set[Hashable]) -> set[Hashable]:
     """Return the secrets in a message that are not among some. Of a set, only those are read."""
-    found = field(event[3], "secrets")
+    found = event.envelope.field("secrets")
     if type(found) is not set:
         return told(event) - heard
     unheard = found - heard
     return unheard and secrets_in(unheard) - heard
 
 
-def _tells_any(event: RawEvent, heard: set[Hashable]) -> bool:
+def _tells_any(event: Event, heard: set[Hashable]) -> bool:
     """Return whether a message contains one of some secrets."""
-    found = field(event[3], "secrets")
+    found = event.envelope.field("secrets")
     return not heard.isdisjoint(found if type(found) is set else told(event))
 
 
-def told(event: RawEvent) -> set[Hashable]:
+def told(event: Event) -> set[Hashable]:
     """Return the secrets that a message contains.
 
     These are in its field `secrets`, or else in its collections, or in a text with numbers. A bare
     number may be anything: it counts for who receives it, and never against who sends it.
     """
-    found = field(event[3], "secrets")
+    found = event.envelope.field("secrets")
     if found is not None:
         return secrets_in(found)
     values = [
-        value for name, value in event[3][5].items() if name not in ("_source", "_destination")
+        value
+        for name, value in event.envelope.fields.items()
+        if name not in ("_source", "_destination")
     ]
     several = [value for value in values if isinstance(value, (set, frozenset, list, tuple, dict))]
     texts = [text for text in values if isinstance(text, str) and re.search(r"\d", text)]
     if several or texts:
         return set().union(*map(secrets_in, several or texts))
-    numbers: set[Hashable] = {value for value in values if type(value) in (int, CallableInt)}
-    return numbers if event[0] == "receive" else numbers & {event[2]}
+    numbers: set[Hashable] = {value for value in values if _is_number(value)}
+    return numbers if event.kind == "receive" else numbers & {event.device}
+
+
+def _is_number(value: object) -> bool:
+    return isinstance(value, int) and not isinstance(value, (bool, Enum))
+
+
+_PLAIN = frozenset({int, str, bool, float, bytes, type(None)})
 
 
 def secrets_in(found: Any) -> set[Hashable]:
@@ -179,7 +194,7 @@ def secrets_in(found: Any) -> set[Hashable]:
     A list or a dictionary may have a place for each device, with nothing in it until the secret is
     known, or with True when it is.
     """
-    if isinstance(found, (set, frozenset)) and all_immutable(map(type, found)):
+    if isinstance(found, (set, frozenset)) and _PLAIN.issuperset(map(type, found)):
         return set(found) - {None, "", -1}
     if isinstance(found, str):
         return set(map(int, re.findall(r"\d+", found))) or set(re.findall(r"\w+", found))

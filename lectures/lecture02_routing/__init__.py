@@ -5,30 +5,30 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
+from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
 from lectures.lecture02_routing.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.factories import plain
+    from emulators.api.lectures import configured
     from lectures.lecture02_routing import properties
 
     return (
-        plain(properties.ShortestRoutes, properties.network_of, True),
+        configured(properties.ShortestRoutes, properties.network_of, True),
         properties.AllRoutes,
         properties.Delivery,
-        plain(properties.NoLoops, properties.routed, properties.next_hops),
+        configured(properties.NoLoops, properties.routed, properties.next_hops),
     )
 
 
 def _after_a_failure() -> Sequence[Declared]:
-    from emulators.check.factories import plain
+    from emulators.api.lectures import configured
     from lectures.lecture02_routing.properties import ShortestRoutes, links_in_use
 
-    return (plain(ShortestRoutes, links_in_use, True),)
+    return (configured(ShortestRoutes, links_in_use, True),)
 
 
 def _rounds_to_settle(run: MeasuredRun) -> float | None:

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from emulators.check.property import field, is_a
-from emulators.course import MeasuredRun
-from emulators.kernel.time_units import ROUND
+from emulators.api.lectures import ROUND, MeasuredRun
 
 
 def rounds_to_settle(run: MeasuredRun) -> float | None:
@@ -12,8 +10,8 @@ def rounds_to_settle(run: MeasuredRun) -> float | None:
     tables: dict[tuple[int | None, int], object] = {}
     last = None
     for event in run.trace.of("send"):
-        if event.envelope is not None and is_a(event.subject, "RipMessage"):
-            link, table = (event.device, event.envelope.destination), field(event.subject, "table")
+        if event.envelope is not None and event.envelope.is_a("RipMessage"):
+            link, table = (event.device, event.envelope.destination), event.envelope.field("table")
             if tables.get(link) != table:
                 tables[link], last = table, event.time
     return None if last is None else last / ROUND

@@ -10,10 +10,10 @@ from collections.abc import Callable, Collection, Mapping
 from types import FunctionType
 from typing import TYPE_CHECKING, Any
 
-from emulators.course.earlier_templates import EarlierTemplates
+from emulators.api.lectures import EarlierTemplates
 
 if TYPE_CHECKING:
-    from emulators.grading import Submission
+    from emulators.api.suites import Submission
 
 EARLIER = EarlierTemplates(
     left_open={
@@ -41,8 +41,8 @@ def spared_rows(device: int, rows: Mapping[int, Any], size: int) -> set[int]:
 
 def rule_name(kind: type, fits: Callable[[str], bool]) -> str:
     """Return the name of the rule in a class: that of the text, or of a method that `fits`."""
-    from emulators.Device import WorkerDevice
-    from emulators.grading.verdict import NotYetImplemented
+    from emulators.api.students import WorkerDevice
+    from emulators.api.suites import NotYetImplemented
 
     if hasattr(kind, "routing_table_complete"):
         return "routing_table_complete"

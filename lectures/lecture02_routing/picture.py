@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, index_of, keeps, kept, whole
+from emulators.api.lectures import Picture, peek
 
 Marks = dict[str, Any]
 
 
 def _marks(device: object) -> Marks:
-    table, index = kept(device, "routing_table", dict), index_of(device)
+    table, index = peek.attribute(device, "routing_table", dict), peek.index(device)
     if table is None:
         return {}
     routes = {"routes": sum(to != index and row is not None for to, row in table.items())}
@@ -19,15 +18,15 @@ def _marks(device: object) -> Marks:
         return {"values": routes}
     if table.get(0) is None:
         return {"values": {"to 0:": None, **routes}}
-    row, neighbors = table[0], kept(device, "neighbors", SEVERAL) or ()
-    if not isinstance(row, (tuple, list)) or len(row) != 2 or whole(row[0]) not in neighbors:
+    row, neighbors = table[0], peek.attribute(device, "neighbors", peek.COLLECTIONS) or ()
+    if not isinstance(row, (tuple, list)) or len(row) != 2 or peek.whole(row[0]) not in neighbors:
         return {"values": routes}  # the row has another form, or its link has failed
     distance = "1 hop" if row[1] == 1 else f"{row[1]} hops"
-    return {"values": {"to 0:": distance, **routes}, "points": {"next hop": whole(row[0])}}
+    return {"values": {"to 0:": distance, **routes}, "points": {"next hop": peek.whole(row[0])}}
 
 
 def _message_marks(message: object) -> Marks:
-    return {"holds": ["packet"] if keeps(message, "last_node") else []}
+    return {"holds": ["packet"] if peek.has(message, "last_node") else []}
 
 
 PICTURE = Picture(

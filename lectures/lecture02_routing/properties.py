@@ -5,30 +5,27 @@ from __future__ import annotations
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from functools import cache, partial
-from itertools import repeat
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import devices
-from emulators.check.property import (
+from emulators.api.lectures import (
+    Envelope,
+    Event,
     Missing,
     Property,
-    field,
     frozen,
-    is_a,
+    index_of,
     required,
-    required_field,
+    seconds,
     table,
+    words,
 )
-from emulators.kernel.time_units import seconds
-from emulators.trace.events import RawEnvelope, RawEvent
-from emulators.trace.readers import class_names
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 
 Network = Mapping[int, Collection[int]]
-Key = Callable[[RawEnvelope], Hashable]
+Key = Callable[[Envelope], Hashable]
 """What identifies a message on all its hops."""
 
 
@@ -37,44 +34,44 @@ def counted(number: int, thing: str) -> str:
     return f"{number:,} {thing}{'s' * (number != 1)}"
 
 
-def network_of(run: Simulation) -> dict[int, list[int]]:
+def network_of(run: RunView) -> dict[int, list[int]]:
     """Return the neighbors of each device: its attribute `neighbors`, or those of a topology."""
 
     def neighbors(device: Any) -> Collection[int]:
         try:
             return required(device, "neighbors") or ()
         except Missing:
-            if getattr(run, "graph", None) is None:
+            if not getattr(run, "has_topology", False):
                 raise
-            return run.neighbors(device._id)
+            return run.neighbors(index_of(device))
 
-    return {device._id: list(neighbors(device)) for device in run.devices}
+    return {index_of(device): list(neighbors(device)) for device in run.devices}
 
 
-def links_in_use(run: Simulation) -> dict[int, list[int]]:
+def links_in_use(run: RunView) -> dict[int, list[int]]:
     """Return the neighbors of each device, without the link of task 8 if an end has given it up."""
     network = network_of(run)
     ends = {run.ids[0]: run.ids[-1], run.ids[-1]: run.ids[0]}
     read = table_reader(run.devices, network)
     rows = (
-        read(table(device, "routing_table")).get(ends[device._id])
+        read(table(device, "routing_table")).get(ends[index_of(device)])
         for device in run.devices
-        if device._id in ends
+        if index_of(device) in ends
     )
     if all(_distance(row) == 1 for row in rows):
         return network
     return {at: [to for to in near if to != ends.get(at)] for at, near in network.items()}
 
 
-def under_way(run: Simulation) -> list[RawEnvelope]:
+def under_way(run: RunView) -> list[Envelope]:
     """Return the messages that could still have been received, had the run not been stopped."""
     if not getattr(run, "stopped_by", ""):  # the end of a search has no limit
         return []
     standing = run.standing
-    return [envelope for envelope in run.in_transit() if envelope[3] in standing]
+    return [envelope for envelope in run.in_transit() if envelope.destination in standing]
 
 
-def ring_of(run: Simulation) -> dict[int, set[int]]:
+def ring_of(run: RunView) -> dict[int, set[int]]:
     """Return the neighbors of each device on a ring in index order."""
     size = len(run.ids)
     return {index: {(index - 1) % size, (index + 1) % size} for index in run.ids}
@@ -99,7 +96,7 @@ def table_reader(
 
     The two may be parts of an object, or have the other order: their values show which is which.
     """
-    tables = {device._id: table(device, "routing_table") for device in devices}
+    tables = {index_of(device): table(device, "routing_table") for device in devices}
     links = [(at, to) for at in tables for to in network[at]]
     reverse = bool(links) and all(tables[at].get(to) in ((1, to), [1, to]) for at, to in links)
     hops: Counter[Hashable] = Counter()
@@ -146,10 +143,10 @@ class ShortestRoutes(Property):
 
     name = "shortest_routes"
     sentence = "Every routing table leads to every device the shortest way."
-    raw_events = True
+    events_only = True
 
     def __init__(
-        self, network: Callable[[Simulation], Network] = network_of, patient: bool = False
+        self, network: Callable[[RunView], Network] = network_of, patient: bool = False
     ) -> None:
         super().__init__()
         self._network, self._patient = network, patient
@@ -162,30 +159,30 @@ class ShortestRoutes(Property):
         """Return whether events of a kind can matter to a search: only the tables do."""
         return False
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note which routing table a device has sent to a neighbor at last."""
-        if is_a(event[3], "RipMessage"):
-            self._told[event[2], event[3][3]] = event[3]
+        if event.envelope.is_a("RipMessage"):
+            self._told[event.device, event.envelope.destination] = event.envelope
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note what has come over a link at last."""
-        self._heard[event[3][2], event[2]] = event[3][5]
+        self._heard[event.envelope.sender, event.device] = event.envelope.fields
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Leave the table of a crashed device out."""
-        self._crashed.add(event[2])
+        self._crashed.add(event.device)
 
-    def on_restart(self, event: RawEvent) -> None:
+    def on_restart(self, event: Event) -> None:
         """Judge the table of a restarted device again."""
-        self._crashed.discard(event[2])
+        self._crashed.discard(event.device)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Compare each routing table with the result of a breadth-first search."""
-        tables = {device._id: table(device, "routing_table") for device in run.devices}
+        tables = {index_of(device): table(device, "routing_table") for device in run.devices}
         network = self._network(run)
         read = table_reader(run.devices, network)
         tables = {index: read(rows) for index, rows in tables.items()}
-        told = {link: field(envelope, "table") for link, envelope in self._told.items()}
+        told = {link: envelope.field("table") for link, envelope in self._told.items()}
         self._told = {link: read(rows) for link, rows in told.items() if isinstance(rows, dict)}
         for reason, hint in self._flaws(network, tables):
             self._is_early = self._patient and any(map(self._is_news, under_way(run)))
@@ -207,9 +204,11 @@ class ShortestRoutes(Property):
         """Return the crashed devices."""
         return dict.fromkeys(self._crashed, "it has crashed")
 
-    def _is_news(self, envelope: RawEnvelope) -> bool:
+    def _is_news(self, envelope: Envelope) -> bool:
         """Return whether a message differs from the last one that came over its link."""
-        return frozen(envelope[5]) != frozen(self._heard.get((envelope[2], envelope[3])))
+        return frozen(envelope.fields) != frozen(
+            self._heard.get((envelope.sender, envelope.destination))
+        )
 
     def _flaws(self, network: Network, tables: dict[int, Any]) -> Iterator[tuple[str, str]]:
         """Return what is wrong with the tables, each with a hint."""
@@ -285,45 +284,45 @@ class AllRoutes(Property):
     name = "all_routes"
     sentence = "A device goes on until it knows all others."
     vacuous = ("ended", "no device has stopped")
+    clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
         self.ended: set[int] = set()
-        self._events: dict[int, RawEvent] = {}
+        self._events: dict[int, Event] = {}
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: Event) -> None:
         """Note that a device has stopped."""
-        self.ended.add(event[2])
-        self._events[event[2]] = event
+        self.ended.add(event.device)
+        self._events[event.device] = event
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report the first device that has stopped with a row missing."""
-        devices = {device._id: device for device in run.devices}
+        devices = {index_of(device): device for device in run.devices}
         for index, event in self._events.items():
             if unknown := set(run.ids) - {index, *table(devices[index], "routing_table")}:
                 self.violated(
-                    f"device {index} ended at {seconds(event[1]):.3g} s, "
+                    f"device {index} ended at {seconds(event.time):.3g} s, "
                     f"before it knew device {min(unknown)}",
                     event,
                     hint="`run` has to go on while tables may still change",
                 )
 
 
-def routed(envelope: RawEnvelope) -> Hashable:
+def routed(envelope: Envelope) -> Hashable:
     """Return an identifier for a message that is routed over several hops, or None."""
-    classes = class_names(envelope[4])
-    if "RoutableMessage" in classes:
+    if envelope.is_a("RoutableMessage"):
         names: tuple[str, ...] = ("first_node", "last_node", "content")
-    elif "DataMessage" in classes:
+    elif envelope.is_a("DataMessage"):
         names = ("last", "data")
     else:
         return None
-    return frozen(tuple(map(required_field, repeat(envelope), names)))
+    return frozen(tuple(map(envelope.required, names)))
 
 
-def last_of(envelope: RawEnvelope) -> Any:
+def last_of(envelope: Envelope) -> Any:
     """Return the final destination of a message that is routed over several hops."""
-    return required_field(envelope, "last_node" if is_a(envelope, "RoutableMessage") else "last")
+    return envelope.required("last_node" if envelope.is_a("RoutableMessage") else "last")
 
 
 class Delivery(Property):
@@ -335,71 +334,72 @@ class Delivery(Property):
 
     name = "delivery"
     sentence = "What is sent over many hops arrives at its last device."
-    raw_events = True
+    events_only = True
 
-    def __init__(self, key: Key = routed, last: Callable[[RawEnvelope], Any] = last_of) -> None:
+    def __init__(self, key: Key = routed, last: Callable[[Envelope], Any] = last_of) -> None:
         super().__init__()
         self._key = key
         self._last = last
         self.on_links: dict[Hashable, int] = {}
         self.missing: Counter[Hashable] = Counter()
         self.had: set[tuple[Hashable, int]] = set()
-        self._stuck: dict[Hashable, list[RawEvent]] = {}
+        self._stuck: dict[Hashable, list[Event]] = {}
         self._started = 0
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note that a message is sent over a link."""
-        key = self._key(event[3])
+        key = self._key(event.envelope)
         if key is None:
             return
         self._count(event, key, 1)
-        is_new = (key, event[2]) not in self.had
+        is_new = (key, event.device) not in self.had
         self.missing[key] += is_new
         self._started += is_new
-        self.had.add((key, event[2]))
+        self.had.add((key, event.device))
         stuck = self._stuck.setdefault(key, [event])
         for at, earlier in enumerate(stuck):
-            if (earlier[0], earlier[2]) == ("receive", event[2]):
+            if (earlier.kind, earlier.device) == ("receive", event.device):
                 del stuck[at]
                 break
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: Event) -> None:
         """Note a duplicate on a link."""
-        if (key := self._key(event[3])) is not None:
+        if (key := self._key(event.envelope)) is not None:
             self._count(event, key, 1)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note that a message has arrived at the end of a link."""
-        key = self._key(event[3])
+        key = self._key(event.envelope)
         if key is None:
             return
         self._count(event, key, -1)
-        self.had.add((key, event[2]))
-        if event[2] == self._last(event[3]):
+        self.had.add((key, event.device))
+        if event.device == self._last(event.envelope):
             self.missing[key] = max(0, self.missing[key] - 1)
         else:
             self._stuck.setdefault(key, []).append(event)
 
-    def on_lose(self, event: RawEvent) -> None:
+    def on_lose(self, event: Event) -> None:
         """Note that a message was lost on a link."""
-        if (key := self._key(event[3])) is not None:
+        if (key := self._key(event.envelope)) is not None:
             self._count(event, key, -1)
-            envelope = event[3]
-            self._stuck.setdefault(key, []).append(("send", envelope[7], envelope[2], envelope))
+            envelope = event.envelope
+            sent = Event("send", envelope.sent, envelope.sender, envelope)
+            self._stuck.setdefault(key, []).append(sent)
 
-    def _count(self, event: RawEvent, key: Hashable, change: int) -> None:
+    def _count(self, event: Event, key: Hashable, change: int) -> None:
         """Change the number of copies of a message on the links."""
         self.on_links[key] = self.on_links.get(key, 0) + change
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report messages that did not reach their destination."""
         for key, count in self.missing.items():
             if count > max(0, self.on_links[key]):
                 self._report(self._stuck[key][-1])
 
-    def _report(self, event: RawEvent) -> None:
+    def _report(self, event: Event) -> None:
         """Report the last event of a message that has not arrived."""
-        kind, _, device, envelope = event
+        kind, device, envelope = event.kind, event.device, event.envelope
         self.violated(
             f"a message for device {self._last(envelope)} came as far as device {device}",
             event,
@@ -430,7 +430,7 @@ def next_hops(device: Any) -> Mapping[int, Any]:
     rows = table(device, "routing_table")
     pairs = {to: row for to, row in rows.items() if isinstance(row, (list, tuple)) and row}
     near = required(device, "neighbors") or ()
-    hops = {to: row[0] for to, row in pairs.items() if to != device._id}
+    hops = {to: row[0] for to, row in pairs.items() if to != index_of(device)}
     return hops if all(hop in near for hop in hops.values()) else {}
 
 
@@ -448,7 +448,7 @@ class NoLoops(Property):
     name = "no_loops"
     sentence = "No route leads in a circle."
     safety = True
-    raw_events = True
+    events_only = True
 
     def __init__(
         self,
@@ -462,34 +462,35 @@ class NoLoops(Property):
         self.received: Counter[tuple[Hashable, int]] = Counter()
         self.started: Counter[tuple[Hashable, int, Any]] = Counter()
         self.equal: Counter[Hashable] = Counter()
-        self._events: dict[tuple[Hashable, int, Any], RawEvent] = {}
+        self._events: dict[tuple[Hashable, int, Any], Event] = {}
         self._routes = 0
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Count a message that a device may hand on."""
-        key = self._key(event[3])
+        key = self._key(event.envelope)
         if key is not None:
-            self.received[key, event[2]] += 1
+            self.received[key, event.device] += 1
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: Event) -> None:
         """Count a duplicate as one more message."""
-        key = self._key(event[3])
+        key = self._key(event.envelope)
         if key is not None:
             self.equal[key] += 1
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Report a message that is sent over the same link again."""
-        key = self._key(event[3])
+        key = self._key(event.envelope)
         if key is None:
             return
-        passed = (key, event[2], event[3][3])
+        passed = (key, event.device, event.envelope.destination)
         self.passed[passed] = self.passed.get(passed, 0) + 1
-        if self.passed[passed] > self.received[key, event[2]] + self.started[passed]:
+        if self.passed[passed] > self.received[key, event.device] + self.started[passed]:
             self.started[passed] += 1
             self.equal[key] += 1
         if self.passed[passed] > 2 * self.equal[key]:
             self.violated(
-                f"device {event[2]} sends the same message to device {event[3][3]} a third time",
+                f"device {event.device} sends the same message to device "
+                f"{event.envelope.destination} a third time",
                 self._events[passed],
                 event,
                 notes=["first time", "third time"],
@@ -497,10 +498,12 @@ class NoLoops(Property):
             )
         self._events.setdefault(passed, event)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Follow the next hops in all routing tables, and report a loop."""
         paths = {
-            device._id: {to: hop for to, hop in self._paths(device).items() if isinstance(hop, int)}
+            index_of(device): {
+                to: hop for to, hop in self._paths(device).items() if isinstance(hop, int)
+            }
             for device in run.devices
         }
         self._routes = sum(map(len, paths.values()))
@@ -526,7 +529,7 @@ class NoLoops(Property):
                 members = way[way.index(hop) :]
                 circle = " - ".join(map(str, [*members, hop]))
                 self.violated(
-                    f"the next hops of {devices(members)} towards device {last} "
+                    f"the next hops of {words.devices(members)} towards device {last} "
                     f"lead in a circle: {circle}",
                     hint="replace a route only by a newer one, or a shorter one of the same age",
                 )
@@ -545,24 +548,24 @@ class NeighborsOnly(Property):
     name = "neighbors_only"
     sentence = "Every device sends to its neighbors only."
     vacuous = ("used", "nothing was sent to another device")
-    raw_events = True
+    events_only = True
 
-    def __init__(self, network: Callable[[Simulation], Network] = network_of) -> None:
+    def __init__(self, network: Callable[[RunView], Network] = network_of) -> None:
         super().__init__()
         self._network = network
         self.used: set[tuple[int, int]] = set()
-        self._events: dict[tuple[int, int], RawEvent] = {}
+        self._events: dict[tuple[int, int], Event] = {}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note which link a message uses."""
-        link = (event[2], event[3][3])
+        link = (event.device, event.envelope.destination)
         if link not in self.used and link[0] != link[1]:
             self.used.add(link)
             self._events[link] = event
 
     on_undeliverable = on_send
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report messages between devices that are no neighbors."""
         network = self._network(run)
         for (sender, to), event in self._events.items():

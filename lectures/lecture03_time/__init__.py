@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
-from emulators.course.declaration import Constant
+from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Limits
 from lectures.lecture03_time.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 DRIFT = 0.002
 """Seconds that a clock gains or loses in a second, at most."""

@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from emulators.check.property import Property, required, required_field
-from emulators.trace.causality import happened_before
-from emulators.trace.events import Event
+from emulators.api.lectures import Event, Property, happened_before, required
 from lectures.lecture03_time.chat import Name, written
 
 _RETURN = "does each of the two methods return the stamp?"
@@ -37,7 +35,7 @@ class _OfStamps(Property):
     def on_receive(self, event: Event) -> None:
         """Note a receipt, with the sending as a cause."""
         assert event.envelope is not None
-        self._add(event, (event.envelope.sender, required_field(event.subject, "event")))
+        self._add(event, (event.envelope.sender, event.envelope.required("event")))
 
     def _add(self, event: Event, *sending: Name) -> None:
         assert event.device is not None

@@ -6,9 +6,7 @@ from copy import deepcopy
 from itertools import product
 from typing import Any
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub
 
 MESSAGES = 3
 """How many messages each device sends, and how many it receives."""

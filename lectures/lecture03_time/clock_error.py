@@ -10,9 +10,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterator
 from typing import NamedTuple
 
-from emulators.check.property import CannotTell, Property, frozen, is_a, required_field
-from emulators.kernel.time_units import ROUND, seconds
-from emulators.trace.events import Event
+from emulators.api.lectures import ROUND, CannotTell, Event, Property, frozen, seconds
 from lectures.lecture03_time import DRIFT
 
 FIRST_READING = 4.5
@@ -92,7 +90,7 @@ def _mistakes(exchange: Exchange, age: float) -> Iterator[tuple[float, str]]:
 def _serial(event: Event) -> int:
     """Return the number of the message in an event; a duplicate has that of its original."""
     assert event.envelope is not None
-    return getattr(event.subject, "original", event.envelope.serial)
+    return event.envelope.original
 
 
 class BoundedError(Property):
@@ -114,10 +112,10 @@ class BoundedError(Property):
     def on_send(self, event: Event) -> None:
         """Note a request, or the answer to one."""
         assert event.envelope is not None
-        if is_a(event.subject, "Request"):
+        if event.envelope.is_a("Request"):
             self._requests[event.device].append(event)
             self._begun[_serial(event)] = (event,)
-        elif is_a(event.subject, "Answer"):
+        elif event.envelope.is_a("Answer"):
             waiting = self._waiting(event.envelope.destination, event)
             if waiting:
                 self._begun[_serial(event)] = (*waiting.pop(0), event)
@@ -128,16 +126,16 @@ class BoundedError(Property):
         if len(events) == 2:
             self._waiting(events[0].device, event).append(events)
         elif len(events) == 4:
-            times = tuple(_true_time(part, bool(self._round)) for part in events)
+            times = tuple(_true_time(part, bool(self.present_round)) for part in events)
             self._exchanges[event.device].append(Exchange(*events, times))
 
     def _waiting(self, client: int | None, event: Event) -> list[tuple[Event, ...]]:
         """Return the unanswered requests of a client that have the number of a message."""
-        return self._at_server[client, frozen(required_field(event.subject, "number"))]
+        return self._at_server[client, frozen(event.envelope.required("number"))]
 
     def on_respond(self, reading: Event) -> None:
         """Compare what a corrected clock shows with the true time."""
-        if self._round and reading.time > self._round * ROUND:
+        if self.present_round and reading.time > self.present_round * ROUND:
             raise CannotTell(
                 "a device has held up the rounds, and with them all clocks",
                 "wait with self.pause, not with time.sleep; or take --type async",
@@ -145,7 +143,7 @@ class BoundedError(Property):
         extension = EXTENSION * self._failures(reading)
         if reading.seconds < FIRST_READING + extension:
             return
-        now = _true_time(reading, bool(self._round))
+        now = _true_time(reading, bool(self.present_round))
         error = reading.subject - now
         self._errors.append(abs(error))
         of_trip, of_drift = self._of_round_trip(reading), DRIFT * (OLDEST_SAMPLE + extension)

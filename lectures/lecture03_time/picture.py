@@ -4,17 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import kept
+from emulators.api.lectures import Picture, peek
 
 
 def _marks(device: object) -> dict[str, Any]:
     from lectures.lecture03_time.chat import Chatter, written
 
     if isinstance(device, Chatter):
-        stamps = kept(device, "stamps", list)
+        stamps = peek.attribute(device, "stamps", list)
         return {"values": {"stamp": written(stamps[-1]) if stamps else None}}
-    correction = kept(device, "correction", (int, float))
+    correction = peek.attribute(device, "correction", (int, float))
     return {} if correction is None else {"values": {"correction": f"{correction:+.3f} s"}}
 
 

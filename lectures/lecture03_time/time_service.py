@@ -5,10 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from emulators.operations import invoke, respond
+from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 
 SERVER = 0
 """The index of the time server."""

@@ -5,18 +5,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
 from lectures.lecture04_mutual_exclusion.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.factories import plain
-    from emulators.check.properties.election import EveryoneKnows, OneLeader, RightLeader, leader_of
+    from emulators.api.lectures import configured, election
 
-    return [plain(kind, leader_of, ()) for kind in (EveryoneKnows, OneLeader, RightLeader)]
+    return [
+        configured(kind, election.leader_of, ())
+        for kind in (election.EveryoneKnows, election.OneLeader, election.RightLeader)
+    ]
 
 
 def _of_ring() -> Sequence[Declared]:

@@ -7,24 +7,23 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from emulators.course.earlier_templates import EarlierTemplates
+from emulators.api.lectures import EarlierTemplates
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
-    from emulators.grading.graded_run import GradedRun, Judgement
-    from emulators.grading.runs import Runs
+    from emulators.api.lectures import Declared
+    from emulators.api.suites import GradedRun, Judgement, Runs
 
 
 def _properties() -> Sequence[Declared]:
     """Return the properties of an election in which a device fails by ending without a word."""
-    from emulators.check.properties.election import EveryoneKnows, OneLeader, RightLeader
+    from emulators.api.lectures import election
 
-    return EveryoneKnows, OneLeader, RightLeader
+    return election.EveryoneKnows, election.OneLeader, election.RightLeader
 
 
 def satisfy_in_one_type(runs: Callable[..., Runs], *judgements: Judgement) -> None:
     """Judge runs in rounds, and where these fail without: the original course asks for one type."""
-    from emulators.grading.verdict import Failed
+    from emulators.api.suites import Failed
 
     try:
         runs(types=("sync",)).satisfy(*judgements, each=True)
@@ -37,7 +36,7 @@ def satisfy_in_one_type(runs: Callable[..., Runs], *judgements: Judgement) -> No
 
 def brings_a_newcomer(runs: Callable[..., Runs]) -> bool:
     """Return whether the file lets a device join by itself: the original course had no faults."""
-    from emulators.grading.verdict import Failed
+    from emulators.api.suites import Failed
 
     for kind in ("async", "sync"):
         with suppress(Failed):  # it need not work in both

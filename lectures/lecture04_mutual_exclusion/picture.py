@@ -5,79 +5,80 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, beside, index_of, keeps, kept, size_of, whole
+from emulators.api.lectures import Picture, peek
 
 if TYPE_CHECKING:
-    from emulators.Device import Device
+    from emulators.api.students import Device
 
 Marks = dict[str, Any]
 
 
 def _queue(owner: object, name: str = "waiting") -> Marks:
     """Return the devices whose requests wait, as cells; nothing while there are none."""
-    waiting = kept(owner, name, SEVERAL) or ()
-    return {"cells": {"queue": waiting}} if waiting and None not in map(whole, waiting) else {}
+    waiting = peek.attribute(owner, name, peek.COLLECTIONS) or ()
+    return {"cells": {"queue": waiting}} if waiting and None not in map(peek.whole, waiting) else {}
 
 
 def _asks(device: object) -> bool:
-    return getattr(kept(device, "state"), "name", "") in ("WANTED", "HELD")
+    return getattr(peek.attribute(device, "state"), "name", "") in ("WANTED", "HELD")
 
 
 def _pips(device: object, name: str, wanted: int) -> Marks:
     """Return the grants that a device has, from its request until it leaves."""
-    grants = whole(kept(device, "grants"))
+    grants = peek.whole(peek.attribute(device, "grants"))
     return {"pips": {name: (grants, wanted)}} if _asks(device) and grants is not None else {}
 
 
 def _pinger(device: object) -> Marks:
-    return {"cells": {"heard": kept(device, "heard", list) or []}}
+    return {"cells": {"heard": peek.attribute(device, "heard", list) or []}}
 
 
 def _centralised(device: object) -> Marks:
-    granted = kept(device, "granted")
-    if keeps(device, "waiting"):
-        return {**_queue(device), "points": {"granted": whole(granted)}}
+    granted = peek.attribute(device, "granted")
+    if peek.has(device, "waiting"):
+        return {**_queue(device), "points": {"granted": peek.whole(granted)}}
     return {"holds": ["grant"] if granted is True else []}
 
 
 def _token_ring(device: object) -> Marks:
-    return {"holds": ["token"] if kept(device, "has_token", bool) else []}
+    return {"holds": ["token"] if peek.attribute(device, "has_token", bool) else []}
 
 
 def _ricart_agrawala(device: object) -> Marks:
-    stamp = whole(kept(device, "request_time")) if _asks(device) else None
+    stamp = peek.whole(peek.attribute(device, "request_time")) if _asks(device) else None
     values = {} if stamp is None else {"stamp": stamp}
     return {
-        **_pips(device, "grants", max(0, size_of(device) - 1)),
+        **_pips(device, "grants", max(0, peek.number_of_devices(device) - 1)),
         "values": values,
         **_queue(device),
     }
 
 
 def _maekawa(device: object) -> Marks:
-    voters = len(kept(device, "voting_set", SEVERAL) or ())
-    holds = ["vote"] if kept(device, "voted") is False else []
+    voters = len(peek.attribute(device, "voting_set", peek.COLLECTIONS) or ())
+    holds = ["vote"] if peek.attribute(device, "voted") is False else []
     return {**_pips(device, "votes", voters), **_queue(device), "holds": holds}
 
 
 def _suzuki_kasami(device: object) -> Marks:
-    token = kept(device, "token")
-    vectors = {"rn": kept(device, "rn", list), "ln": kept(token, "ln", list)}
+    token = peek.attribute(device, "token")
+    vectors = {"rn": peek.attribute(device, "rn", list), "ln": peek.attribute(token, "ln", list)}
     values = {name: " ".join(map(str, vector)) for name, vector in vectors.items() if vector}
     return {"holds": ["token"] if token else [], "values": values, **_queue(token, "queue")}
 
 
 def election(device: object) -> Marks:
     """Return the part of a device in an election, or the leader that it knows."""
-    leader = whole(kept(device, "leader"))
-    if leader is not None and leader == index_of(device):
+    leader = peek.whole(peek.attribute(device, "leader"))
+    if leader is not None and leader == peek.index(device):
         return {"role": "leader", "bold": True}
     if leader is not None:
         return {"role": f"follows {leader}", "points": {"follows": leader}}
-    if kept(device, "shut_up", bool):
+    if peek.attribute(device, "shut_up", bool):
         return {"role": "gave up"}
-    takes_part = kept(device, "participated", bool) or kept(device, "election", bool)
+    takes_part = peek.attribute(device, "participated", bool) or peek.attribute(
+        device, "election", bool
+    )
     return {"role": "takes part" if takes_part else ""}
 
 
@@ -94,15 +95,17 @@ _BY_ATTRIBUTE = {
 
 
 def _marks(device: object) -> Marks:
-    return next((read(device) for name, read in _BY_ATTRIBUTE.items() if keeps(device, name)), {})
+    return next(
+        (read(device) for name, read in _BY_ATTRIBUTE.items() if peek.has(device, name)), {}
+    )
 
 
 def _message_marks(message: object) -> Marks:
     """Return the token, or the GRANT without a stamp, which stands for a token or a vote."""
-    if keeps(message, "ln"):
+    if peek.has(message, "ln"):
         return {"holds": ["token"]}
-    is_grant = getattr(kept(message, "type"), "name", "") == "GRANT"
-    return {"holds": ["grant"] if is_grant and not keeps(message, "stamp") else []}
+    is_grant = getattr(peek.attribute(message, "type"), "name", "") == "GRANT"
+    return {"holds": ["grant"] if is_grant and not peek.has(message, "stamp") else []}
 
 
 def _voting_set(device: Device) -> Iterable[int] | None:
@@ -111,13 +114,13 @@ def _voting_set(device: Device) -> Iterable[int] | None:
 
 def _partners(device: Device) -> Iterable[int] | None:
     is_on_ring = type(device).__name__ in ("Pinger", "TokenRing", "ChangRoberts")
-    return beside(device) if is_on_ring else _voting_set(device)
+    return peek.ring_neighbors(device) if is_on_ring else _voting_set(device)
 
 
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    from emulators.course.layout import matrix
+    from emulators.api.lectures import layout
 
-    return [(x, y) for y, x in matrix(devices, _voting_set)]
+    return [(x, y) for y, x in layout.matrix(devices, _voting_set)]
 
 
 OF_ELECTIONS = {

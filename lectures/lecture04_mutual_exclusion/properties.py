@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.check.property import Property
-from emulators.kernel.time_units import ticks
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, Property, ticks
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 REPAIR = 30
 """Virtual seconds that it may take to repair the ring."""
@@ -24,31 +22,31 @@ class CarriesOn(Property):
     name = "carries_on"
     sentence = f"Every living device enters again and again, within {REPAIR} s of any failure."
     needs_clock = True
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self._entries: dict[int, RawEvent] = {}
-        self._change: tuple[RawEvent, ...] = ()
+        self._entries: dict[int, Event] = {}
+        self._change: tuple[Event, ...] = ()
 
-    def on_enter(self, event: RawEvent) -> None:
+    def on_enter(self, event: Event) -> None:
         """Note the last entry of a device."""
-        self._entries[event[2]] = event
+        self._entries[event.device] = event
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note that a device leaves the ring or joins it: the time for a repair begins anew."""
         self._change = (event,)
 
     on_end = on_restart = on_crash
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a living device that has not entered for too long."""
         for device in run.standing:
             last = [*self._change, *filter(None, [self._entries.get(device)])]
-            if run.scheduler.now - max((event[1] for event in last), default=0) > ticks(REPAIR):
+            if run.time - max((event.time for event in last), default=0) > ticks(REPAIR):
                 self.violated(
                     f"device {device} does not enter any more, for more than {REPAIR} s",
-                    *sorted(last, key=lambda event: event[1]),
+                    *sorted(last, key=lambda event: event.time),
                     hint="where is the token, and who should have noticed that it is lost?",
                 )
 

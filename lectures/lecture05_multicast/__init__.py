@@ -5,34 +5,38 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
+from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
 from lectures.lecture05_multicast.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.factories import plain
-    from emulators.check.properties.order import CONTENTS, Causal, Contents, Fifo, TotalOrder
-    from emulators.check.properties.reliable_multicast import Agreement, Integrity, Validity
+    from emulators.api.lectures import configured, multicast, textbook
 
-    orders = (plain(order, CONTENTS) for order in (Fifo, Causal, TotalOrder))
-    return plain(Integrity, Contents(is_exact=True)), Validity, Agreement, *orders
+    orders = (
+        configured(order, multicast.CONTENTS)
+        for order in (textbook.Fifo, textbook.Causal, textbook.TotalOrder)
+    )
+    return (
+        configured(multicast.Integrity, multicast.Contents(is_exact=True)),
+        multicast.Validity,
+        multicast.Agreement,
+        *orders,
+    )
 
 
 def _in_groups() -> Sequence[Declared]:
-    from emulators.check.factories import plain
-    from emulators.check.properties.order import CONTENTS
-    from emulators.check.properties.reliable_multicast import ADDRESSED, Agreement
+    from emulators.api.lectures import configured, multicast
 
-    return (plain(Agreement, CONTENTS, ADDRESSED),)
+    return (configured(multicast.Agreement, multicast.CONTENTS, multicast.ADDRESSED),)
 
 
 def _messages_per_content(run: MeasuredRun) -> float | None:
-    from emulators.check.properties.reliable_multicast import Multicast
+    from emulators.api.lectures import multicast
 
-    contents = run.judge.times.total() if isinstance(run.judge, Multicast) else 0
+    contents = run.judge.times.total() if isinstance(run.judge, multicast.Multicast) else 0
     return run.statistics.sent / contents if contents else None
 
 

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course.earlier_templates import EarlierTemplates
+from emulators.api.lectures import EarlierTemplates
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:
     """Return the integrity of a course whose multicasts hand up more than the content."""
-    from emulators.check.properties.reliable_multicast import Integrity
+    from emulators.api.lectures import multicast
 
-    return (Integrity,)
+    return (multicast.Integrity,)
 
 
 EARLIER = EarlierTemplates(

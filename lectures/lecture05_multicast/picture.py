@@ -5,17 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, index_of, keeps, kept, whole
+from emulators.api.lectures import Picture, peek
 
 if TYPE_CHECKING:
-    from emulators.Device import Device
+    from emulators.api.students import Device
 
 Marks = dict[str, Any]
 
 
 def _delivered(device: object) -> list[Any] | None:
-    history = kept(kept(device, "application"), "history", list)
+    history = peek.attribute(peek.attribute(device, "application"), "history", list)
     if history is None:
         return None
     pairs = (entry for entry in history if type(entry) is tuple and len(entry) == 2)
@@ -24,7 +23,7 @@ def _delivered(device: object) -> list[Any] | None:
 
 def _waits(key: object, counts: list[Any], index: int | None) -> bool:
     """Return whether a (sender, number) of another device is beyond those delivered from it."""
-    if type(key) is not tuple or len(key) != 2 or None in map(whole, (*key, *counts)):
+    if type(key) is not tuple or len(key) != 2 or None in map(peek.whole, (*key, *counts)):
         return False
     sender, number = key
     return bool(sender != index and sender < len(counts) and number > counts[sender])
@@ -32,11 +31,18 @@ def _waits(key: object, counts: list[Any], index: int | None) -> bool:
 
 def _held_back(device: object) -> list[str] | None:
     """Return the contents that have come and must wait; None if the device has no such queue."""
-    held, received = kept(device, "hb_q", (list, dict)), kept(device, "received", dict)
-    if held is None and received is not None and keeps(device, "g_seq"):
+    held, received = (
+        peek.attribute(device, "hb_q", (list, dict)),
+        peek.attribute(device, "received", dict),
+    )
+    if held is None and received is not None and peek.has(device, "g_seq"):
         held = received
-    elif held is None and received is not None and (counts := kept(device, "seq_numbers", list)):
-        held = [found for key, found in received.items() if _waits(key, counts, index_of(device))]
+    elif (
+        held is None
+        and received is not None
+        and (counts := peek.attribute(device, "seq_numbers", list))
+    ):
+        held = [found for key, found in received.items() if _waits(key, counts, peek.index(device))]
     if held is None:
         return None
     messages = held.values() if isinstance(held, dict) else held
@@ -45,10 +51,14 @@ def _held_back(device: object) -> list[str] | None:
 
 
 def _role(device: object) -> str:
-    index, groups = index_of(device), kept(device, "groups", dict) or {}
-    if keeps(device, "s_seq") and index == 0:
+    index, groups = peek.index(device), peek.attribute(device, "groups", dict) or {}
+    if peek.has(device, "s_seq") and index == 0:
         return "sequencer"
-    mine = (name for name, group in groups.items() if isinstance(group, SEVERAL) and index in group)
+    mine = (
+        name
+        for name, group in groups.items()
+        if isinstance(group, peek.COLLECTIONS) and index in group
+    )
     return ", ".join(map(str, mine))
 
 
@@ -56,7 +66,7 @@ def _marks(device: object) -> Marks:
     delivered = _delivered(device)
     final = None if delivered is None else (delivered, len(delivered))
     rows = {"delivered": final, "held back": _held_back(device)}
-    vector = kept(device, "n_vect", list)
+    vector = peek.attribute(device, "n_vect", list)
     return {
         "role": _role(device),
         "cells": {name: row for name, row in rows.items() if row is not None},
@@ -65,9 +75,9 @@ def _marks(device: object) -> Marks:
 
 
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    from emulators.course.layout import column
+    from emulators.api.lectures import layout
 
-    return column(devices) if len(devices) <= 12 else ()
+    return layout.column(devices) if len(devices) <= 12 else ()
 
 
 PICTURE = Picture(

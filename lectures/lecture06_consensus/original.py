@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course.earlier_templates import EarlierTemplates
+from emulators.api.lectures import EarlierTemplates
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:

@@ -14,15 +14,13 @@ from dataclasses import replace
 from io import StringIO
 from typing import TYPE_CHECKING
 
-from emulators.check.properties import consensus
-from emulators.check.property import Property, carried, field, frozen, is_a
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, Property, consensus, frozen, index_of
 from lectures.lecture06_consensus import properties
 
 if TYPE_CHECKING:
-    from emulators.Device import Device
-    from emulators.grading.graded_run import GradedRun
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
+    from emulators.api.students import Device
+    from emulators.api.suites import GradedRun
 
 _OF_PAXOS = ("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage")
 
@@ -32,9 +30,9 @@ def most_liars(number_of_devices: int) -> int:
     return (number_of_devices - 1) // 4
 
 
-def _vote(event: RawEvent) -> Hashable:
+def _vote(event: Event) -> Hashable:
     """Return the value of a message that is sent; of several, the last one."""
-    value = field(event[3], "value")
+    value = event.envelope.field("value")
     return frozen(value[-1] if isinstance(value, (list, tuple)) and value else value)
 
 
@@ -47,6 +45,8 @@ class Observed(consensus.Consensus):
 
     With `reads_output`, decisions that nobody tells the application are read from what is printed.
     """
+
+    clock_optional = True
 
     def __init__(
         self, faulty: Collection[int] = (), liars: Collection[int] = (), reads_output: bool = False
@@ -63,33 +63,33 @@ class Observed(consensus.Consensus):
         """Return whether events of a kind matter. A search has no rounds to compare votes in."""
         return kind != "send" and super().hears(kind)
 
-    def on_call(self, event: RawEvent) -> None:
+    def on_call(self, event: Event) -> None:
         """Note a proposal or a decision."""
-        self._has_told |= event[3][0] == "consensus_reached"
+        self._has_told |= event.envelope.arrives == "consensus_reached"
         super().on_call(event)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note what a device tells each other one in a round, and what it sends first."""
         super().on_send(event)
-        _, time, device, envelope = event
-        if is_a(envelope, *_OF_PAXOS):
+        time, device, envelope = event.time, event.device, event.envelope
+        if envelope.is_a(*_OF_PAXOS):
             self._is_paxos = True
             return
         vote = _vote(event)
         self._votes[str(vote)] = vote
-        said = tuple(filter(_is_plain, carried(envelope)))
-        self._said.setdefault((device, time), {}).setdefault(envelope[3], said)
+        said = tuple(filter(_is_plain, envelope.carried()))
+        self._said.setdefault((device, time), {}).setdefault(envelope.destination, said)
         if vote is not None and device not in self._senders:
             self._senders.add(device)
             self._propose(device, vote, event)
 
-    def _propose(self, device: int, vote: Hashable, event: RawEvent) -> None:
+    def _propose(self, device: int, vote: Hashable, event: Event) -> None:
         """Take a first vote for the proposal, unless its message has that of the application."""
         asked = self.proposals.get(device)
-        if asked is None or asked not in map(frozen, carried(event[3])):
+        if asked is None or asked not in map(frozen, event.envelope.carried()):
             self.proposals[device] = vote
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Leave out the liars of the file, and read the decisions that are printed."""
         self._leave_out_liars()
         if self._reads_output and not self._has_told:
@@ -110,7 +110,7 @@ class Observed(consensus.Consensus):
             for device in self.correct if are_too_many else ():
                 self.leave_out(device, "with the liar of the file too many lie")
 
-    def _read_output(self, run: Simulation) -> None:
+    def _read_output(self, run: RunView) -> None:
         for device in run.devices:
             try:
                 decided = list(_printed(device, self._votes))
@@ -119,7 +119,7 @@ class Observed(consensus.Consensus):
                     raise
                 continue  # it has no result to print, and the failure says why
             for value in decided[:1]:
-                self._decide(device._id, value)
+                self._decide(index_of(device), value)
 
 
 def _printed(device: Device, votes: dict[str, Hashable]) -> Iterator[Hashable]:
@@ -127,16 +127,18 @@ def _printed(device: Device, votes: dict[str, Hashable]) -> Iterator[Hashable]:
 
     It stands in `print_result`, or else in a line of the run that begins with the device's index.
     """
-    from emulators.grading.graded_run import result_in
+    from emulators.api.suites import result_in
 
-    decides = rf"(?im)^[^\d\n]*{device._id}\b.*(?:deci[ds]|agree|consensus|final|result|chose).*"
+    decides = (
+        rf"(?im)^[^\d\n]*{index_of(device)}\b.*(?:deci[ds]|agree|consensus|final|result|chose).*"
+    )
     during = re.findall(decides, getattr(sys.stdout, "getvalue", str)())
     result = StringIO()
     with redirect_stdout(result):
         device.print_result()
     for text in (result.getvalue(), *during[-1:]):
-        rest = re.sub(rf"\b{device._id}\b", "", text, count=1)
-        if re.search(r"\d", rest) and (number := result_in(text, device._id)) is not None:
+        rest = re.sub(rf"\b{index_of(device)}\b", "", text, count=1)
+        if re.search(r"\d", rest) and (number := result_in(text, index_of(device))) is not None:
             yield number
         yield from [votes[word] for word in re.findall("[A-Za-z]+", rest) if word in votes][-1:]
 
@@ -160,7 +162,7 @@ class Validity(Observed, consensus.Validity):
         """Return whether events of a kind matter: the messages say which algorithm it is."""
         return kind == "send" or super().hears(kind)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note whether the run is one of Paxos."""
         super().on_send(event)
         self._or_default = not self._is_paxos
@@ -171,7 +173,7 @@ class Decision(Observed, consensus.Decision):
 
     _is_unknown = False
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report the devices that have not decided. A commander only gives the order."""
         spoke = [time for device, time in self._said if device == 0]
         later = all(time > spoke[0] for device, time in self._said if device) if spoke else False

@@ -8,29 +8,28 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from typing import Any
 
-from emulators.check.property import Property, frozen, is_a, required_field
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, Property, frozen
 
 Attempt = tuple[int, Hashable]
 """A proposer and its number."""
 
 
-def _uid(event: RawEvent) -> Any:
-    return required_field(event[3], "uid")
+def _uid(event: Event) -> Any:
+    return event.envelope.required("uid")
 
 
-def _told(promise: RawEvent) -> tuple[Any, Any] | None:
+def _told(promise: Event) -> tuple[Any, Any] | None:
     """Return the number and the value that a promise tells of; numbers may be of any kind."""
-    uid, value = (required_field(promise[3], name) for name in ("prev_uid", "prev_value"))
+    uid, value = (promise.envelope.required(name) for name in ("prev_uid", "prev_value"))
     is_nothing = None in (uid, value) or (isinstance(uid, int) and uid < 0)
     return None if is_nothing else (uid, value)
 
 
-def _newest(promises: Sequence[RawEvent]) -> tuple[Any, Any] | None:
+def _newest(promises: Sequence[Event]) -> tuple[Any, Any] | None:
     return max(filter(None, map(_told, promises)), key=lambda told: told[0], default=None)
 
 
-def _news(promise: RawEvent) -> str:
+def _news(promise: Event) -> str:
     told = _told(promise)
     return "" if told is None else f"is told of {told[1]}"
 
@@ -41,28 +40,28 @@ class ProposerRules(Property):
     name = "proposer_rules"
     sentence = "A proposer asks to accept one value: the newest that a majority has told it of."
     vacuous = ("proposed", "nobody has asked to accept a value")
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
         self.heard: dict[Attempt, dict[int, Hashable]] = {}
         self.proposed: dict[Attempt, Hashable] = {}
-        self._events: dict[Attempt, tuple[RawEvent, ...]] = {}
+        self._events: dict[Attempt, tuple[Event, ...]] = {}
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note the first promise of each acceptor for a number, until a value is proposed."""
-        if not is_a(event[3], "PromiseMessage"):
+        if not event.envelope.is_a("PromiseMessage"):
             return
-        attempt, acceptor = (event[2], frozen(_uid(event))), event[3][2]
+        attempt, acceptor = (event.device, frozen(_uid(event))), event.envelope.sender
         if attempt not in self.proposed and acceptor not in self.heard.setdefault(attempt, {}):
             self.heard[attempt][acceptor] = frozen(_told(event))
             self._events[attempt] = (*self._events.get(attempt, ()), event)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Judge a request to accept a value."""
-        if not is_a(event[3], "RequestAcceptMessage"):
+        if not event.envelope.is_a("RequestAcceptMessage"):
             return
-        attempt, value = (event[2], frozen(_uid(event))), required_field(event[3], "value")
+        attempt, value = (event.device, frozen(_uid(event))), event.envelope.required("value")
         if attempt not in self.proposed:
             self.proposed[attempt] = frozen(value)
             self.heard.pop(attempt, None)
@@ -70,7 +69,7 @@ class ProposerRules(Property):
             self._events[attempt] = (event,)
         elif self.proposed[attempt] != frozen(value):
             self.violated(
-                f"device {event[2]} proposes {value} under number {_uid(event)}, "
+                f"device {event.device} proposes {value} under number {_uid(event)}, "
                 f"under which it has proposed {self.proposed[attempt]}",
                 *self._events[attempt],
                 event,
@@ -78,12 +77,12 @@ class ProposerRules(Property):
                 notes=[f"proposes {self.proposed[attempt]}", f"proposes {value}"],
             )
 
-    def _judge(self, event: RawEvent, value: Any, promises: Sequence[RawEvent]) -> None:
+    def _judge(self, event: Event, value: Any, promises: Sequence[Event]) -> None:
         """Judge the first request. It may rest on any majority of the first promises."""
         majority = self.number_of_devices // 2 + 1
-        if len({promise[3][2] for promise in promises} | {event[2]}) < majority:
+        if len({promise.envelope.sender for promise in promises} | {event.device}) < majority:
             self.violated(
-                f"device {event[2]} asks to accept number {_uid(event)} "
+                f"device {event.device} asks to accept number {_uid(event)} "
                 f"after promises of {len(promises)} of {self.number_of_devices} acceptors",
                 *promises,
                 event,
@@ -93,7 +92,7 @@ class ProposerRules(Property):
         allowed = [_newest(promises[:count]) for count in range(majority, len(promises) + 1)]
         if allowed and allowed[-1] and all(told and told[1] != value for told in allowed):
             self.violated(
-                f"device {event[2]} proposes {value} under number {_uid(event)}, "
+                f"device {event.device} proposes {value} under number {_uid(event)}, "
                 f"though it was told of {allowed[-1][1]}, accepted under {allowed[-1][0]}",
                 *promises,
                 event,
@@ -108,25 +107,25 @@ class AcceptorRules(Property):
     name = "acceptor_rules"
     sentence = "An acceptor keeps its promises, and tells with each what it has accepted."
     vacuous = ("largest", "nobody has promised or accepted anything")
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
         self.largest: dict[int, Hashable] = {}
         self.accepted: dict[int, Hashable] = {}
-        self._largest: dict[int, RawEvent] = {}
-        self._accepted: dict[int, RawEvent] = {}
+        self._largest: dict[int, Event] = {}
+        self._accepted: dict[int, Event] = {}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Judge what an acceptor answers."""
-        if not is_a(event[3], "PromiseMessage", "AcceptMessage"):
+        if not event.envelope.is_a("PromiseMessage", "AcceptMessage"):
             return
-        device, uid, accepts = event[2], _uid(event), is_a(event[3], "AcceptMessage")
+        device, uid, accepts = event.device, _uid(event), event.envelope.is_a("AcceptMessage")
         before = self._largest.get(device)
         if before is None or uid > _uid(before):
             self.largest[device], self._largest[device] = frozen(uid), event
         elif accepts and uid < _uid(before):
-            deed = "accepted" if is_a(before[3], "AcceptMessage") else "promised"
+            deed = "accepted" if before.envelope.is_a("AcceptMessage") else "promised"
             self.violated(
                 f"device {device} accepts number {uid} after it has {deed} number {_uid(before)}",
                 before,

@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, constant_of, index_of, keeps, kept, size_of, whole
+from emulators.api.lectures import Picture, peek
 
 if TYPE_CHECKING:
-    from emulators.Device import Device
+    from emulators.api.students import Device
 
 Marks = dict[str, Any]
 _MOST_IN_A_TABLE = 12
@@ -17,43 +16,54 @@ _MOST_IN_A_TABLE = 12
 
 def _shown(owner: object, **names: str) -> Marks:
     """Return those attributes that an object has, each under the name of its mark."""
-    return {mark: kept(owner, name) for mark, name in names.items() if keeps(owner, name)}
+    return {
+        mark: peek.attribute(owner, name) for mark, name in names.items() if peek.has(owner, name)
+    }
 
 
 def _number(owner: object, name: str) -> str | None:
     """Return the number of a proposal as ``#4``, which tells it from a value; None for none."""
-    number = kept(owner, name)
+    number = peek.attribute(owner, name)
     return None if number is None or number == -1 else f"#{number}"
 
 
 def _paxos(device: object) -> Marks:
-    proposer, acceptor = kept(device, "proposer"), kept(device, "acceptor")
+    proposer, acceptor = peek.attribute(device, "proposer"), peek.attribute(device, "acceptor")
     values: Marks = {}
-    if keeps(acceptor, "promised_id"):
+    if peek.has(acceptor, "promised_id"):
         values["promised"] = _number(acceptor, "promised_id")
-    if keeps(acceptor, "accepted_id"):
-        number, value = _number(acceptor, "accepted_id"), kept(acceptor, "accepted_value")
+    if peek.has(acceptor, "accepted_id"):
+        number, value = _number(acceptor, "accepted_id"), peek.attribute(acceptor, "accepted_value")
         values["accepted"] = None if number is None or value is None else f"{value} ({number})"
-    values |= _shown(kept(device, "application"), decided="decision")
+    values |= _shown(peek.attribute(device, "application"), decided="decision")
     values |= _shown(proposer, prefers="preference")
-    attempt, promises = _number(proposer, "proposed_id"), kept(proposer, "promises", SEVERAL)
+    attempt, promises = (
+        _number(proposer, "proposed_id"),
+        peek.attribute(proposer, "promises", peek.COLLECTIONS),
+    )
     if attempt is None or promises is None or values.get("decided") is not None:
         return {"values": values}
-    has_proposed = kept(proposer, "has_proposed", bool)
+    has_proposed = peek.attribute(proposer, "has_proposed", bool)
     return {
-        "role": f"tries {attempt}" if has_proposed or size_of(device) <= _MOST_IN_A_TABLE else "",
+        "role": f"tries {attempt}"
+        if has_proposed or peek.number_of_devices(device) <= _MOST_IN_A_TABLE
+        else "",
         "bold": has_proposed,
         "values": values,
-        "pips": {"promises": (len(promises), size_of(device))},
+        "pips": {"promises": (len(promises), peek.number_of_devices(device))},
     }
 
 
 def _generals(device: object) -> Marks:
-    is_commander = index_of(device) == 0
-    traitor = constant_of(device, "b_multicast", "TRAITOR")
-    lies = traitor is not None and traitor == index_of(device)
-    heard = kept(device, "heard", dict) or {}
-    words = [(heard[index], f"from {index}") for index in range(size_of(device)) if index in heard]
+    is_commander = peek.index(device) == 0
+    traitor = peek.constant(device, "b_multicast", "TRAITOR")
+    lies = traitor is not None and traitor == peek.index(device)
+    heard = peek.attribute(device, "heard", dict) or {}
+    words = [
+        (heard[index], f"from {index}")
+        for index in range(peek.number_of_devices(device))
+        if index in heard
+    ]
     return {
         "role": "traitor" if lies else "commander" if is_commander else "",
         "bold": lies,
@@ -63,12 +73,12 @@ def _generals(device: object) -> Marks:
 
 
 def _of_algorithm(device: object) -> Marks:
-    if keeps(device, "acceptor"):
+    if peek.has(device, "acceptor"):
         return _paxos(device)
-    if keeps(device, "consensus") and keeps(device, "heard"):
+    if peek.has(device, "consensus") and peek.has(device, "heard"):
         return _generals(device)
-    application, known = kept(device, "application"), kept(device, "v", set)
-    if known and None not in map(whole, known):
+    application, known = peek.attribute(device, "application"), peek.attribute(device, "v", set)
+    if known and None not in map(peek.whole, known):
         return {"values": _shown(application, decided="decision"), "cells": {"knows": known}}
     return {"values": _shown(application, proposed="proposal", decided="decision")}
 
@@ -77,18 +87,18 @@ def _marks(device: object) -> Marks:
     """Return the marks of a device; in a crowd, which shows few, its decision is its role."""
     marks = _of_algorithm(device)
     decided = marks["values"].get("decided")
-    if size_of(device) <= _MOST_IN_A_TABLE or decided is None:
+    if peek.number_of_devices(device) <= _MOST_IN_A_TABLE or decided is None:
         return marks
     return {**marks, "role": marks.get("role") or f"decided {decided}", "bold": True}
 
 
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    from emulators.course.layout import column, row
+    from emulators.api.lectures import layout
 
     if len(devices) > _MOST_IN_A_TABLE:
         return ()
     has_cells = any("cells" in _of_algorithm(device) for device in devices)
-    return column(devices) if has_cells else row(devices)
+    return layout.column(devices) if has_cells else layout.row(devices)
 
 
 PICTURE = Picture(

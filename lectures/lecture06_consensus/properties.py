@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.describe_violations import listed
-from emulators.check.factories import Constants, Declared, PropertyFactory
-from emulators.check.properties import consensus
-from emulators.check.property import Property, carried, frozen, is_a
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import (
+    Declared,
+    Event,
+    Property,
+    PropertyFactory,
+    consensus,
+    frozen,
+    words,
+)
 from lectures.lecture06_consensus.paxos_rules import AcceptorRules, ProposerRules
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 
 class OwnVote(consensus.Consensus):
@@ -23,35 +27,35 @@ class OwnVote(consensus.Consensus):
     sentence = "The first vote of a correct device is the value that it proposes."
     final = True
     vacuous = ("_compared", "nobody has proposed a number, and then sent one")
-    raw_events = True
+    events_only = True
 
     def __init__(self, faulty: Collection[int] = ()) -> None:
         super().__init__(faulty=faulty)
         self.senders: set[int] = set()
         self._compared = 0
 
-    def on_call(self, event: RawEvent) -> None:
+    def on_call(self, event: Event) -> None:
         """Note a proposal."""
-        if event[3][0] == "initial_value":
-            self.proposals.setdefault(event[2], frozen(event[3][1]))
+        if event.envelope.arrives == "initial_value":
+            self.proposals.setdefault(event.device, frozen(event.envelope.serial))
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Do nothing: a device votes before it crashes, as all others do."""
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Report a first message that has numbers, but not the proposal."""
-        device = event[2]
+        device = event.device
         if device in self.senders or device in self.faulty:
             return
         self.senders.add(device)
         proposal = self.proposals.get(device)
-        numbers = [part for part in carried(event[3]) if type(part) is int]
+        numbers = [part for part in event.envelope.carried() if type(part) is int]
         if numbers and type(proposal) is int:
             self._compared += 1
             if proposal not in numbers:
                 self.violated(
                     f"device {device} proposes {proposal}, and its first vote carries "
-                    f"{listed(map(str, numbers))}",
+                    f"{words.listed(map(str, numbers))}",
                     event,
                     hint="a device begins with its own value, the initial_value of its application",
                 )
@@ -67,24 +71,25 @@ class DecisionOfAMajority(consensus.Decision):
     An acceptor that crashes while it tells the learners may have convinced only some of them.
     """
 
-    raw_events = True
+    events_only = True
+    clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
         self._last_accept: dict[int, int] = {}
         self._is_cut_short = False
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note when an acceptor tells what it has accepted."""
-        if is_a(event[3], "AcceptMessage"):
-            self._last_accept[event[2]] = event[1]
+        if event.envelope.is_a("AcceptMessage"):
+            self._last_accept[event.device] = event.time
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note an acceptor that may not have told all."""
-        self._is_cut_short |= self._last_accept.get(event[2]) == event[1]
+        self._is_cut_short |= self._last_accept.get(event.device) == event.time
         super().on_crash(event)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report the devices that have not decided, unless the others have left them too few."""
         if self._is_cut_short and 2 * len(run.standing) <= self.number_of_devices:
             for device in run.standing.keys() - self.decisions.keys():
@@ -92,7 +97,7 @@ class DecisionOfAMajority(consensus.Decision):
         super().end(run)
 
 
-def _traitors(constants: Constants) -> set[int]:
+def _traitors(constants: Mapping[str, Any]) -> set[int]:
     """Return the device that a constant such as ``TRAITOR = 2`` names, in a set."""
     traitor = constants.get("TRAITOR")
     return {traitor} if isinstance(traitor, int) and traitor >= 0 else set()

@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits, Picture
-from emulators.course.attributes import constant_of, index_of
+from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Picture, peek
 from lectures.lecture04_mutual_exclusion.picture import OF_ELECTIONS, election
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:
@@ -20,10 +19,10 @@ def _properties() -> Sequence[Declared]:
 
 
 def _marks(device: object) -> dict[str, Any]:
-    failed = constant_of(device, "run", "FAILED")
+    failed = peek.constant(device, "run", "FAILED")
     return (
         {"role": "failed"}
-        if failed is not None and failed == index_of(device)
+        if failed is not None and failed == peek.index(device)
         else election(device)
     )
 

@@ -5,30 +5,27 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course.earlier_templates import EarlierTemplates
+from emulators.api.lectures import EarlierTemplates
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
-    from emulators.grading.graded_run import GradedRun
-    from emulators.trace.events import Event
+    from emulators.api.lectures import Declared, Event
+    from emulators.api.suites import GradedRun
 
 ROUNDS_ONLY = "the original course and the textbook ask for sync only"
 
 
 def _properties() -> Sequence[Declared]:
     """Return the properties of an election in which a device fails by ending without a word."""
-    from emulators.check.properties.election import EveryoneKnows, OneLeader, RightLeader
+    from emulators.api.lectures import election
 
-    return EveryoneKnows, OneLeader, RightLeader
+    return election.EveryoneKnows, election.OneLeader, election.RightLeader
 
 
 def announcements(run: GradedRun) -> list[tuple[Event, object]]:
     """Return the votes that announce a leader, where the file has kept the given message."""
-    from emulators.trace.readers import field, is_a
-
-    votes = (event for event in run.trace.of("send") if is_a(event.subject, "Vote"))
-    decided = (event for event in votes if field(event.subject, "decided") is True)
-    return [(event, field(event.subject, "vote")) for event in decided]
+    votes = (event for event in run.trace.of("send") if event.envelope.is_a("Vote"))
+    decided = (event for event in votes if event.envelope.field("decided") is True)
+    return [(event, event.envelope.field("vote")) for event in decided]
 
 
 def switched_off(run: GradedRun) -> set[int]:
@@ -37,7 +34,7 @@ def switched_off(run: GradedRun) -> set[int]:
     The original template has no constant for that.
     """
     sent = list(run.trace.of("send"))
-    asked = {event.subject[3] for event in sent} & {*range(run.config.devices)}
+    asked = {event.envelope.destination for event in sent} & {*range(run.config.devices)}
     deaf = asked - {event.device for event in run.trace.of("receive")}
     returned = {event.device for event in run.trace.of("end") if event.device is not None}
     return (returned | deaf) - {event.device for event in sent}

@@ -4,26 +4,23 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.check.factories import Declared, PropertyFactory
-from emulators.check.properties import election
-from emulators.check.property import Property, field, is_a
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Declared, Event, Property, PropertyFactory, election
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 
 class ByVotes(election.Election):
     """Base class of properties that know a winner by its first announcement."""
 
-    raw_events = True
+    events_only = True
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a device that announces itself."""
         super().on_send(event)
-        vote = event[3]
-        if is_a(vote, "Vote") and field(vote, "decided") and field(vote, "vote") == event[2]:
-            self.winners.add(event[2])
+        vote = event.envelope
+        if vote.is_a("Vote") and vote.field("decided") and vote.field("vote") == event.device:
+            self.winners.add(event.device)
 
 
 class OneLeader(ByVotes, election.OneLeader):
@@ -40,24 +37,25 @@ class ElectionEnds(Property):
     name = "election_ends"
     sentence = "The election comes to an end when all know their leader."
     vacuous = ("_last", "nothing was sent")
-    raw_events = True
+    events_only = True
+    clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
-        self._last: RawEvent | None = None
+        self._last: Event | None = None
         self._crashed_at = 0
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Keep the last message."""
         self._last = event
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note that the election may have to begin again."""
-        self._crashed_at = event[1]
+        self._crashed_at = event.time
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a message in the second half of the time that has passed without a crash."""
-        if run.standing and self._last and 2 * self._last[1] > self._crashed_at + run.scheduler.now:
+        if run.standing and self._last and 2 * self._last.time > self._crashed_at + run.time:
             self.violated(
                 "the devices still hold an election when the run is over",
                 self._last,

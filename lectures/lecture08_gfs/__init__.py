@@ -6,12 +6,11 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
-from emulators.course.declaration import Constant
+from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Limits
 from lectures.lecture08_gfs.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:

@@ -7,19 +7,13 @@ That course has no option to let a server fail, so a program does it by itself.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from emulators.course.earlier_templates import EarlierTemplates
-from emulators.trace.readers import attribute, is_a, table
+from emulators.api.lectures import EarlierTemplates, attribute, table
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
-    from emulators.check.property import Property
-    from emulators.grading.runs import Runs
-    from emulators.grading.submission import Submission
-    from emulators.simulation.simulation import Simulation
-    from emulators.trace.events import RawEvent
+    from emulators.api.lectures import Declared, Event, Property, RunView
+    from emulators.api.suites import Runs, Submission
 
 _ENOUGH = 400
 """Rounds of a run in which nobody tells the servers to quit."""
@@ -32,7 +26,7 @@ class Failures:
     for space. One server alone has no heartbeats.
     """
 
-    def __init__(self, events: Iterable[RawEvent] = ()) -> None:
+    def __init__(self, events: Iterable[Event] = ()) -> None:
         self.masters: set[int] = set()
         self.clients: set[int] = set()
         self.servers: set[int] = set()
@@ -43,26 +37,30 @@ class Failures:
         for event in events:
             self.see(event)
 
-    def see(self, event: RawEvent) -> None:
+    def see(self, event: Event) -> None:
         """Note the next event of the run."""
-        kind, time, device, envelope = event
+        kind, time, device, envelope = event.kind, event.time, event.device, event.envelope
         if kind == "end" and device not in self.told_to_quit:
             self.ended.add(device)
-        elif kind == "receive" and is_a(envelope, "QuitMessage"):
+        elif kind == "receive" and envelope.is_a("QuitMessage"):
             self.told_to_quit.add(device)
         elif kind == "send":
             self.last_sent[device] = time
-            if is_a(envelope, "AllocateChunkReqMessage"):
+            if envelope.is_a("AllocateChunkReqMessage"):
                 self.masters.add(device)
-                self.servers.add(envelope[3])
-            elif is_a(envelope, "File2ChunkReqMessage"):
+                self.servers.add(envelope.destination)
+            elif envelope.is_a("File2ChunkReqMessage"):
                 self.clients.add(device)
             elif self._is_heartbeat(event):
                 self.heartbeats.setdefault(device, []).append(time)
 
-    def _is_heartbeat(self, event: RawEvent) -> bool:
-        is_answer = is_a(event[3], "AllocateChunkRspMessage")
-        return event[3][3] in self.masters and event[2] not in self.clients and not is_answer
+    def _is_heartbeat(self, event: Event) -> bool:
+        is_answer = event.envelope.is_a("AllocateChunkRspMessage")
+        return (
+            event.envelope.destination in self.masters
+            and event.device not in self.clients
+            and not is_answer
+        )
 
     def reasons(self) -> dict[int, str]:
         """Return the servers that have failed so far, each with what it is seen to do."""
@@ -115,10 +113,9 @@ def until_all_are_served(
 
 def _first_hasty_client(submission: Submission, devices: int) -> int | None:
     """Return the first of all clients, if one of them tells a chunk server to quit."""
-    from emulators.grading.coverage import Coverage
-    from emulators.grading.verdict import Failed
+    from emulators.api.suites import Failed
 
-    apart = replace(submission, coverage=Coverage())  # no run of the case
+    apart = submission.aside()
     trial = apart.runs(
         types=("async",), devices=(devices,), seeds=1, max_messages=20_000, max_time=100
     )
@@ -135,7 +132,7 @@ def _first_hasty_client(submission: Submission, devices: int) -> int | None:
 
 def keeps_promises_if_it_makes_any(lossy: Runs) -> None:
     """Judge runs with lost messages, in which a program that repeats nothing may get nowhere."""
-    from emulators.grading.verdict import CouldNotRun, NotAsked
+    from emulators.api.suites import CouldNotRun, NotAsked
 
     try:
         lossy.satisfy("acknowledged_stored")
@@ -151,11 +148,13 @@ def _properties() -> Sequence[Declared]:
     class OriginalReplicas(Replicas):
         """Replicas that may fail by themselves, and keep their chunks under any name."""
 
+        clock_optional = True
+
         def __init__(self) -> None:
             super().__init__()
             self._failures = Failures()
 
-        def on_event(self, event: RawEvent) -> None:
+        def on_event(self, event: Event) -> None:
             self._failures.see(event)
 
         def fork(self) -> Property:
@@ -170,7 +169,7 @@ def _properties() -> Sequence[Declared]:
             return chunks_of(server)
 
     class OriginalSameRecords(OriginalReplicas, SameRecords):
-        def has_settled(self, run: Simulation, servers: Sequence[int]) -> bool:
+        def has_settled(self, run: RunView, servers: Sequence[int]) -> bool:
             """A client that ends the run for all leaves the replicas no time."""
             return not self.told_to_quit and super().has_settled(run, servers)
 

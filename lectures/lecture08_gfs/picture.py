@@ -6,22 +6,21 @@ import re
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Picture
-from emulators.course.attributes import constant_of, index_of, keeps, kept, whole
+from emulators.api.lectures import Picture, peek
 
 if TYPE_CHECKING:
-    from emulators.Device import Device
+    from emulators.api.students import Device
 
 Marks = dict[str, Any]
 
 
 def _first(owner: object, name: str) -> Any:
     """Return what a dictionary of an object says about the first chunk, or None."""
-    return next(iter((kept(owner, name, dict) or {}).values()), None)
+    return next(iter((peek.attribute(owner, name, dict) or {}).values()), None)
 
 
 def _servers(found: object) -> list[int]:
-    return found if isinstance(found, list) and None not in map(whole, found) else []
+    return found if isinstance(found, list) and None not in map(peek.whole, found) else []
 
 
 def _master(device: object) -> Marks:
@@ -32,8 +31,8 @@ def _master(device: object) -> Marks:
 
 def _chunk_server(device: object) -> Marks:
     content, servers = _first(device, "localchunks"), _servers(_first(device, "chunkservers"))
-    is_primary = servers[:1] == [index_of(device)]
-    role = "primary" if is_primary else "replica" if index_of(device) in servers else ""
+    is_primary = servers[:1] == [peek.index(device)]
+    role = "primary" if is_primary else "replica" if peek.index(device) in servers else ""
     marks: Marks = {"role": role, "bold": is_primary}
     if isinstance(content, str) and re.fullmatch(r"(\[[^][]+\])*", content):
         marks["cells"] = {"chunk": re.findall(r"[^][]+", content)}
@@ -43,21 +42,21 @@ def _chunk_server(device: object) -> Marks:
 
 
 def _client(device: object) -> Marks:
-    stored = whole(kept(device, "records_stored"))
-    wanted = constant_of(device, "present_record", "RECORDS_PER_CLIENT")
+    stored = peek.whole(peek.attribute(device, "records_stored"))
+    wanted = peek.constant(device, "present_record", "RECORDS_PER_CLIENT")
     return {} if stored is None or wanted is None else {"pips": {"stored": (stored, wanted)}}
 
 
 def _marks(device: object) -> Marks:
-    if keeps(device, "localchunks"):
+    if peek.has(device, "localchunks"):
         return _chunk_server(device)
-    return _master(device) if keeps(device, "metadata") else _client(device)
+    return _master(device) if peek.has(device, "metadata") else _client(device)
 
 
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    from emulators.course.layout import column
+    from emulators.api.lectures import layout
 
-    return column(devices) if len(devices) <= 12 else ()
+    return layout.column(devices) if len(devices) <= 12 else ()
 
 
 PICTURE = Picture(

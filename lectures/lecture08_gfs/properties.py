@@ -13,22 +13,13 @@ from dataclasses import replace
 from itertools import combinations, pairwise, product
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.properties.deadlock_and_termination import QUIET
-from emulators.check.property import (
-    Property,
-    attribute,
-    carried,
-    field,
-    is_a,
-    parts,
-    required_field,
-    table,
-)
-from emulators.kernel.time_units import ROUND
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import ROUND, Event, Property, attribute, index_of, parts, table
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
+
+_QUIET = 50
+"""Rounds without an event after which nothing is expected any more."""
 
 
 Content = Sequence[Any]
@@ -79,14 +70,14 @@ def _count(number: int, noun: str) -> str:
 class Replicas(Property):
     """Base class for properties of chunks: notes their replicas, and what clients ask of them."""
 
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
         self.servers: dict[Any, tuple[int, ...]] = {}  # handle -> replicas, the primary first
         self.replicas: set[int] = set()  # of any chunk, at any time
         self.crashed: set[int] = set()
-        self._asked: dict[Request, RawEvent] = {}
+        self._asked: dict[Request, Event] = {}
 
     def asks(self, request: Request) -> None:
         """Note that a client asks for a record to be appended. Subclasses override this."""
@@ -103,41 +94,43 @@ class Replicas(Property):
         """Return the replicas that have failed."""
         return {server: why for server, why in self.failed().items() if server in self.replicas}
 
-    def copies(self, run: Simulation) -> Iterator[tuple[Any, dict[int, Content]]]:
+    def copies(self, run: RunView) -> Iterator[tuple[Any, dict[int, Content]]]:
         """Return each chunk with the copies of the replicas that are left, in their order."""
         failed = self.failed()
-        left = {device._id: device for device in run.devices if device._id not in failed}
+        left = {
+            index_of(device): device for device in run.devices if index_of(device) not in failed
+        }
         for handle, servers in self.servers.items():
             held = {server: self.chunks_of(left[server]) for server in servers if server in left}
             yield handle, {server: content(held[server].get(handle, "")) for server in held}
 
-    def violated_in_the_end(self, reason: str, *events: RawEvent, hint: str) -> None:
+    def violated_in_the_end(self, reason: str, *events: Event, hint: str) -> None:
         """Store a violation that only the end shows: a device that has raised may be its cause."""
         is_first = self.violation is None
         self.violated(reason, *events, hint=hint)
         if is_first and self.violation is not None:
             self.violation = replace(self.violation, at_end=True)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note the replicas of a chunk, or the request of a client."""
-        device, envelope = event[2], event[3]
-        if is_a(envelope, "AllocateChunkReqMessage"):
-            servers = tuple(required_field(envelope, "chunkservers") or ())
-            self.servers[required_field(envelope, "chunkhandle")] = servers
+        device, envelope = event.device, event.envelope
+        if envelope.is_a("AllocateChunkReqMessage"):
+            servers = tuple(envelope.required("chunkservers") or ())
+            self.servers[envelope.required("chunkhandle")] = servers
             self.replicas.update(servers)
-        elif device not in self.replicas and is_a(envelope, "RecordAppendReqMessage"):
-            record = str(required_field(envelope, "data")).strip()
-            request = (device, record, required_field(envelope, "chunkhandle"))
+        elif device not in self.replicas and envelope.is_a("RecordAppendReqMessage"):
+            record = str(envelope.required("data")).strip()
+            request = (device, record, envelope.required("chunkhandle"))
             self.asks(request)
             self._asked.setdefault(request, event)
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note that a device has crashed."""
-        self.crashed.add(event[2])
+        self.crashed.add(event.device)
 
-    def on_restart(self, event: RawEvent) -> None:
+    def on_restart(self, event: Event) -> None:
         """Note that a device is back."""
-        self.crashed.discard(event[2])
+        self.crashed.discard(event.device)
 
 
 class SameRecords(Replicas):
@@ -150,6 +143,7 @@ class SameRecords(Replicas):
 
     name = "same_records"
     sentence = "All replicas of a chunk hold the same records in the primary's order."
+    clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
@@ -160,39 +154,39 @@ class SameRecords(Replicas):
         self._records = 0
         self._behind = 0
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Count a message from one replica to another."""
         super().on_send(event)
         self._note(event, 1)
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: Event) -> None:
         """Count a second copy of such a message."""
         self._note(event, 1)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Count such a message as handled, unless it comes behind the order to quit."""
-        if event[2] not in self.replicas or event[2] in self.told_to_quit:
+        if event.device not in self.replicas or event.device in self.told_to_quit:
             return
         self._note(event, -1)
-        if is_a(event[3], "QuitMessage"):
-            self.told_to_quit.add(event[2])
-        elif is_a(event[3], "RecordAppendReqMessage"):
-            self._last = event[1]
+        if event.envelope.is_a("QuitMessage"):
+            self.told_to_quit.add(event.device)
+        elif event.envelope.is_a("RecordAppendReqMessage"):
+            self._last = event.time
 
-    def _note(self, event: RawEvent, change: int) -> None:
-        sender, to = channel = event[3][2], event[3][3]
+    def _note(self, event: Event, change: int) -> None:
+        sender, to = channel = event.envelope.sender, event.envelope.destination
         if sender in self.replicas and isinstance(to, int) and to in self.replicas:
             self.unhandled[channel] = self.unhandled.get(channel, 0) + change
-            self._last = event[1]
+            self._last = event.time
 
-    def has_settled(self, run: Simulation, servers: Sequence[int]) -> bool:
+    def has_settled(self, run: RunView, servers: Sequence[int]) -> bool:
         """Return whether nothing more is to be expected of some replicas."""
         if any(self.unhandled.get(channel, 0) > 0 for channel in product(servers, servers)):
             return False
-        is_quiet = run.scheduler.now - self._last >= QUIET * ROUND
+        is_quiet = run.time - self._last >= _QUIET * ROUND
         return is_quiet or not any(server in run.standing for server in servers)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Compare the copies of each chunk."""
         self._compared = self._records = self._behind = 0
         for handle, copies in self.copies(run):
@@ -230,7 +224,7 @@ class SameRecords(Replicas):
             hint="the primary decides the order; a replica waits for what comes before",
         )
 
-    def _requests_at(self, handle: Any, place: int, *copies: Content) -> list[RawEvent]:
+    def _requests_at(self, handle: Any, place: int, *copies: Content) -> list[Event]:
         """Return the requests for the records that some copies have at a place."""
 
         def is_there(record: str, copy: Content) -> bool:
@@ -305,7 +299,7 @@ class Acknowledged(Replicas):
         self.answers: dict[tuple[Request, str], str] = {}  # with its wording -> what is in doubt
         self.last_heard: dict[int, str] = {}
         self.refusals = {"fail"}
-        self._told: dict[tuple[Request, str], RawEvent] = {}
+        self._told: dict[tuple[Request, str], Event] = {}
 
     def asks(self, request: Request) -> None:
         """Note an open request; who asks again took the last answer for a refusal."""
@@ -316,39 +310,39 @@ class Acknowledged(Replicas):
         self.records.add(record)
         self.open.setdefault(client, []).append(request)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Stamp a message with what its sender knows, and check an answer to a client."""
         super().on_send(event)
-        if clock := self.clocks.get(event[2]):
-            self.stamps[event[3][1]] = dict(clock)
-        if is_a(event[3], "RecordAppendRspMessage"):
+        if clock := self.clocks.get(event.device):
+            self.stamps[event.envelope.serial] = dict(clock)
+        if event.envelope.is_a("RecordAppendRspMessage"):
             self._answer(event)
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: Event) -> None:
         """Give a second copy the stamp of its message."""
-        copy = event[3]
-        if stamp := self.stamps.get(getattr(copy, "original", copy[1])):
-            self.stamps[copy[1]] = stamp
+        copy = event.envelope
+        if stamp := self.stamps.get(copy.original):
+            self.stamps[copy.serial] = stamp
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note which replicas have a record, and who knows that."""
-        device, envelope = event[2], event[3]
+        device, envelope = event.device, event.envelope
         clock = self.clocks.setdefault(device, {})
-        for replica, records in self.stamps.pop(envelope[1], {}).items():
+        for replica, records in self.stamps.pop(envelope.serial, {}).items():
             clock[replica] = max(records, clock.get(replica, 0))
         if device in self.replicas:
             has = self.has.setdefault(device, {})
-            for text in (part.strip() for part in carried(envelope) if isinstance(part, str)):
+            for text in (part.strip() for part in envelope.carried() if isinstance(part, str)):
                 possible = [text] if text in self.records else self.records - has.keys()
                 for record in sorted(new for new in possible if new in text and new not in has):
                     has[record] = clock[device] = len(has) + 1
-        elif is_a(envelope, "RecordAppendRspMessage"):
-            self.last_heard[device] = wording(field(envelope, "result"))
+        elif envelope.is_a("RecordAppendRspMessage"):
+            self.last_heard[device] = wording(envelope.field("result"))
 
-    def _answer(self, event: RawEvent) -> None:
-        server, envelope = event[2], event[3]
-        words, named = wording(field(envelope, "result")), field(envelope, "data")
-        waiting = self.open.get(envelope[3], [])
+    def _answer(self, event: Event) -> None:
+        server, envelope = event.device, event.envelope
+        words, named = wording(envelope.field("result")), envelope.field("data")
+        waiting = self.open.get(envelope.destination, [])
         possible = [asked for asked in waiting if named is None or str(named).strip() == asked[1]]
         if not possible or words == "fail":
             return
@@ -378,7 +372,8 @@ class Acknowledged(Replicas):
             client, record, _ = request = answer[0]
             event = self._told[answer]
             self.violated(
-                f"device {event[2]} tells client {client} ok for {in_one_line(record)}; {doubt}",
+                f"device {event.device} tells client {client} ok for "
+                f"{in_one_line(record)}; {doubt}",
                 self._asked[request],
                 event,
                 hint="count the confirmations before the answer; who must confirm?",
@@ -389,7 +384,7 @@ class Acknowledged(Replicas):
         """Return the answers that mean ok."""
         return [answer for answer in self.answers if answer[1] not in self.refusals]
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report an acknowledged record that is missing in a replica."""
         promises = self._promises()
         for answer in promises:
@@ -433,6 +428,6 @@ def chunks(server: Any) -> dict[Any, Any]:
     return attribute(server, "localchunks") or {}
 
 
-def is_heartbeat(event: RawEvent) -> bool:
+def is_heartbeat(event: Event) -> bool:
     """Return whether a message is the heartbeat of the template."""
-    return is_a(event[3], "HeartbeatMessage")
+    return event.envelope.is_a("HeartbeatMessage")

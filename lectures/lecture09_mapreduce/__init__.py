@@ -6,14 +6,13 @@ from collections.abc import Mapping, Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.usage_error import UsageError
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, UsageError
 from lectures.lecture09_mapreduce.picture import PICTURE
 
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:

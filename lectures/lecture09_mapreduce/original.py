@@ -14,13 +14,11 @@ from collections.abc import Container, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from emulators.course.earlier_templates import EarlierTemplates
-from emulators.trace.readers import attribute
+from emulators.api.lectures import EarlierTemplates, attribute, index_of
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
-    from emulators.grading.submission import Submission
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import Declared, RunView
+    from emulators.api.suites import Submission
     from lectures.lecture09_mapreduce.properties import Counts, WordCounts
 
 _FEW = 2
@@ -34,10 +32,9 @@ def with_few_seeds(submission: Submission) -> Submission:
 
 def size_of_job(submission: Submission) -> tuple[int, int]:
     """Return how many reducers a program has, and how many books its master deals out."""
-    from emulators.grading.coverage import Coverage
-    from emulators.grading.verdict import Failed
+    from emulators.api.suites import Failed
 
-    trial = replace(submission, coverage=Coverage())  # no run of the case
+    trial = submission.aside()
     try:
         run = next(iter(trial.runs(types=("sync",), devices=(9,), seeds=1, max_rounds=2)))
     except Failed:  # the case says so, if it is about that
@@ -57,12 +54,7 @@ def first_books(books: Sequence[str], dealt: Container[str]) -> Sequence[str]:
 
 def require_some_work(submission: Submission) -> None:
     """Raise `NotYetImplemented` for the template itself: a given shuffle earns nothing."""
-    from emulators.course.unfinished import UNTOUCHED, open_parts
-    from emulators.grading.verdict import NotYetImplemented
-
-    parts = open_parts(submission.file, submission.name_of(submission.algorithm))
-    if sum(UNTOUCHED in part for part in parts) > 1:
-        raise NotYetImplemented("; ".join(parts))
+    submission.require_work(untouched=1)
 
 
 def word_counts() -> type[WordCounts]:
@@ -92,20 +84,20 @@ def word_counts() -> type[WordCounts]:
         def books(self) -> list[str]:
             return [book for book in self.job if book in self.dealt or not self.dealt]
 
-        def _is_told_of_files(self, run: Simulation) -> bool:
-            clients = (device for device in run.devices if device._id == self.client)
+        def _is_told_of_files(self, run: RunView) -> bool:
+            clients = (device for device in run.devices if index_of(device) == self.client)
             return any(attribute(client, "result_files") is not None for client in clients)
 
-        def result_files(self, run: Simulation) -> list[str]:
+        def result_files(self, run: RunView) -> list[str]:
             if self._is_told_of_files(run):
                 return super().result_files(run)
             there = results_folder(self._results).glob("[!.]*")
             return [file.name for file in there if file.stat().st_mtime >= self._began]
 
-        def without_files(self, run: Simulation) -> Counts:
+        def without_files(self, run: RunView) -> Counts:
             if self._is_told_of_files(run):
                 return Counter()
-            reducers = (device for device in run.devices if device._id in self.reducers)
+            reducers = (device for device in run.devices if index_of(device) in self.reducers)
             return sum(map(in_memory, reducers), Counter())
 
     return OriginalWordCounts

@@ -5,41 +5,46 @@ from __future__ import annotations
 from collections.abc import Sequence, Sized
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, constant_of, keeps, kept, whole
+from emulators.api.lectures import Picture, peek
 
 if TYPE_CHECKING:
-    from emulators.Device import Device
+    from emulators.api.students import Device
 
 Marks = dict[str, Any]
 
 
 def _mapper(device: object) -> Marks:
-    done, left = whole(kept(device, "M_number_files")), kept(device, "M_files_to_process", SEVERAL)
-    stored = kept(device, "M_stored_results", dict) or {}
-    parts = map(stored.get, sorted(part for part in stored if whole(part) is not None))
+    done, left = (
+        peek.whole(peek.attribute(device, "M_number_files")),
+        peek.attribute(device, "M_files_to_process", peek.COLLECTIONS),
+    )
+    stored = peek.attribute(device, "M_stored_results", dict) or {}
+    parts = map(stored.get, sorted(part for part in stored if peek.whole(part) is not None))
     sizes = [str(len(words)) for words in parts if isinstance(words, Sized)]
     values = {} if done is None or left is None else {"books": f"{done} of {done + len(left)}"}
     return {"role": "mapper", "values": values | ({"words": " + ".join(sizes)} if sizes else {})}
 
 
 def _marks(device: object) -> Marks:
-    role = getattr(kept(device, "role"), "name", "")
+    role = getattr(peek.attribute(device, "role"), "name", "")
     if role == "MAPPER":
         return _mapper(device)
     if role == "REDUCER":
-        return {"role": "reducer", "values": {"part": whole(kept(device, "R_my_partition"))}}
-    finished = whole(kept(device, "number_finished_reducers"))
-    if finished is not None and (wanted := whole(kept(device, "number_partitions"))):
+        return {
+            "role": "reducer",
+            "values": {"part": peek.whole(peek.attribute(device, "R_my_partition"))},
+        }
+    finished = peek.whole(peek.attribute(device, "number_finished_reducers"))
+    if finished is not None and (wanted := peek.whole(peek.attribute(device, "number_partitions"))):
         return {"pips": {"results": (finished, wanted)}}
-    files = kept(device, "result_files", SEVERAL)
+    files = peek.attribute(device, "result_files", peek.COLLECTIONS)
     return {"values": {"result files": len(files)}} if files else {}
 
 
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     """Return places with client and master on top, mappers on the left, reducers on the right."""
-    workers = [at for at, device in enumerate(devices) if keeps(device, "M_stored_results")]
-    reducers = constant_of(devices[-1], "mapper_process_file", "NUMBER_OF_PARTITIONS") or 0
+    workers = [at for at, device in enumerate(devices) if peek.has(device, "M_stored_results")]
+    reducers = peek.constant(devices[-1], "mapper_process_file", "NUMBER_OF_PARTITIONS") or 0
     sides = workers[:-reducers], workers[-reducers:]
     if workers != [*range(2, len(devices))] or not all(0 < len(side) <= 3 for side in sides):
         return ()

@@ -10,21 +10,26 @@ from __future__ import annotations
 import json
 import re
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from functools import lru_cache
 from itertools import takewhile
 from pathlib import Path
 from string import punctuation
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import describe, devices
-from emulators.check.factories import Constants, PropertyFactory
-from emulators.check.property import CannotTell, Property, is_a, required, required_field
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import (
+    CannotTell,
+    Event,
+    Property,
+    PropertyFactory,
+    index_of,
+    required,
+    words,
+)
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 
 Counts = Counter[str]
@@ -125,7 +130,7 @@ class WordCounts(Property):
 
     name = "word_counts"
     sentence = "Every word of every book is counted, and counted once."
-    raw_events = True
+    events_only = True
 
     def __init__(
         self, books: str = "ex9data/books", results: str = "ex9data/results", exact: bool = True
@@ -141,23 +146,23 @@ class WordCounts(Property):
         self.mapping: set[int] = set()  # mappers that have sent nothing since their task
         self.reducing: set[int] = set()
         self.reducers: set[int] = set()  # those that have reported
-        self._reports: list[RawEvent] = []
+        self._reports: list[Event] = []
         self._unjudged = "no job was started"
         self._looked_at = ""
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note which books are to be counted, and who is at work."""
-        sender, envelope = event[2], event[3]
+        sender, envelope = event.device, event.envelope
         self.mapping.discard(sender)
-        if is_a(envelope, "ClientJobStartMessage"):
+        if envelope.is_a("ClientJobStartMessage"):
             self.client = sender
-            self.job = list(required_field(envelope, "filenames") or ())
-        elif is_a(envelope, "MapTaskMessage"):
-            self.dealt.update(required_field(envelope, "filenames") or ())
-            self.mapping.add(envelope[3])
-        elif is_a(envelope, "ReduceTaskMessage"):
-            self.reducing.add(envelope[3])
-        elif is_a(envelope, "ReducingDoneMessage"):
+            self.job = list(envelope.required("filenames") or ())
+        elif envelope.is_a("MapTaskMessage"):
+            self.dealt.update(envelope.required("filenames") or ())
+            self.mapping.add(envelope.destination)
+        elif envelope.is_a("ReduceTaskMessage"):
+            self.reducing.add(envelope.destination)
+        elif envelope.is_a("ReducingDoneMessage"):
             self.reducers.add(sender)
             self._reports.append(event)
 
@@ -165,17 +170,17 @@ class WordCounts(Property):
         """Return the books that have to be counted."""
         return self.job
 
-    def result_files(self, run: Simulation) -> list[str]:
+    def result_files(self, run: RunView) -> list[str]:
         """Return the names of the result files that the client has. Raises `Missing`."""
-        clients = (device for device in run.devices if device._id == self.client)
+        clients = (device for device in run.devices if index_of(device) == self.client)
         files = next((required(client, "result_files") for client in clients), None) or []
         return [*map(str, files)] if isinstance(files, (list, tuple, set, dict)) else [str(files)]
 
-    def without_files(self, run: Simulation) -> Counts:
+    def without_files(self, run: RunView) -> Counts:
         """Return the results of a job that has written no files. Here there are none."""
         return Counter()
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Compare the counts in the result files with an independent count."""
         if self.client is None:
             return
@@ -185,7 +190,7 @@ class WordCounts(Property):
             counted = self._counted(files) if files else self.without_files(run)
         except (OSError, ValueError) as error:
             self._report(
-                f"the results {', '.join(files)} cannot be read: {describe(error)}",
+                f"the results {', '.join(files)} cannot be read: {words.describe(error)}",
                 "write a word and its count on each line, and report the name of the file",
             )
             return
@@ -197,9 +202,11 @@ class WordCounts(Property):
     def what_is_open(self) -> str:
         """Return in words where a job without results has stopped."""
         if self.mapping:
-            return f"look at the mappers: nothing has come from {devices(self.mapping)}"
+            return f"look at the mappers: nothing has come from {words.devices(self.mapping)}"
         if late := self.reducing - self.reducers:
-            return f"look at the reducers: no ReducingDoneMessage has come from {devices(late)}"
+            return (
+                f"look at the reducers: no ReducingDoneMessage has come from {words.devices(late)}"
+            )
         if self.reducing:
             return "look at master and client: every reducer has reported"
         return "look at the master: it has given no reducer a task"
@@ -273,7 +280,7 @@ class WordCounts(Property):
 def with_folders(kind: type[WordCounts]) -> PropertyFactory:
     """Return a factory that tells the property the folders of the exercise."""
 
-    def make(constants: Constants) -> Property:
+    def make(constants: Mapping[str, Any]) -> Property:
         named = {"books": constants.get("BOOKS_FOLDER"), "results": constants.get("RESULTS_FOLDER")}
         folders = {name: folder for name, folder in named.items() if isinstance(folder, str)}
         return kind(exact=True, **folders)

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
+from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
 from lectures.lecture10_blockchain import signatures  # noqa: F401  (so that students get it)
 from lectures.lecture10_blockchain.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:

@@ -11,8 +11,7 @@ from collections.abc import Callable, Iterator
 from itertools import count
 from typing import Any
 
-from emulators.check.property import parts
-from emulators.network.byzantine import Liar
+from emulators.api.lectures import Liar, parts
 from lectures.lecture10_blockchain.properties import transactions
 
 Block = Any

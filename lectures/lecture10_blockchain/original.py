@@ -21,16 +21,13 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.check.property import is_a
-from emulators.course.earlier_templates import EarlierTemplates
-from emulators.kernel.time_units import ROUND
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import ROUND, EarlierTemplates, Event, index_of
 from lectures.lecture10_blockchain import properties as ours
 from lectures.lecture10_blockchain.properties import Attacking, Chain, chain_in, hash_of
 
 if TYPE_CHECKING:
-    from emulators.grading import Submission
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
+    from emulators.api.suites import Submission
 
 HEEDED = 5 * ROUND
 """After this time a miner has heeded what it was shown."""
@@ -117,15 +114,21 @@ def _begins(chain: Hashes, beginning: Hashes) -> bool:
 class _Mail:
     """The chains that the devices of a run have sent and received."""
 
-    def __init__(self, events: Iterable[RawEvent], run: Simulation) -> None:
-        self._miners = {miner._id: miner for miner in ours.miners_of(run)}
+    def __init__(self, events: Iterable[Event], run: RunView) -> None:
+        self._miners = {index_of(miner): miner for miner in ours.miners_of(run)}
         self._zeros = ours.difficulty(run)
         self._chains: dict[Hashes, Chain] = {}
         self._letters: dict[int, list[Letter]] = {index: [] for index in self._miners}
         for event in events:
-            if event[2] in self._miners and is_a(event[3], "BlockchainMessage"):
-                is_sent = event[0] == "send"
-                self._note(event[2], event[1], is_sent, event[3][2 + is_sent], chain_in(event))
+            if event.device in self._miners and event.envelope.is_a("BlockchainMessage"):
+                is_sent = event.kind == "send"
+                self._note(
+                    event.device,
+                    event.time,
+                    is_sent,
+                    event.envelope.destination if is_sent else event.envelope.sender,
+                    chain_in(event),
+                )
         for index, miner in self._miners.items():  # what it ends with counts as its last word
             last = max((letter.time for letter in self._letters[index]), default=0)
             self._note(index, last, True, None, ours.chain_of(miner))
@@ -236,7 +239,7 @@ def attackers(submission: Submission, devices: int) -> dict[int, Sign]:
     There is none unless another miner shows no sign in any run, and gives up blocks of its own for
     a longer chain: the program can do what the attackers refuse.
     """
-    from emulators.grading.graded_run import graded_run
+    from emulators.api.suites import graded_run
 
     whole = replace(submission, seeds=None, first=1, in_turns=False)
     options = limited(whole, devices=(devices,), seeds=_SURVEY // 2)
@@ -279,28 +282,28 @@ class _SparesAttackers(ours.OfMiners):
 
     def __init__(self, *options: Any) -> None:
         super().__init__(*options)
-        self._letters: list[RawEvent] = []
+        self._letters: list[Event] = []
         self._attackers: dict[int, str] = {}
 
-    def _keep(self, event: RawEvent) -> None:
-        if len(self._letters) < self._MOST_LETTERS and event[2] % 2 == 0:
-            self._letters += [event] * is_a(event[3], "BlockchainMessage")
+    def _keep(self, event: Event) -> None:
+        if len(self._letters) < self._MOST_LETTERS and event.device % 2 == 0:
+            self._letters += [event] * event.envelope.is_a("BlockchainMessage")
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Keep a chain that a miner sends."""
         getattr(super(), "on_send", bool)(event)
         self._keep(event)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Keep a chain that a miner receives."""
         super().on_receive(event)
         self._keep(event)
 
-    def excused(self, run: Simulation) -> dict[int, str]:
+    def excused(self, run: RunView) -> dict[int, str]:
         """Return the miners that are not judged, those that were seen to attack too."""
         return self._attackers | super().excused(run)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Judge all miners; after a violation, judge once more without those that attack."""
         super().end(run)
         if self.violation is not None:
@@ -330,7 +333,7 @@ class NoTransactionLost(_SparesAttackers, ours.NoTransactionLost):
     def __init__(self) -> None:
         super().__init__(True)
 
-    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+    def judge(self, run: RunView, found: dict[int, Chain]) -> None:
         """Judge the transactions, unless no miner takes any: so it is in the first edition."""
         mined = (str(text) for chain in found.values() for text in ours.transactions(chain))
         if self.sent and not self.sent.keys() & {*mined, *self.mined, *self.waiting(run)}:

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import kept, size_of
+from emulators.api.lectures import Picture, peek
 
 _DIGITS = 4
 """So much of its hash names a block."""
@@ -14,15 +13,15 @@ _MOST_IN_A_TABLE = 12
 
 
 def _places(devices: Sequence[object]) -> Sequence[tuple[float, float]]:
-    from emulators.course.layout import column
+    from emulators.api.lectures import layout
 
-    return column(devices) if len(devices) <= _MOST_IN_A_TABLE else ()
+    return layout.column(devices) if len(devices) <= _MOST_IN_A_TABLE else ()
 
 
 def _partners(device: object) -> Sequence[int]:
     """Return the miner of a client; a miner deals with all miners, which have the even indices."""
-    miner = kept(device, "my_miner", int)
-    return range(0, size_of(device), 2) if miner is None else [miner]
+    miner = peek.attribute(device, "my_miner", int)
+    return range(0, peek.number_of_devices(device), 2) if miner is None else [miner]
 
 
 def _chain(holder: object) -> Sequence[tuple[str, str]]:
@@ -33,11 +32,13 @@ def _chain(holder: object) -> Sequence[tuple[str, str]]:
 
 
 def _marks(device: object) -> dict[str, Any]:
-    pool = kept(kept(device, "blockchain"), "unconfirmed_transactions", (list, set))
+    pool = peek.attribute(
+        peek.attribute(device, "blockchain"), "unconfirmed_transactions", (list, set)
+    )
     if pool is not None:
         names = [name[:_DIGITS] for name, _ in _chain(device)]
         return {"cells": {"chain": names} if names else None, "values": {"pool": len(pool)}}
-    confirmed, sent = kept(device, "confirmed", int), kept(device, "sent", list)
+    confirmed, sent = peek.attribute(device, "confirmed", int), peek.attribute(device, "sent", list)
     if confirmed is not None and sent:
         return {"pips": {"confirmed": (confirmed, len(sent))}}
     return {}

@@ -12,13 +12,19 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.property import Missing, Property, attribute, is_a, required, required_field
-from emulators.kernel.time_units import ROUND
-from emulators.network.byzantine import Liar
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import (
+    ROUND,
+    Event,
+    Liar,
+    Missing,
+    Property,
+    attribute,
+    index_of,
+    required,
+)
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 Chain = Sequence[Any]
 ATTACKER = "BlockchainAttacker"
@@ -40,7 +46,7 @@ def counted(number: int, noun: str) -> str:
     return f"{number:,} {noun}{'s' * (number != 1)}"
 
 
-def miners_of(run: Simulation) -> list[Any]:
+def miners_of(run: RunView) -> list[Any]:
     """Return the devices that have a chain. Raises `Missing` if there is none."""
     miners = [device for device in run.devices if attribute(device, "blockchain") is not None]
     if not miners:
@@ -60,38 +66,42 @@ def chain_of(miner: Any) -> Chain:
     return chain
 
 
-def _byzantine(run: Simulation) -> Mapping[int, Liar]:
-    liars: Mapping[int, Liar] = getattr(getattr(run, "fault_injector", None), "liars", {})
+def _byzantine(run: RunView) -> Mapping[int, Liar]:
+    liars: Mapping[int, Liar] = getattr(run, "behaviours", {})
     return liars
 
 
-def _liars(run: Simulation) -> set[int]:
+def _liars(run: RunView) -> set[int]:
     return set(getattr(run, "liars", ()))
 
 
-def exempt_miners(run: Simulation) -> dict[int, str]:
+def exempt_miners(run: RunView) -> dict[int, str]:
     """Return the miners that need not keep the rules, each with the reason."""
     exempt = dict(getattr(run, "exempted", {}))  # a graded run knows what its properties found
     byzantine, liars = _byzantine(run), _liars(run)
     for miner in miners_of(run):
         if any(base.__name__ == ATTACKER for base in type(miner).__mro__):
-            exempt[miner._id] = f"it is a {ATTACKER}"
-        elif miner._id in liars:
-            exempt[miner._id] = "it lies"
-        elif isinstance(mark := byzantine.get(miner._id), Attacking):
-            exempt[miner._id] = mark.reason
+            exempt[index_of(miner)] = f"it is a {ATTACKER}"
+        elif index_of(miner) in liars:
+            exempt[index_of(miner)] = "it lies"
+        elif isinstance(mark := byzantine.get(index_of(miner)), Attacking):
+            exempt[index_of(miner)] = mark.reason
     return exempt
 
 
-def chains(run: Simulation) -> dict[int, Chain]:
+def chains(run: RunView) -> dict[int, Chain]:
     """Return the chain of each miner that is not exempt."""
     exempt = exempt_miners(run)
-    return {miner._id: chain_of(miner) for miner in miners_of(run) if miner._id not in exempt}
+    return {
+        index_of(miner): chain_of(miner)
+        for miner in miners_of(run)
+        if index_of(miner) not in exempt
+    }
 
 
-def chain_in(event: RawEvent) -> Chain:
+def chain_in(event: Event) -> Chain:
     """Return the blocks in a BlockchainMessage, which may carry them in a whole Blockchain."""
-    found = required_field(event[3], "chain")
+    found = event.envelope.required("chain")
     blocks = getattr(found, "chain", found)
     return blocks if isinstance(blocks, (list, tuple)) else ()
 
@@ -106,7 +116,7 @@ def transactions(chain: Chain) -> list[Any]:
     return [found for block in chain for found in getattr(block, "transactions", ())]
 
 
-def difficulty(run: Simulation) -> int:
+def difficulty(run: RunView) -> int:
     """Return how many zeros a valid proof of work begins with."""
     return int(_of_blockchain(miners_of(run)[0], "difficulty"))
 
@@ -143,56 +153,57 @@ class OfMiners(Property):
     may not have heeded.
     """
 
-    raw_events = True
+    events_only = True
+    clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
         self.crashed: set[int] = set()
-        self._latest: dict[int, list[RawEvent]] = {}
+        self._latest: dict[int, list[Event]] = {}
         self._ended: dict[int, int] = {}
         self._exempt: dict[int, str] = {}
         self._looked_at = ""
         self._idle = ""
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note a device that owes nothing any more."""
-        self.crashed.add(event[2])
+        self.crashed.add(event.device)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Store the messages that a device receives at the same time."""
-        latest = self._latest.setdefault(event[2], [])
-        if latest and latest[-1][1] != event[1]:
+        latest = self._latest.setdefault(event.device, [])
+        if latest and latest[-1][1] != event.time:
             latest.clear()
         latest.append(event)
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: Event) -> None:
         """Note when a device has ended."""
-        self._ended[event[2]] = event[1]
+        self._ended[event.device] = event.time
 
-    def last_moment(self, run: Simulation, device: int) -> int | None:
+    def last_moment(self, run: RunView, device: int) -> int | None:
         """Return the time at which a device has ended or was stopped."""
-        return run.scheduler.now if device in run.standing else self._ended.get(device)
+        return run.time if device in run.standing else self._ended.get(device)
 
-    def came_last(self, run: Simulation, device: int) -> list[RawEvent]:
+    def came_last(self, run: RunView, device: int) -> list[Event]:
         """Return the messages that a device received in its last moment."""
         moment = self.last_moment(run, device)
-        return [event for event in self._latest.get(device, []) if event[1] == moment]
+        return [event for event in self._latest.get(device, []) if event.time == moment]
 
-    def excused(self, run: Simulation) -> dict[int, str]:
+    def excused(self, run: RunView) -> dict[int, str]:
         """Return the miners that are not judged, each with the reason."""
         crashed = {index: "it has crashed" for index in self.crashed if index % 2 == 0}
         return crashed | exempt_miners(run)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Judge the chains of the miners that are not exempt."""
         self._exempt = self.excused(run)
-        judged = (miner for miner in miners_of(run) if miner._id not in self._exempt)
-        if found := {miner._id: chain_of(miner) for miner in judged}:
+        judged = (miner for miner in miners_of(run) if index_of(miner) not in self._exempt)
+        if found := {index_of(miner): chain_of(miner) for miner in judged}:
             self.judge(run, found)
         else:
             self._idle = "no honest miner is left"
 
-    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+    def judge(self, run: RunView, found: dict[int, Chain]) -> None:
         """Report what is wrong with the chains of the honest miners; note what was looked at."""
         raise NotImplementedError
 
@@ -215,7 +226,7 @@ class ValidChains(OfMiners):
     name = "valid_chains"
     sentence = "Every chain begins with the genesis block, and each block has its proof of work."
 
-    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+    def judge(self, run: RunView, found: dict[int, Chain]) -> None:
         """Check the chain of each miner, and report the first invalid block."""
         zeros = difficulty(run)
         for miner, chain in found.items():
@@ -234,17 +245,17 @@ class AlwaysValid(ValidChains):
 
     def __init__(self) -> None:
         super().__init__()
-        self._sent: list[RawEvent] = []
+        self._sent: list[Event] = []
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Keep a chain that is sent."""
-        if is_a(event[3], "BlockchainMessage") and len(self._sent) < _MOST_EVENTS:
+        if event.envelope.is_a("BlockchainMessage") and len(self._sent) < _MOST_EVENTS:
             self._sent.append(event)
 
-    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+    def judge(self, run: RunView, found: dict[int, Chain]) -> None:
         """Check what each miner has sent, if a liar may have made it, and then what it has."""
         zeros, sent = difficulty(run), self._sent if _liars(run) else []
-        held = [(event[2], chain_in(event), [event]) for event in sent if event[2] in found]
+        held = [(event.device, chain_in(event), [event]) for event in sent if event.device in found]
         genesis = next((hash_of(chain[0]) for _, chain, _ in held if chain), "")
         for miner, chain, events in (*held, *((*pair, []) for pair in found.items())):
             if chain and (wrong := flaw(chain, zeros, genesis)):
@@ -270,38 +281,42 @@ class CommonPrefix(OfMiners):
         self._unsettled = unsettled
         self.unheeded: Counter[Any] = Counter()
         self._shown: dict[tuple[int, str], dict[int, int]] = {}  # by whom first, and when
-        self._events: dict[tuple[int, str], RawEvent] = {}
+        self._events: dict[tuple[int, str], Event] = {}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a message in transit."""
-        self.unheeded[event[3][3]] += 1
+        self.unheeded[event.envelope.destination] += 1
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: Event) -> None:
         """Note one more message in transit."""
         self.on_send(event)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note that a message has arrived, and when a chain was first shown to a miner."""
         super().on_receive(event)
-        self.unheeded[event[2]] -= 1
-        if event[2] % 2 == 0 and is_a(event[3], "BlockchainMessage") and (chain := chain_in(event)):
-            key = event[2], hash_of(chain[-1])
-            self._shown.setdefault(key, {}).setdefault(event[3][2], event[1])
+        self.unheeded[event.device] -= 1
+        if (
+            event.device % 2 == 0
+            and event.envelope.is_a("BlockchainMessage")
+            and (chain := chain_in(event))
+        ):
+            key = event.device, hash_of(chain[-1])
+            self._shown.setdefault(key, {}).setdefault(event.envelope.sender, event.time)
             if len(self._events) < _MOST_EVENTS:
                 self._events.setdefault(key, event)
 
-    def showing(self, *pairs: tuple[int, Chain]) -> list[RawEvent]:
+    def showing(self, *pairs: tuple[int, Chain]) -> list[Event]:
         """Return the messages that have shown these chains to these miners."""
         events = (self._events.get((miner, hash_of(chain[-1]))) for miner, chain in pairs)
-        return sorted(filter(None, events), key=lambda event: event[1])
+        return sorted(filter(None, events), key=lambda event: event.time)
 
-    def shown_at(self, run: Simulation, miner: int, chain: Chain) -> int | None:
+    def shown_at(self, run: RunView, miner: int, chain: Chain) -> int | None:
         """Return when a miner was first shown a chain, if that was before its last moment."""
         times, liars = self._shown.get((miner, hash_of(chain[-1])), {}), _liars(run)
         time = min((times[sender] for sender in times if sender not in liars), default=None)
         return None if time == self.last_moment(run, miner) else time
 
-    def informed(self, run: Simulation, found: dict[int, Chain]) -> dict[int, Chain]:
+    def informed(self, run: RunView, found: dict[int, Chain]) -> dict[int, Chain]:
         """Return the chains of the miners that have heeded all that was sent to them."""
         return {
             miner: chain
@@ -309,7 +324,7 @@ class CommonPrefix(OfMiners):
             if self.unheeded[miner] <= 0 and len(self.came_last(run, miner)) <= 1
         }
 
-    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+    def judge(self, run: RunView, found: dict[int, Chain]) -> None:
         """Compare all chains with the longest, and report one that differs too early."""
         informed = self.informed(run, _valid(run, found))
         open_blocks = self._unsettled if run.standing else 0
@@ -346,7 +361,7 @@ class OneChain(CommonPrefix):
 
     sentence = "In the end the miners have one chain; who has left early has its beginning."
 
-    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+    def judge(self, run: RunView, found: dict[int, Chain]) -> None:
         """Report a fork, or else a tie that nothing will break."""
         super().judge(run, found)
         resting = dict(self._resting(run, _valid(run, found)))
@@ -365,24 +380,24 @@ class OneChain(CommonPrefix):
                     )
                     return
 
-    def _resting(self, run: Simulation, found: dict[int, Chain]) -> Iterator[tuple[int, Chain]]:
+    def _resting(self, run: RunView, found: dict[int, Chain]) -> Iterator[tuple[int, Chain]]:
         """Return the miners that wait for no news and will find no more blocks."""
         for miner in miners_of(run):
-            index = miner._id
+            index = index_of(miner)
             is_over = index not in run.standing
             is_idle = is_over or not _of_blockchain(miner, "unconfirmed_transactions")
             if found.get(index) and is_idle:
                 yield index, found[index]
 
-    def _keeps(self, run: Simulation, miner: int, other: Chain) -> bool:
+    def _keeps(self, run: RunView, miner: int, other: Chain) -> bool:
         """Return whether a miner has seen another chain, and has had the time to give way."""
         since = self.shown_at(run, miner, other)
         if since is None or miner not in run.standing:
             return since is not None
-        return bool(run.scheduler.now - since > _PATIENCE * 2 ** difficulty(run) * ROUND)
+        return bool(run.time - since > _PATIENCE * 2 ** difficulty(run) * ROUND)
 
 
-def _valid(run: Simulation, found: dict[int, Chain]) -> dict[int, Chain]:
+def _valid(run: RunView, found: dict[int, Chain]) -> dict[int, Chain]:
     """Return the chains without a flaw: nobody has to agree with another one."""
     zeros = difficulty(run)
     return {miner: chain for miner, chain in found.items() if not flaw(chain, zeros)}
@@ -406,31 +421,34 @@ class LongestChain(OfMiners):
     def __init__(self) -> None:
         super().__init__()
         self.longest: dict[int, int] = {}
-        self._shown: dict[int, list[RawEvent]] = {}
+        self._shown: dict[int, list[Event]] = {}
         self._received: Counter[int] = Counter()
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note a message that contains a longer chain than all before."""
-        if not is_a(event[3], "BlockchainMessage"):
+        if not event.envelope.is_a("BlockchainMessage"):
             return
         length = len(chain_in(event))
-        self._received[event[2]] += 1
-        if length > self.longest.get(event[2], 0):
-            self.longest[event[2]] = length
-            self._shown.setdefault(event[2], []).append(event)
+        self._received[event.device] += 1
+        if length > self.longest.get(event.device, 0):
+            self.longest[event.device] = length
+            self._shown.setdefault(event.device, []).append(event)
 
-    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+    def judge(self, run: RunView, found: dict[int, Chain]) -> None:
         """Report a miner whose chain is shorter than one that it received."""
         zeros, liars = difficulty(run), _liars(run)
         for miner, chain in found.items():
             genesis = hash_of(chain[0]) if chain else ""
             for event in reversed(self._shown.get(miner, [])):
                 shown = chain_in(event)
-                counts = event[1] != self.last_moment(run, miner) and event[3][2] not in liars
+                counts = (
+                    event.time != self.last_moment(run, miner)
+                    and event.envelope.sender not in liars
+                )
                 if counts and len(shown) > len(chain) and not flaw(shown, zeros, genesis):
                     self.violated(
                         f"miner {miner} ends with {counted(len(chain), 'block')}, and was shown a "
-                        f"valid chain of {len(shown)} by device {event[3][2]}",
+                        f"valid chain of {len(shown)} by device {event.envelope.sender}",
                         event,
                         hint="a longer valid chain takes the place of one's own",
                     )
@@ -458,45 +476,45 @@ class NoTransactionLost(OfMiners):
         self.mined: set[str] = set()
         self.sent: Counter[str] = Counter()
         self.on_links: Counter[str] = Counter()
-        self._events: dict[str, RawEvent] = {}
+        self._events: dict[str, Event] = {}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a transaction that a client sends."""
-        if is_a(event[3], "TransactionMessage"):
+        if event.envelope.is_a("TransactionMessage"):
             text = _text(event)
             self.sent[text] += 1
             self.on_links[text] += 1
             self._events.setdefault(text, event)
-        elif self._dropped_with_blocks and is_a(event[3], "BlockchainMessage"):
+        elif self._dropped_with_blocks and event.envelope.is_a("BlockchainMessage"):
             self.mined.update(map(str, transactions(chain_in(event))))
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: Event) -> None:
         """Note a transaction that the network sends once more."""
         self.on_send(event)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note that a transaction has arrived at a miner."""
         super().on_receive(event)
-        if is_a(event[3], "TransactionMessage"):
+        if event.envelope.is_a("TransactionMessage"):
             self.on_links[_text(event)] -= 1
 
-    def waiting(self, run: Simulation) -> set[str]:
+    def waiting(self, run: RunView) -> set[str]:
         """Return the transactions in the pools of the miners."""
         pools = (_of_blockchain(miner, "unconfirmed_transactions") for miner in miners_of(run))
         return {str(transaction) for pool in pools for transaction in pool}
 
-    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+    def judge(self, run: RunView, found: dict[int, Chain]) -> None:
         """Count each transaction in chains and pools; report one that is missing or doubled."""
         counts: Counter[str] = Counter()
         for chain in found.values():
             counts |= Counter(map(str, transactions(chain)))
         last = (event for miner in found for event in self.came_last(run, miner))
-        unheeded = {_text(event) for event in last if is_a(event[3], "TransactionMessage")}
+        unheeded = {_text(event) for event in last if event.envelope.is_a("TransactionMessage")}
         elsewhere, liars = self.waiting(run) | self.mined | unheeded, _liars(run)
         owed = {
             text: event
             for text, event in sorted(self._events.items())
-            if event[3][3] not in self._exempt and event[2] not in liars
+            if event.envelope.destination not in self._exempt and event.device not in liars
         }
         for text, sent in owed.items():
             if counts[text] > self.sent[text] and not any(liar % 2 == 0 for liar in liars):
@@ -511,7 +529,8 @@ class NoTransactionLost(OfMiners):
                 self.violated(
                     f"the transaction {text!r} is neither in the chain nor in the pool of a miner",
                     sent,
-                    hint=f"miner {sent[3][3]} has received it. Whoever takes another chain keeps "
+                    hint=f"miner {sent.envelope.destination} has received it. Whoever takes "
+                    "another chain keeps "
                     "what that one lacks, from its pool and from the blocks that it drops",
                 )
         mined = sum(min(counts[text], self.sent[text]) for text in owed)
@@ -528,30 +547,36 @@ class MiningEnds(OfMiners):
 
     def __init__(self) -> None:
         super().__init__()
-        self._sent: list[RawEvent] = []
+        self._sent: list[Event] = []
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Keep a transaction that a miner receives."""
-        if is_a(event[3], "TransactionMessage"):
+        if event.envelope.is_a("TransactionMessage"):
             self._sent.append(event)
 
-    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+    def judge(self, run: RunView, found: dict[int, Chain]) -> None:
         """Report a transaction that has waited for much longer than a block takes."""
         mined = {
             str(transaction) for chain in found.values() for transaction in transactions(chain)
         }
-        long_ago = run.scheduler.now - _PATIENCE * 2 ** difficulty(run) * ROUND
+        long_ago = run.time - _PATIENCE * 2 ** difficulty(run) * ROUND
         for event in self._sent:
-            is_waiting = event[2] in found and event[2] in run.standing and event[1] < long_ago
-            if is_waiting and _text(event) not in mined and event[3][2] not in _liars(run):
+            is_waiting = (
+                event.device in found and event.device in run.standing and event.time < long_ago
+            )
+            if (
+                is_waiting
+                and _text(event) not in mined
+                and event.envelope.sender not in _liars(run)
+            ):
                 self.violated(
                     f"the transaction {_text(event)!r} is in no chain",
                     event,
-                    hint=f"miner {event[2]} does not end: why does it not mine this one?",
+                    hint=f"miner {event.device} does not end: why does it not mine this one?",
                 )
         self._idle = "" if mined else "no transaction is in a block"
         self._looked_at = f"{counted(len(mined), 'transaction')} in a chain"
 
 
-def _text(event: RawEvent) -> str:
-    return str(required_field(event[3], "transaction"))
+def _text(event: Event) -> str:
+    return str(event.envelope.required("transaction"))

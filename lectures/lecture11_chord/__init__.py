@@ -6,12 +6,19 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.base.usage_error import UsageError
-from emulators.course import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
+from emulators.api.lectures import (
+    Algorithm,
+    Assumptions,
+    Lecture,
+    Limits,
+    Measure,
+    MeasuredRun,
+    UsageError,
+)
 from lectures.lecture11_chord.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 ADDRESS_BITS = 4096

@@ -9,16 +9,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.property import attribute, is_a
-from emulators.course.earlier_templates import EarlierTemplates
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import EarlierTemplates, Event, attribute, index_of
 from lectures.lecture11_chord import properties as ours
 from lectures.lecture11_chord.properties import Ended, Node, pairs_in
 
 if TYPE_CHECKING:
-    from emulators.grading import Submission
-    from emulators.grading.graded_run import GradedRun
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
+    from emulators.api.suites import GradedRun, Submission
 
 _USUAL = 10
 """The number of devices in the text of the original course."""
@@ -47,7 +44,7 @@ def saved_guids(device: Any, ended: Ended) -> list[Any]:
     for pairs in map(pairs_in, vars(device).values()):
         if pairs and sorted(repr(data) for _, data in pairs) == texts:
             return [guid for guid, _ in pairs]
-    return ended.get(device._id, [])[: len(guids)]
+    return ended.get(index_of(device), [])[: len(guids)]
 
 
 class KeysAtOwners(ours.KeysAtOwners):
@@ -57,9 +54,9 @@ class KeysAtOwners(ours.KeysAtOwners):
         """Return the guids of the data that a device stores, or must have stored."""
         return saved_guids(device, self.ended)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report also a node that keeps what it has passed on."""
-        amounts = {device._id: len(saved(device)) for device in run.devices}
+        amounts = {index_of(device): len(saved(device)) for device in run.devices}
         for node in () if any(amounts.values()) else ours.members(run):
             ours.saved(node)  # is there a saved_data at all?
         super().end(run)
@@ -87,12 +84,12 @@ class DataFound(ours.DataFound):
 
     is_answered = False
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note a response."""
         super().on_receive(event)
-        self.is_answered |= is_a(event[3], "GetRspMessage")
+        self.is_answered |= event.envelope.is_a("GetRspMessage")
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report requests without a correct response, if there are responses."""
         if self.is_answered:
             super().end(run)
@@ -102,7 +99,7 @@ class DataFound(ours.DataFound):
 
 def device_1_joins(run: GradedRun) -> str | None:
     """Device 1 has a place in the ring."""
-    from emulators.grading.verdict import NotYetImplemented
+    from emulators.api.suites import NotYetImplemented
 
     if attribute(run.devices[1], "routing_data") is not None:
         return None
@@ -113,7 +110,7 @@ def device_1_joins(run: GradedRun) -> str | None:
 
 def fitted(submission: Submission, alone: Mapping[str, Any], **options: Any) -> dict[str, Any]:
     """Return the options of runs that suit the client; in those of `alone`, device 1 is down."""
-    from emulators.grading.verdict import NotPassed
+    from emulators.api.suites import NotPassed
 
     def of_client(**brief: Any) -> list[Any] | None:
         runs = submission.runs(devices=(_USUAL,), seeds=1, **brief, **alone)
@@ -121,15 +118,15 @@ def fitted(submission: Submission, alone: Mapping[str, Any], **options: Any) -> 
             sent = next(iter(runs)).trace.of("send")
         except NotPassed:  # the case says so, if it is about that
             return None
-        return [event.subject for event in sent if event.device == 0]
+        return [event.envelope for event in sent if event.device == 0]
 
     if submission.needs_devices(_USUAL, few=4):
         options["devices"] = [max(_USUAL, size) for size in options["devices"]]
     at_once = of_client(types=("sync",), max_rounds=1) or ()
-    if {sent[3] for sent in at_once if not is_a(sent, "PutMessage")} >= {*range(2, _USUAL)}:
+    if {sent.destination for sent in at_once if not sent.is_a("PutMessage")} >= {*range(2, _USUAL)}:
         options["types"] = ("async",)  # the client ends the run too soon to let rounds pass
     ever = of_client(types=("async",), max_time=60)
-    if ever is not None and not any(is_a(sent, "PutMessage") for sent in ever):
+    if ever is not None and not any(sent.is_a("PutMessage") for sent in ever):
         options.pop("network", None)  # the client waits until device 1 has joined
     return options
 

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import constant_of, index_of, kept
+from emulators.api.lectures import Picture, peek
 
 
 def _address(device: object) -> int | None:
@@ -15,7 +14,9 @@ def _address(device: object) -> int | None:
 
 def _addresses(device: object) -> int:
     """Return the size of the ring, by the `address_size` in the file of the routing data."""
-    return 1 << (constant_of(kept(device, "routing_data"), "__init__", "address_size") or 6)
+    return 1 << (
+        peek.constant(peek.attribute(device, "routing_data"), "__init__", "address_size") or 6
+    )
 
 
 def _fingers(device: object) -> list[int] | None:
@@ -27,13 +28,13 @@ def _fingers(device: object) -> list[int] | None:
 
 
 def _marks(device: object) -> dict[str, Any]:
-    stored, found = kept(device, "stored", dict), kept(device, "found", dict)
+    stored, found = peek.attribute(device, "stored", dict), peek.attribute(device, "found", dict)
     if stored and found:
         return {"pips": {"found": (len(found), len(stored))}}
-    if kept(device, "connected") is False and _address(device) is None:
+    if peek.attribute(device, "connected") is False and _address(device) is None:
         return {"role": "not in the ring"}
-    fingers = [finger for finger in _fingers(device) or () if finger != index_of(device)]
-    keys = _keys(kept(device, "saved_data"))
+    fingers = [finger for finger in _fingers(device) or () if finger != peek.index(device)]
+    keys = _keys(peek.attribute(device, "saved_data"))
     return {**keys, "points": {"fingers": fingers} if fingers else None}
 
 

@@ -9,14 +9,20 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.describe_violations import listed
-from emulators.check.factories import PropertyFactory
-from emulators.check.property import Missing, Property, attribute, is_a, required, required_field
-from emulators.kernel.time_units import ROUND
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import (
+    ROUND,
+    Event,
+    Missing,
+    Property,
+    PropertyFactory,
+    attribute,
+    index_of,
+    required,
+    words,
+)
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 Node = tuple[int, int]
 """A member of the ring: index of the device and chord id."""
@@ -25,7 +31,7 @@ _PATIENCE = 10 * ROUND
 """So long the client waits for an answer, for each device of the network."""
 
 
-def members(run: Simulation) -> list[Any]:
+def members(run: RunView) -> list[Any]:
     """Return the devices that have a place in the ring. Raises `Missing` if there is none."""
     found = [device for device in run.devices if attribute(device, "routing_data") is not None]
     if not found:
@@ -37,9 +43,9 @@ def _known(device: Any, name: str) -> Any:
     return required(attribute(device, "routing_data"), name)
 
 
-def ring_of(run: Simulation) -> list[Node]:
+def ring_of(run: RunView) -> list[Node]:
     """Return the nodes of the ring in the order of their ids."""
-    nodes = [(device._id, _known(device, "chord_id")) for device in members(run)]
+    nodes = [(index_of(device), _known(device, "chord_id")) for device in members(run)]
     return sorted((node for node in nodes if isinstance(node[1], int)), key=lambda node: node[1])
 
 
@@ -100,7 +106,8 @@ class Chord(Property):
     In a run that a limit has stopped, what the client still waits for may yet come.
     """
 
-    raw_events = True
+    events_only = True
+    clock_optional = True
 
     def __init__(self, bits: int = 6, client: int = 0) -> None:
         super().__init__()
@@ -122,20 +129,20 @@ class Chord(Property):
 
         return PropertyFactory(cls, make)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note when a JOIN begins, and that it is over."""
-        if is_a(event[3], "StartJoinMessage") and event[2] != self._client:
-            self._join_began = event[1]
-        elif is_a(event[3], "JoinDoneMessage"):
+        if event.envelope.is_a("StartJoinMessage") and event.device != self._client:
+            self._join_began = event.time
+        elif event.envelope.is_a("JoinDoneMessage"):
             self._join_began = None
 
-    def may_come(self, run: Simulation, since: int | None) -> bool:
+    def may_come(self, run: RunView, since: int | None) -> bool:
         """Return whether the run was stopped while the client could still hope for an answer."""
         if since is None or self._client not in run.standing or run.deadlocked:
             return False
-        return bool(run.scheduler.now - since <= _PATIENCE * self.number_of_devices)
+        return bool(run.time - since <= _PATIENCE * self.number_of_devices)
 
-    def ring(self, run: Simulation) -> list[Node]:
+    def ring(self, run: RunView) -> list[Node]:
         """Return the ring. Raises `Missing` if the size of its circle is not known."""
         ring = ring_of(run)
         if not self._is_sized and len(_known(members(run)[-1], "finger_table")) != self._bits:
@@ -169,38 +176,38 @@ class KeysAtOwners(Chord):
         self.put: dict[Any, int] = {}
         self.on_links: dict[int, int] = {}
         self.ended: Ended = {}
-        self._events: dict[int, RawEvent] = {}
+        self._events: dict[int, Event] = {}
         self._ways: dict[int, tuple[int, ...]] = {}
 
     def guids_at(self, device: Any) -> list[Any]:
         """Return the guids of the data that a device stores."""
         return saved_guids(device, self.ended)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a key that is stored."""
-        if is_a(event[3], "PutMessage"):
-            guid = required_field(event[3], "guid")
-            self.put[guid] = self.put.get(guid, 0) + (event[2] == self._client)
+        if event.envelope.is_a("PutMessage"):
+            guid = event.envelope.required("guid")
+            self.put[guid] = self.put.get(guid, 0) + (event.device == self._client)
             self.on_links[guid] = self.on_links.get(guid, 0) + 1
-            note_put(self.ended, event[2], guid, sent=True)
+            note_put(self.ended, event.device, guid, sent=True)
             self._events[guid] = event
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note that a PUT request has arrived at the next node."""
         super().on_receive(event)
-        if is_a(event[3], "PutMessage"):
-            guid = required_field(event[3], "guid")
+        if event.envelope.is_a("PutMessage"):
+            guid = event.envelope.required("guid")
             self.on_links[guid] = self.on_links.get(guid, 0) - 1
-            note_put(self.ended, event[2], guid, sent=False)
-            self._ways[guid] = (*self._ways.get(guid, ())[-50:], event[2])
+            note_put(self.ended, event.device, guid, sent=False)
+            self._ways[guid] = (*self._ways.get(guid, ())[-50:], event.device)
             self._events[guid] = event
 
-    def on_undeliverable(self, event: RawEvent) -> None:
+    def on_undeliverable(self, event: Event) -> None:
         """Note that a PUT request has left for a node that does not exist."""
-        if is_a(event[3], "PutMessage"):
-            note_put(self.ended, event[2], required_field(event[3], "guid"), sent=True)
+        if event.envelope.is_a("PutMessage"):
+            note_put(self.ended, event.device, event.envelope.required("guid"), sent=True)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a key that is missing at its owner, or stored elsewhere."""
         ring, late = self.ring(run), []
         if self.may_come(run, self._join_began):
@@ -209,14 +216,14 @@ class KeysAtOwners(Chord):
         found: dict[int, list[int]] = {}
         for device in run.devices:
             for guid in self.guids_at(device):
-                found.setdefault(guid, []).append(device._id)
+                found.setdefault(guid, []).append(index_of(device))
         guids = sorted(guid for guid in self.put if isinstance(guid, int))
         for guid in guids:
             right, last = owner(ring, guid, self._bits), self._events[guid]
             places = found.get(guid, [])
             if places and {*places} == {right[0]} and len(places) <= max(1, self.put[guid]):
                 continue
-            is_unheeded = last[2] in run.standing and last[1] == run.scheduler.now
+            is_unheeded = last.device in run.standing and last.time == run.time
             if not places and (self.on_links[guid] > 0 or is_unheeded):
                 late.append(guid)
                 continue
@@ -226,7 +233,7 @@ class KeysAtOwners(Chord):
                 last,
                 hint=self._hint(guid, places, right[0]),
             )
-        self._idle = f"the data for {listed(late)} is still on its way" if late else ""
+        self._idle = f"the data for {words.listed(late)} is still on its way" if late else ""
         self._looked_at = f"{len(guids)} of {len(guids)} at their owners"
 
     def _hint(self, guid: int, places: list[int], right: int) -> str:
@@ -238,7 +245,7 @@ class KeysAtOwners(Chord):
             return f"device {right} owns it since it has joined: who hands it over?"
         if places or (self._circles(guid) and right in self._ways[guid]):
             return "a node owns what follows the id of its prev, up to and including its own id"
-        return f"what did device {self._events[guid][2]} do with it?"
+        return f"what did device {self._events[guid].device} do with it?"
 
     def _circles(self, guid: int) -> bool:
         """Return whether a PUT has come back to a node again and again."""
@@ -249,9 +256,9 @@ class KeysAtOwners(Chord):
         if not places and self._circles(guid):
             return "is not saved by any node and goes in a circle"
         if not places:
-            return f"is not saved by any node and ends at device {self._events[guid][2]}"
+            return f"is not saved by any node and ends at device {self._events[guid].device}"
         if len(set(places)) > 1:
-            return f"is at devices {listed(sorted(set(places)))}"
+            return f"is at devices {words.listed(sorted(set(places)))}"
         return f"is at device {places[0]}" + (f", {len(places)} times" if len(places) > 1 else "")
 
 
@@ -261,13 +268,13 @@ class RightRing(Chord):
     name = "right_ring"
     sentence = "In the end every prev and every finger is right."
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Compare the routing data of each node with the ring."""
         ring = self.ring(run)
         if self.may_come(run, self._join_began):
             self._idle = _JOINING
             return
-        devices = {device._id: device for device in members(run)}
+        devices = {index_of(device): device for device in members(run)}
         for place, node in enumerate(ring):
             self._judge(ring, node, ring[place - 1], devices[node[0]])
         self._looked_at = f"{len(ring)} nodes with {self._bits} fingers each"
@@ -326,8 +333,8 @@ class FewHops(Chord):
     def __init__(self, bits: int = 6, client: int = 0) -> None:
         super().__init__(bits, client)
         self.hops: dict[tuple[int, Request], int] = {}
-        self._ways: dict[tuple[int, Request], tuple[RawEvent, ...]] = {}
-        self._flying: dict[int, tuple[RawEvent, ...]] = {}
+        self._ways: dict[tuple[int, Request], tuple[Event, ...]] = {}
+        self._flying: dict[int, tuple[Event, ...]] = {}
         self._originals: dict[int, int] = {}
         self._requests = 0
         self._most = 0
@@ -346,29 +353,33 @@ class FewHops(Chord):
         """Return a reason if no request has made a hop."""
         return "" if self._most else "no request was passed on"
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Add a hop to the path of a request; report a path that is too long."""
         request = _request(event)
-        here = (event[2], request)
-        if request is None or event[3][3] == self._client:
+        here = (event.device, request)
+        if request is None or event.envelope.destination == self._client:
             return
-        if event[2] != self._client and here not in self._ways:
+        if event.device != self._client and here not in self._ways:
             return
-        way = (event,) if event[2] == self._client else (*self._ways[event[2], request], event)
-        self._flying[event[3][1]] = way
+        way = (
+            (event,)
+            if event.device == self._client
+            else (*self._ways[event.device, request], event)
+        )
+        self._flying[event.envelope.serial] = way
         self._requests += len(way) == 1
         self._most = max(self._most, len(way) - 1)
         if request[0] == "GetReqMessage":
-            self._hops_of_gets[way[0][3][1]] = len(way) - 1
+            self._hops_of_gets[way[0].envelope.serial] = len(way) - 1
         if len(way) - 1 > self._bits:
-            self._report(request, event[3][3], way)
+            self._report(request, event.envelope.destination, way)
 
-    def _report(self, request: Request, after: int, way: tuple[RawEvent, ...]) -> None:
+    def _report(self, request: Request, after: int, way: tuple[Event, ...]) -> None:
         """Report a way that is too long, or a circle; `after` is the next node on it."""
         circle = [after]
         for event in reversed(way):
-            circle.insert(0, event[2])
-            if event[2] == after:
+            circle.insert(0, event.device)
+            if event.device == after:
                 shown = " - ".join(map(str, circle))
                 self.violated(
                     f"the request for {request[1]} goes in a circle: {shown}",
@@ -383,29 +394,29 @@ class FewHops(Chord):
             hint="take the farthest finger that is not past the guid, not always the successor",
         )
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: Event) -> None:
         """Note a duplicate: it has come by the path of its message."""
-        copy = event[3]
-        self._originals[copy[1]] = getattr(copy, "original", copy[1])
+        copy = event.envelope
+        self._originals[copy.serial] = copy.original
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Store the path by which a request has arrived."""
         request = _request(event)
-        number = event[3][1]
+        number = event.envelope.serial
         way = self._flying.get(self._originals.get(number, number))
         if request is not None and way is not None:
-            self._ways[event[2], request] = way
-            self.hops[event[2], request] = len(way)
+            self._ways[event.device, request] = way
+            self.hops[event.device, request] = len(way)
 
 
 Request = tuple[str, Any]
 """What a request is for: the class of its messages and the guid."""
 
 
-def _request(event: RawEvent) -> Request | None:
+def _request(event: Event) -> Request | None:
     """Return an identifier of the request that a message belongs to, or None."""
-    kind = next((one for one in ("PutMessage", "GetReqMessage") if is_a(event[3], one)), "")
-    guid = required_field(event[3], "guid") if kind else None
+    kind = next((one for one in ("PutMessage", "GetReqMessage") if event.envelope.is_a(one)), "")
+    guid = event.envelope.required("guid") if kind else None
     return None if guid is None else (kind, guid)
 
 
@@ -419,31 +430,31 @@ class DataFound(Chord):
         super().__init__(bits, client)
         self.stored: dict[int, Any] = {}
         self.waiting: set[Any] = set()
-        self._events: dict[int, RawEvent] = {}
+        self._events: dict[int, Event] = {}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note what a client stores and requests."""
-        if event[2] != self._client:
+        if event.device != self._client:
             return
-        if is_a(event[3], "PutMessage"):
-            self.stored[required_field(event[3], "guid")] = required_field(event[3], "data")
-        elif is_a(event[3], "GetReqMessage"):
-            self.waiting.add(required_field(event[3], "guid"))
-            self._events[required_field(event[3], "guid")] = event
+        if event.envelope.is_a("PutMessage"):
+            self.stored[event.envelope.required("guid")] = event.envelope.required("data")
+        elif event.envelope.is_a("GetReqMessage"):
+            self.waiting.add(event.envelope.required("guid"))
+            self._events[event.envelope.required("guid")] = event
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note a correct response."""
-        if event[2] == self._client and is_a(event[3], "GetRspMessage"):
-            guid = required_field(event[3], "guid")
-            if required_field(event[3], "data") == self.stored.get(guid):
+        if event.device == self._client and event.envelope.is_a("GetRspMessage"):
+            guid = event.envelope.required("guid")
+            if event.envelope.required("data") == self.stored.get(guid):
                 self.waiting.discard(guid)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report requests without a correct response."""
         asked = self._events.keys() & self.stored.keys()
         missing = sorted(guid for guid in self.waiting & asked if isinstance(guid, int))
         for guid in missing:
-            if not self.may_come(run, self._events[guid][1]):
+            if not self.may_come(run, self._events[guid].time):
                 self.violated(
                     f"the client asked for {guid} and did not get {self.stored[guid]!r}",
                     self._events[guid],
@@ -451,6 +462,6 @@ class DataFound(Chord):
                 )
         self._looked_at = f"{len(asked)} of {len(self.stored)} asked for and found"
         if missing:
-            self._idle = f"the client still waits for {listed(missing)}"
+            self._idle = f"the client still waits for {words.listed(missing)}"
         elif not asked:
             self._idle = "the client has asked for nothing that it has stored"

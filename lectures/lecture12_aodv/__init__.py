@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
 from lectures.lecture12_aodv.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.factories import plain
+    from emulators.api.lectures import configured
     from lectures.lecture02_routing.properties import NeighborsOnly, NoLoops
     from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
 
-    return NeighborsOnly, NoLoops, plain(DataArrives, True), plain(SavedOnce, True)
+    return NeighborsOnly, NoLoops, configured(DataArrives, True), configured(SavedOnce, True)
 
 
 _NETWORKS = Assumptions(

@@ -5,13 +5,11 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.check.property import Missing, is_a, required, required_field
-from emulators.course.earlier_templates import ORIGINAL
-from emulators.trace.events import Event, Trace
+from emulators.api.lectures import Event, Missing, required
 from lectures.lecture12_aodv import original
 
 if TYPE_CHECKING:
-    from emulators.grading.graded_run import GradedRun
+    from emulators.api.suites import GradedRun
 
 
 class Hop(NamedTuple):
@@ -34,24 +32,24 @@ def hops(run: GradedRun, kind: str, of: str) -> list[Hop]:
     if not events:
         next(run.messages(kind, of), None)  # it says so if there is no such class
     if of == "DataMessage":
-        return [Hop(event, None, required_field(event.subject, "last")) for event in events]
+        return [Hop(event, None, event.envelope.required("last")) for event in events]
     try:
         return _read(run.trace, kind, of, "first", "last")
     except Missing:
-        if run.config.template == ORIGINAL and (names := original.field_names(run, events, of)):
+        if run.is_original and (names := original.field_names(run, events, of)):
             return _read(run.trace, kind, of, **names)
         raise
 
 
 @lru_cache(maxsize=6)  # the judgements of one run ask again and again
-def _events(trace: Trace, kind: str, of: str) -> list[Event]:
-    return [event for event in trace.of(kind) if is_a(event.subject, of)]
+def _events(trace: Any, kind: str, of: str) -> list[Event]:
+    return [event for event in trace.of(kind) if event.envelope.is_a(of)]
 
 
 @lru_cache(maxsize=4)
-def _read(trace: Trace, kind: str, of: str, first: str, last: str) -> list[Hop]:
+def _read(trace: Any, kind: str, of: str, first: str, last: str) -> list[Hop]:
     return [
-        Hop(event, required_field(event.subject, first), required_field(event.subject, last))
+        Hop(event, event.envelope.required(first), event.envelope.required(last))
         for event in _events(trace, kind, of)
     ]
 
@@ -69,6 +67,6 @@ def neighbors(run: GradedRun, device: int) -> set[int]:
 def returned(run: GradedRun) -> set[int]:
     """Return the devices whose `run` has returned before anybody spoke of the end."""
     events = run.trace.of("send", "receive")
-    told = {event.device for event in events if is_a(event.subject, "QuitMessage")}
+    told = {event.device for event in events if event.envelope.is_a("QuitMessage")}
     ended = {event.device for event in run.trace.of("end")}
     return {device for device in ended - told if device is not None}

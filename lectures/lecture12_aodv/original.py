@@ -12,19 +12,15 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course.earlier_templates import EarlierTemplates
+from emulators.api.lectures import EarlierTemplates
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
-    from emulators.grading import Submission
-    from emulators.grading.graded_run import Answer, GradedRun
-    from emulators.simulation.simulation import Simulation
-    from emulators.trace.events import Event, RawEvent
+    from emulators.api.lectures import Declared, Event, RunView
+    from emulators.api.suites import Answer, GradedRun, Submission
     from lectures.lecture12_aodv.hops import Hop
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.property import is_a
     from lectures.lecture02_routing.properties import Delivery, NeighborsOnly, network_of
 
     class NeighborsOnlyUntilTheEnd(NeighborsOnly):
@@ -33,12 +29,12 @@ def _properties() -> Sequence[Declared]:
         sentence = "Every device sends to its neighbors only, except a QuitMessage."
         _alone: Collection[int] = ()
 
-        def on_send(self, event: RawEvent) -> None:
+        def on_send(self, event: Event) -> None:
             """Note which link a message uses."""
-            if not is_a(event[3], "QuitMessage"):
+            if not event.envelope.is_a("QuitMessage"):
                 super().on_send(event)
 
-        def end(self, run: Simulation) -> None:
+        def end(self, run: RunView) -> None:
             """Report messages between devices that have neighbors, but not each other."""
             alone = {index for index, near in network_of(run).items() if not near}
             self._events = {link: at for link, at in self._events.items() if alone.isdisjoint(link)}
@@ -100,7 +96,7 @@ def _left_out(run: GradedRun) -> set[int]:
 
     links = defaultdict(set)
     for hop in hops(run, "send", REQUEST):
-        links[hop.first, hop.last].add((hop.device, hop.event.subject[3]))
+        links[hop.first, hop.last].add((hop.device, hop.event.envelope.destination))
     return {
         other
         for (first, last), used in links.items()
@@ -112,7 +108,7 @@ def _left_out(run: GradedRun) -> set[int]:
 
 def _silent(run: GradedRun, deaf_to: Collection[str]) -> set[int]:
     """Return the devices that do not answer or send on what they have to, at least for a while."""
-    from emulators.check.property import attribute
+    from emulators.api.lectures import attribute
     from lectures.lecture12_aodv.hops import hops, neighbors
 
     done, found = {*_deeds(run)}, set()
@@ -121,7 +117,7 @@ def _silent(run: GradedRun, deaf_to: Collection[str]) -> set[int]:
             here, first, last = hop.device, hop.first, hop.last
             answers: list[tuple[object, ...]]
             if kind == REQUEST:
-                others = neighbors(run, here) - {hop.event.subject[2], first}
+                others = neighbors(run, here) - {hop.event.envelope.sender, first}
                 has_work = here != first and (here == last or bool(others))
                 answers = [(REQUEST, last, first), (REPLY, last, first)]
             elif kind == REPLY:
@@ -142,15 +138,14 @@ def _deeds(run: GradedRun) -> Iterator[tuple[object, ...]]:
 
     for kind in MESSAGES:
         for hop in hops(run, "send", kind):
-            if hop.event.subject[3] != hop.device:
+            if hop.event.envelope.destination != hop.device:
                 yield hop.device, kind, hop.last
                 yield hop.device, kind, hop.last, _text(hop.event) if kind == DATA else hop.first
 
 
 def _text(event: Event) -> str:
-    from emulators.check.property import required_field
 
-    return repr(required_field(event.subject, "data"))
+    return repr(event.envelope.required("data"))
 
 
 def unexcused(run: GradedRun, missing: list[Hop], deaf_to: Collection[str] = MESSAGES) -> list[Hop]:
@@ -162,7 +157,7 @@ def unexcused(run: GradedRun, missing: list[Hop], deaf_to: Collection[str] = MES
     if not gone:
         return missing
     sent = [*hops(run, "send", REPLY), *hops(run, "send", DATA)]
-    passed = {hop.last for hop in sent if hop.event.subject[3] in gone}
+    passed = {hop.last for hop in sent if hop.event.envelope.destination in gone}
     links = {index: neighbors(run, index) - gone for index in range(run.config.devices)}
     return [
         hop
@@ -178,16 +173,15 @@ def _pieces(run: GradedRun) -> list[Hop]:
 
     Several devices may send the same text: a device passes on the one that it has got first.
     """
-    from emulators.check.property import is_a, required_field
     from lectures.lecture12_aodv.hops import Hop
 
     latest: dict[tuple[int, Any, str], Event] = {}
     held: dict[object, list[int]] = defaultdict(list)
     on_links: dict[int, int] = {}
     for event in run.trace.of("send", "receive"):
-        if is_a(event.subject, DATA) and event.device is not None:
-            name = required_field(event.subject, "last"), _text(event)
-            here, number = held[event.device, name], event.subject[1]
+        if event.envelope.is_a(DATA) and event.device is not None:
+            name = event.envelope.required("last"), _text(event)
+            here, number = held[event.device, name], event.envelope.serial
             if event.kind == "send":
                 on_links[number] = here.pop(0) if here else event.device
             else:
@@ -228,7 +222,7 @@ def all_data_arrives(run: GradedRun) -> Answer:
 
 def need_not_end(run: GradedRun, left: set[int]) -> bool:
     """Return whether a device that is offline is the reason why some have not ended."""
-    from emulators.check.property import required
+    from emulators.api.lectures import required
 
     saved = sum(len(required(device, "saved_data") or ()) for device in run.devices)
     if saved < run.config.devices and offline(run):
@@ -252,7 +246,7 @@ def field_names(run: GradedRun, events: Sequence[Event], kind: str) -> dict[str,
         pairs |= {(hop.device, hop.last) for hop in hops(run, "receive", DATA)}
     else:
         pairs = {(hop.first, hop.last) for hop in hops(run, "send", REQUEST)}
-    sent = [event.subject[5] for event in events]
+    sent = [event.envelope.fields for event in events]
     names = [name for name in _numbers(sent) if name not in ("_source", "_destination")]
     for first in names:
         for last in names:

@@ -7,8 +7,7 @@ from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import kept, whole
+from emulators.api.lectures import Picture, peek
 
 _MOST_PLACED = 50
 _MOVES = 60
@@ -56,10 +55,19 @@ def _stretched(positions: Sequence[float]) -> list[float]:
 
 
 def _marks(device: object) -> dict[str, Any]:
-    waiting, saved = kept(device, "outgoing_message_cache", list), kept(device, "saved_data", list)
-    sought = {last for data in waiting or () if (last := whole(kept(data, "last"))) is not None}
-    routes = {f"to {last}": hop for last, hop in _next_hops(kept(device, "forward_path"))}
-    newest = _next_hops(kept(device, "reverse_path"))[-1:]  # all of them would fill the picture
+    waiting, saved = (
+        peek.attribute(device, "outgoing_message_cache", list),
+        peek.attribute(device, "saved_data", list),
+    )
+    sought = {
+        last
+        for data in waiting or ()
+        if (last := peek.whole(peek.attribute(data, "last"))) is not None
+    }
+    routes = {f"to {last}": hop for last, hop in _next_hops(peek.attribute(device, "forward_path"))}
+    newest = _next_hops(peek.attribute(device, "reverse_path"))[
+        -1:
+    ]  # all of them would fill the picture
     return {
         "role": f"seeks {', '.join(map(str, sorted(sought)))}" if sought else None,
         "bold": True,

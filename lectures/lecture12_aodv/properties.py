@@ -6,13 +6,11 @@ from collections import Counter
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.describe_violations import devices
-from emulators.check.property import frozen, is_a, required, required_field
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, frozen, index_of, required, words
 from lectures.lecture02_routing.properties import Delivery, distances, network_of, routed, under_way
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 
 class DataArrives(Delivery):
@@ -24,7 +22,7 @@ class DataArrives(Delivery):
     """
 
     sentence = "The data of every device arrives at the device that it is for."
-    raw_events = True
+    events_only = True
 
     def __init__(self, patient: bool = False) -> None:
         super().__init__()
@@ -32,21 +30,21 @@ class DataArrives(Delivery):
         self.wanted: dict[int, int] = {}
         self.pieces: dict[int, Hashable] = {}
         self.crashed: set[int] = set()
-        self._asked: dict[int, RawEvent] = {}
-        self._last_hop: dict[Hashable, RawEvent] = {}
+        self._asked: dict[int, Event] = {}
+        self._last_hop: dict[Hashable, Event] = {}
         self._exempt: dict[int, str] = {}
         self._arrived, self._is_early = 0, False
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note that no way leads through a device any more."""
-        self.crashed.add(event[2])
+        self.crashed.add(event.device)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note whom the data of a device is for, and follow it."""
-        _, _, device, envelope = event
-        if device not in self.wanted and is_a(envelope, "AodvRreqMessage"):
-            if required_field(envelope, "first") == device:
-                self.wanted[device] = required_field(envelope, "last")
+        device, envelope = event.device, event.envelope
+        if device not in self.wanted and envelope.is_a("AodvRreqMessage"):
+            if envelope.required("first") == device:
+                self.wanted[device] = envelope.required("last")
                 self._asked[device] = event
         elif (key := routed(envelope)) is not None:
             if device not in self.pieces:
@@ -55,12 +53,12 @@ class DataArrives(Delivery):
                     self.pieces[device] = key
             super().on_send(event)
 
-    def _count(self, event: RawEvent, key: Hashable, change: int) -> None:
+    def _count(self, event: Event, key: Hashable, change: int) -> None:
         super()._count(event, key, change)
         if change > 0:
             self._last_hop[key] = event
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report data that has not left its device, or has not arrived."""
         late = [
             index
@@ -82,14 +80,15 @@ class DataArrives(Delivery):
         data = f"the data of device {late[0]} for device {self.wanted[late[0]]}"
         if self.on_links[key] > 0 or not self._stuck[key]:
             event = self._last_hop[key]
-            to = f"is still on its way from device {event[2]} to device {event[3][3]}"
+            ends = f"from device {event.device} to device {event.envelope.destination}"
+            to = f"is still on its way {ends}"
             self.violated(f"{data} {to} ({count})", event)
             return
         event = self._stuck[key][-1]
-        hint = f"what did device {event[2]} do with it?" if event[0] == "receive" else ""
-        self.violated(f"{data} came as far as device {event[2]} ({count})", event, hint=hint)
+        hint = f"what did device {event.device} do with it?" if event.kind == "receive" else ""
+        self.violated(f"{data} came as far as device {event.device} ({count})", event, hint=hint)
 
-    def _excuse(self, run: Simulation, late: list[int]) -> None:
+    def _excuse(self, run: RunView, late: list[int]) -> None:
         """Exempt the devices whose data has no way but through crashed devices."""
         links = {at: set(near) - self.crashed for at, near in network_of(run).items()}
         for index in late:
@@ -99,7 +98,7 @@ class DataArrives(Delivery):
                 self._exempt[index] = "a crash has left its data no way"
 
     def _report_kept(self, kept: list[int], count: str) -> None:
-        reason = f"the data of {devices(kept)} never left ({count})"
+        reason = f"the data of {words.devices(kept)} never left ({count})"
         first = kept[0]
         if first in self._asked:
             hint = f"follow the request of device {first}: does a reply come back, and what then?"
@@ -133,10 +132,10 @@ class SavedOnce(DataArrives):
     name = "saved_once"
     sentence = "Data that arrives is saved once."
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Compare what the devices have saved with what was sent to them."""
         saved = {
-            device._id: [*map(frozen, required(device, "saved_data") or ())]
+            index_of(device): [*map(frozen, required(device, "saved_data") or ())]
             for device in run.devices
         }
         pieces: Counter[Any] = Counter(self.pieces.values())

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.Device import Device
-from emulators.MessageStub import MessageStub
+from emulators.api.lectures import draw
+from emulators.api.students import Device, MessageStub
 
 
 class Command(MessageStub):
@@ -244,12 +244,11 @@ class Node(Device):
 
     def _transfer_now_and_then(self) -> None:
         """Send money to a random node in every second round."""
-        emulator = self.medium._emulator
-        if emulator.draw(2):
+        if draw(self, 2):
             self._transfers_left -= 1
             if self.balance > 0:
-                other = self.others[emulator.draw(len(self.others))]
-                self.send_money(other, 1 + emulator.draw(min(self.balance, _MOST_AMOUNT)))
+                other = self.others[draw(self, len(self.others))]
+                self.send_money(other, 1 + draw(self, min(self.balance, _MOST_AMOUNT)))
             if not self._transfers_left:
                 self._say_done()
 

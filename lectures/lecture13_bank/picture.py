@@ -5,30 +5,29 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import kept
+from emulators.api.lectures import Picture, peek
 
 _MOST_RECORDS = 2
 
 
 def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
     """Return the nodes on a circle, and observer and master in the corners above it."""
-    from emulators.network.topology import circle
+    from emulators.api.lectures import layout
 
-    nodes = [(x, 0.15 + 0.85 * y) for x, y in circle(max(0, len(devices) - 2))]
+    nodes = [(x, 0.15 + 0.85 * y) for x, y in layout.circle(max(0, len(devices) - 2))]
     return [*nodes, (0.0, 0.0), (1.0, 0.0)] if nodes else []
 
 
 def _channels(device: object) -> list[int]:
-    return kept(device, "others", list) or []
+    return peek.attribute(device, "others", list) or []
 
 
 def _marks(device: object) -> dict[str, Any]:
     from lectures.lecture13_bank.nodes import Node, Record
 
-    if not isinstance(device, Node) or not kept(device, "is_created"):
+    if not isinstance(device, Node) or not peek.attribute(device, "is_created"):
         return {}
-    found = kept(device, "records", dict) or {}
+    found = peek.attribute(device, "records", dict) or {}
     records = {snapshot: record for snapshot, record in found.items() if isinstance(record, Record)}
     values: dict[str, object] = {"balance": device.balance}
     for snapshot, record in [*records.items()][-_MOST_RECORDS:]:

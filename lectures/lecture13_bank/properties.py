@@ -12,11 +12,10 @@ from functools import lru_cache
 from numbers import Number
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.property import Missing, Property, required_field
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, Missing, Property
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 Channel = tuple[int, int]
 """From this device to that one."""
@@ -32,7 +31,7 @@ def role_of(kind: type) -> str:
 class Snapshots(Property):
     """Base class for properties of snapshots: notes all transfers of money, and all cuts."""
 
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
@@ -44,12 +43,12 @@ class Snapshots(Property):
         self.cuts: dict[tuple[int, int], tuple[dict[int, int], dict[int, int]]] = {}
         """Snapshot and node -> how many were sent to, and taken from, each other node before."""
         self.money: dict[int, dict[int, int]] = {}  # snapshot -> balances when it began
-        self._transfers: dict[Channel, tuple[RawEvent, ...]] = {}
+        self._transfers: dict[Channel, tuple[Event, ...]] = {}
 
-    def cut(self, event: RawEvent, snapshot: int, node: int) -> None:
+    def cut(self, event: Event, snapshot: int, node: int) -> None:
         """Check the cut of a snapshot at a node. Subclasses override this."""
 
-    def recorded(self, event: RawEvent, snapshot: int, node: int, values: list[Any]) -> None:
+    def recorded(self, event: Event, snapshot: int, node: int, values: list[Any]) -> None:
         """Check the complete record of a node. Subclasses override this."""
 
     def not_judged(self) -> str:
@@ -72,9 +71,9 @@ class Snapshots(Property):
 
     # -- events
 
-    def on_cut(self, event: RawEvent) -> None:
+    def on_cut(self, event: Event) -> None:
         """Note when a node records its state for a snapshot."""
-        node, snapshot = event[2], event[3]
+        node, snapshot = event.device, event.subject
         sent = {to: len(amounts) for (by, to), amounts in self.sent.items() if by == node}
         taken = {by: len(places) for (by, to), places in self.taken.items() if to == node}
         if snapshot not in self.money:
@@ -82,15 +81,17 @@ class Snapshots(Property):
         self.cuts[snapshot, node] = sent, taken
         self.cut(event, snapshot, node)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a transfer of money, a new node or a reply."""
-        _, serial, source, destination, cls, fields, _, _ = event[3]
-        role, name = role_of(cls), fields.get("name")
+        sent = event.envelope
+        serial, source, destination = sent.serial, sent.sender, sent.destination
+        role, fields = role_of(sent.cls), sent.fields
+        name = fields.get("name")
         if role == "Transfer":
             channel = (source, destination)
             amounts = self.sent.get(channel, ())
             self.places[serial] = len(amounts)
-            self.sent[channel] = (*amounts, required_field(event[3], "amount"))
+            self.sent[channel] = (*amounts, event.envelope.required("amount"))
             self._transfers[channel] = (*self._transfers.get(channel, ()), event)
         elif role == "Command" and name == "Create":
             self.numbers[destination], self.balances[destination] = fields["arguments"][:2]
@@ -99,7 +100,7 @@ class Snapshots(Property):
             if is_there and not still_open:
                 self.recorded(event, snapshot, source, values)
 
-    def has_amounts(self, event: RawEvent, snapshot: int, node: int, values: list[Any]) -> bool:
+    def has_amounts(self, event: Event, snapshot: int, node: int, values: list[Any]) -> bool:
         """Return whether a record consists of numbers, and report it if not."""
         held = (values[0], *(amount for _, *amounts in values[1] for amount in amounts))
         for value in held:
@@ -113,19 +114,19 @@ class Snapshots(Property):
                 return False
         return True
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: Event) -> None:
         """Give a second copy the place of the transfer: the first that is received counts."""
-        copy = event[3]
-        place = self.places.get(getattr(copy, "original", copy[1]))
+        copy = event.envelope
+        place = self.places.get(copy.original)
         if place is not None:
-            self.places[copy[1]] = place
+            self.places[copy.serial] = place
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note a transfer of money that a node receives."""
-        place = self.places.pop(event[3][1], None)  # only transfers have one
+        place = self.places.pop(event.envelope.serial, None)  # only transfers have one
         if place is None:
             return
-        channel = (event[3][2], event[2])
+        channel = (event.envelope.sender, event.device)
         if place not in (taken := self.taken.get(channel, ())):
             self.taken[channel] = (*taken, place)
 
@@ -136,7 +137,7 @@ class ConsistentCut(Snapshots):
     name = "consistent_cut"
     sentence = "No money is received before the cut of a snapshot that is sent after it."
 
-    def cut(self, event: RawEvent, snapshot: int, node: int) -> None:
+    def cut(self, event: Event, snapshot: int, node: int) -> None:
         """Report a message that was received before the cut, but sent after it."""
         for source in sorted(self.cuts[snapshot, node][1]):  # from whom it has received money
             if source == node or (snapshot, source) not in self.cuts:
@@ -179,7 +180,7 @@ class ChannelStates(Snapshots):
         super().__init__()
         self._judged: dict[tuple[int, int], tuple[int, int]] = {}  # a record -> channels, amounts
 
-    def recorded(self, event: RawEvent, snapshot: int, node: int, values: list[Any]) -> None:
+    def recorded(self, event: Event, snapshot: int, node: int, values: list[Any]) -> None:
         """Report a channel whose record differs from the messages in transit."""
         if not self.has_amounts(event, snapshot, node, values):
             return
@@ -206,7 +207,7 @@ class ChannelStates(Snapshots):
             f"{_count(amounts, 'amount')} in transit"
         )
 
-    def _compare(self, event: RawEvent, snapshot: int, channel: Channel, found: list[int]) -> None:
+    def _compare(self, event: Event, snapshot: int, channel: Channel, found: list[int]) -> None:
         name = f"channel {self.numbers[channel[0]]} -> {self.numbers[channel[1]]}"
         if not {(snapshot, channel[0]), (snapshot, channel[1])} <= self.cuts.keys():
             self.violated(
@@ -243,7 +244,7 @@ class Conservation(Snapshots):
         super().__init__()
         self.found: dict[int, dict[int, int]] = {}  # snapshot -> money in the record of each node
 
-    def recorded(self, event: RawEvent, snapshot: int, node: int, values: list[Any]) -> None:
+    def recorded(self, event: Event, snapshot: int, node: int, values: list[Any]) -> None:
         """Add up the money when all nodes have recorded; report a wrong sum."""
         if not self.has_amounts(event, snapshot, node, values):
             return
@@ -287,12 +288,13 @@ class CompleteRecords(Snapshots):
         super().__init__()
         self.tokens: set[int] = set()  # on their way, by serial number
         self.lacks: dict[tuple[int, int], str] = {}  # snapshot and node -> what its record lacks
-        self._replies: dict[tuple[int, int], RawEvent] = {}
+        self._replies: dict[tuple[int, int], Event] = {}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a token, or what a node says of its record while no token is on its way."""
         super().on_send(event)
-        _, serial, node, _, cls, fields, _, _ = event[3]
+        sent = event.envelope
+        serial, node, cls, fields = sent.serial, sent.sender, sent.cls, sent.fields
         if role_of(cls) == "token":
             self.tokens.add(serial)
         elif role_of(cls) == "Reply" and fields["name"] == "Collect" and node in self.numbers:
@@ -306,11 +308,11 @@ class CompleteRecords(Snapshots):
             if node in self.money.get(snapshot, ()) and not (lack and self.tokens):
                 self.lacks[snapshot, node], self._replies[snapshot, node] = lack, event
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note that a token has arrived."""
-        self.tokens.discard(event[3][1])
+        self.tokens.discard(event.envelope.serial)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a record that lacked something when it was last collected."""
         for (snapshot, node), lack in sorted(self.lacks.items()):
             if lack:

@@ -9,9 +9,7 @@ from dataclasses import dataclass, field, replace
 from itertools import permutations
 from typing import Any, NamedTuple
 
-from emulators.base.errors import StudentError
-from emulators.base.usage_error import closest_match
-from emulators.check.describe_violations import listed
+from emulators.api.lectures import StudentError, draw, words
 from lectures.lecture13_bank.nodes import Command, CommandingDevice
 
 
@@ -70,17 +68,17 @@ def _creates(line: Line) -> bool:
 
 
 def _line(number: int, text: str) -> Line:
-    name, *words = text.split()
+    name, *given = text.split()
     syntax = COMMANDS.get(name)
     if syntax is None:
-        hint = closest_match(name, COMMANDS)
+        hint = words.closest_match(name, COMMANDS)
         problem = f"there is no command {name}"
         problem += f"; did you mean {hint}?" if hint else f"; there are {', '.join(COMMANDS)}"
         return Line(number, text, name, problem=problem)
-    if not syntax.least <= len(words) <= len(syntax.arguments):
+    if not syntax.least <= len(given) <= len(syntax.arguments):
         return Line(number, text, name, problem=f"it is written {usage(name)}")
     arguments = []
-    for word, meaning in zip(words, syntax.arguments, strict=False):
+    for word, meaning in zip(given, syntax.arguments, strict=False):
         if not _is_number(word):
             problem = f"{word} is no {meaning}: a whole number from 0 up is wanted"
             return Line(number, text, name, problem=problem)
@@ -200,7 +198,7 @@ class Master(CommandingDevice):
         if not self._is_over:
             self._close()
         if self._mistakes and self._is_strict:
-            lines = f"line{'s' * (len(self._mistakes) > 1)} {listed(self._mistakes)}"
+            lines = f"line{'s' * (len(self._mistakes) > 1)} {words.listed(self._mistakes)}"
             raise StudentError(
                 f"the script has mistakes in {lines}", "read what was printed below the command"
             )
@@ -212,7 +210,7 @@ class Master(CommandingDevice):
                 self.medium.send(Command(self.index, device, "Kill", []))
 
     def _draw(self, count: int) -> int:
-        return self.medium._emulator.draw(count)
+        return draw(self, count)
 
     # -- the script
 

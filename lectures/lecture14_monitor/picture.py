@@ -5,29 +5,28 @@ from __future__ import annotations
 from collections import deque
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import kept
+from emulators.api.lectures import Picture, peek
 
 
 def _marks(device: object) -> dict[str, Any]:
-    token, entries = kept(device, "token"), kept(device, "entries", int)
+    token, entries = peek.attribute(device, "token"), peek.attribute(device, "entries", int)
     counts = {} if entries is None else {"tasks done": entries}
     if not token:
-        is_waiting = kept(device, "wanted", bool)
+        is_waiting = peek.attribute(device, "wanted", bool)
         held = ["token"] if _holds_in_library(device) else None
         return {"role": "waits" if is_waiting else None, "holds": held, "values": counts}
-    queue, state = kept(token, "queue", (list, deque)), kept(device, "state")
+    queue, state = peek.attribute(token, "queue", (list, deque)), peek.attribute(device, "state")
     queued = {"queue": queue} if queue else {}
-    if (buffer := kept(state, "values", list)) is not None:
+    if (buffer := peek.attribute(state, "values", list)) is not None:
         return {"holds": ["token"], "cells": {"buffer": buffer, **queued}, "values": counts}
-    counter = {} if (value := kept(state, "value", int)) is None else {"counter": value}
+    counter = {} if (value := peek.attribute(state, "value", int)) is None else {"counter": value}
     return {"holds": ["token"], "values": counter | counts, "cells": queued}
 
 
 def _holds_in_library(device: object) -> bool:
     """Return whether a device leaves the token to the library's protocol, which has it."""
     parts = vars(device).values()  # not by its class: an import would hand the library out
-    return any(kept(part, "holds") is True for part in parts)
+    return any(peek.attribute(part, "holds") is True for part in parts)
 
 
 def _message_marks(message: object) -> dict[str, Any]:

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from emulators.check.property import Property, is_a, required_field
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, Property
 
 MOST_ENTRIES = 2
 """So often may a device enter while all know that another one waits. A queue allows it once."""
@@ -15,19 +14,19 @@ class OneToken(Property):
     name = "one_token"
     sentence = "Only who has the token sends it."
     vacuous = ("_sent", "no MonitorToken was sent")
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
         self.holder: int | None = 0
         self._sent = 0
-        self._last: tuple[RawEvent, ...] = ()
+        self._last: tuple[Event, ...] = ()
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Report a token from a device that does not have it."""
-        if not is_a(event[3], "MonitorToken"):
+        if not event.envelope.is_a("MonitorToken"):
             return
-        device = event[2]
+        device = event.device
         if device != self.holder:
             where = "on its way" if self.holder is None else f"at device {self.holder}"
             self.violated(
@@ -41,10 +40,10 @@ class OneToken(Property):
         self._sent += 1
         self._last = (event,)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note which device has received the token."""
-        if is_a(event[3], "MonitorToken"):
-            self.holder = event[2]
+        if event.envelope.is_a("MonitorToken"):
+            self.holder = event.device
 
     def looked_at(self) -> str:
         """Return how often the token was sent."""
@@ -64,7 +63,7 @@ class NoStarvation(Property):
     name = "no_starvation"
     sentence = "Once all have heard a request, no other device enters again and again before it."
     vacuous = ("_events", "no MonitorRequest was sent")
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
@@ -72,32 +71,32 @@ class NoStarvation(Property):
         self.unaware: dict[int, set[int]] = {}  # waiting device -> who has not heard its request
         self.passed: dict[int, dict[int, int]] = {}  # waiting device -> other one -> its entries
         self.gone: set[int] = set()
-        self._events: dict[int, list[RawEvent]] = {}
+        self._events: dict[int, list[Event]] = {}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note that a device waits for the token."""
-        _, _, device, envelope = event
-        if is_a(envelope, "MonitorRequest"):
-            number = required_field(envelope, "number")
+        device, envelope = event.device, event.envelope
+        if envelope.is_a("MonitorRequest"):
+            number = envelope.required("number")
             if number != self.numbers.get(device):
                 self.numbers[device], self.passed[device] = number, {}
                 self.unaware[device] = {*range(self.number_of_devices)} - {device}
                 self._events[device] = [event]
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note who has heard an open request, and who waits no more."""
-        _, _, device, envelope = event
-        if is_a(envelope, "MonitorToken"):
+        device, envelope = event.device, event.envelope
+        if envelope.is_a("MonitorToken"):
             self._forget(device)
-        elif is_a(envelope, "MonitorRequest") and envelope[2] in self.unaware:
-            is_open = required_field(envelope, "number") == self.numbers[envelope[2]]
+        elif envelope.is_a("MonitorRequest") and envelope.sender in self.unaware:
+            is_open = envelope.required("number") == self.numbers[envelope.sender]
             if is_open:
-                self.unaware[envelope[2]].discard(device)
+                self.unaware[envelope.sender].discard(device)
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: Event) -> None:
         """Note a device that neither waits nor hears any more."""
-        self.gone.add(event[2])
-        self._forget(event[2])
+        self.gone.add(event.device)
+        self._forget(event.device)
 
     on_crash = on_end
 
@@ -105,9 +104,9 @@ class NoStarvation(Property):
         self.unaware.pop(device, None)
         self.passed.pop(device, None)
 
-    def on_enter(self, event: RawEvent) -> None:
+    def on_enter(self, event: Event) -> None:
         """Report a device that enters too often before one whose request all have heard."""
-        device = event[2]
+        device = event.device
         for other, entries in self.passed.items():
             if other != device and self.unaware[other] <= self.gone:
                 entries[device] = entries.get(device, 0) + 1
@@ -116,7 +115,7 @@ class NoStarvation(Property):
                     self.violated(
                         f"device {other} starves: all have heard its request, and device {device} "
                         f"enters {entries[device]} times while it still waits",
-                        *(past for past in self._events[other] if past[2] in (other, device)),
+                        *(past for past in self._events[other] if past.device in (other, device)),
                         hint="who has waited longest goes first: append to the queue of the "
                         "token, and take its head",
                     )
@@ -128,16 +127,16 @@ class WriterAlone(Property):
     name = "writer_alone"
     sentence = "While a device writes, no other one reads or writes."
     vacuous = ("_began", "no device logs that it reads or writes")
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
         self.at_work: dict[int, str] = {}
-        self._began: dict[int, RawEvent] = {}
+        self._began: dict[int, Event] = {}
 
-    def on_log(self, event: RawEvent) -> None:
+    def on_log(self, event: Event) -> None:
         """Report a device that begins beside a writer, or writes beside anybody."""
-        device, said = event[2], str(event[3])
+        device, said = event.device, str(event.subject)
         if said in ("has read", "has written"):
             self.on_crash(event)
         elif said in ("reads", "writes"):
@@ -147,9 +146,9 @@ class WriterAlone(Property):
                     self.violated(reason, self._began[other], event)
             self.at_work[device], self._began[device] = said, event
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note that a device reads or writes no more."""
-        self.at_work.pop(event[2], None)
+        self.at_work.pop(event.device, None)
 
 
 class StateOfAll(Property):
@@ -161,7 +160,7 @@ class StateOfAll(Property):
     name = "no_task_lost"
     sentence = "The state of the token shows every task that was executed, and each once."
     vacuous = ("_compared", "no MonitorToken with the state of the template was sent")
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
@@ -169,25 +168,25 @@ class StateOfAll(Property):
         self.crashed = False
         self._compared = 0
 
-    def on_enter(self, event: RawEvent) -> None:
+    def on_enter(self, event: Event) -> None:
         """Count an entry into the critical section."""
-        self.executed[event[2]] = self.executed.get(event[2], 0) + 1
+        self.executed[event.device] = self.executed.get(event.device, 0) + 1
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """End the check, because the token may be lost."""
         self.crashed = True
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Report a token whose state does not fit the number of entries so far."""
-        if self.crashed or not is_a(event[3], "MonitorToken"):
+        if self.crashed or not event.envelope.is_a("MonitorToken"):
             return
-        state = required_field(event[3], "state")
+        state = event.envelope.required("state")
         if isinstance(state, bytes) and self.understands(state):
             self._compared += 1
             wrong = self.wrong(state)
             if wrong:
                 self.violated(
-                    f"device {event[2]} sends the token, and {wrong}",
+                    f"device {event.device} sends the token, and {wrong}",
                     event,
                     hint="the state must be made from the token's bytes whenever the token comes",
                 )

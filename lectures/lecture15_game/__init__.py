@@ -5,8 +5,7 @@ from __future__ import annotations
 from types import ModuleType
 from typing import Any
 
-from emulators.course import Algorithm, Assumptions, Command, Lecture, Limits
-from emulators.course.declaration import Constant
+from emulators.api.lectures import Algorithm, Assumptions, Command, Constant, Lecture, Limits
 from lectures.lecture15_game.picture import PICTURE
 
 
@@ -20,7 +19,7 @@ def _requires(devices: int, module: ModuleType) -> str:
 
 
 def _of_the_level(constant: Constant) -> dict[str, Any]:
-    from emulators.network.scenario import Network
+    from emulators.api.lectures import Network
 
     return Network.load(f"game-{constant('level', 1)}").plain()
 

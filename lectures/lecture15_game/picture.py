@@ -6,8 +6,8 @@ import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators import course
-from emulators.course.attributes import keeps, kept
+from emulators.api.lectures import Picture, peek
+from emulators.api.lectures import Score as ShownScore
 
 if TYPE_CHECKING:  # a run without a picture needs none of it
     from lectures.lecture15_game.score import Score
@@ -39,7 +39,7 @@ def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
 
 
 def _partners(device: object) -> list[int] | None:
-    return [0] if _is_a(device, "Client") else kept(device, "nodes", list)
+    return [0] if _is_a(device, "Client") else peek.attribute(device, "nodes", list)
 
 
 def _marks(device: object) -> dict[str, Any]:
@@ -58,7 +58,7 @@ def _marks_of_node(node: object) -> dict[str, Any]:
 
     run = getattr(getattr(node, "_medium", None), "_emulator", None)
     keeper = _keeper(getattr(run, "devices", ()))
-    if keeper is None and not keeps(node, "value"):
+    if keeper is None and not peek.has(node, "value"):
         return {}
     written = [] if keeper is None else keeper.written()
     return {"values": {"value": stored_value(node, written, _BOOKKEEPING)}}
@@ -68,16 +68,16 @@ def _keeper(devices: Sequence[object]) -> Score | None:
     """Return what keeps the score at the gateway."""
     from lectures.lecture15_game.score import Score
 
-    keeper: Score | None = kept(devices[0], "score", Score) if devices else None
+    keeper: Score | None = peek.attribute(devices[0], "score", Score) if devices else None
     return keeper
 
 
-def _score(devices: Sequence[object]) -> course.Score | None:
+def _score(devices: Sequence[object]) -> ShownScore | None:
     keeper = _keeper(devices)
     return None if keeper is None else keeper.so_far()
 
 
-PICTURE = course.Picture(
+PICTURE = Picture(
     places=_places,
     partners=_partners,
     marks=_marks,

@@ -5,14 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from emulators import course
-from emulators.check.judgement import BAD, GOOD, OPEN
-from emulators.check.linearizability.linearizable import explain, linearize
-from emulators.check.linearizability.sequential_objects import History, Operation
-from emulators.Device import Device
-from emulators.kernel.time_units import ROUND
-from emulators.simulation.simulation import Simulation
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import ROUND, Event, observe, textbook
+from emulators.api.lectures import Score as ShownScore
+from emulators.api.students import Device
 
 FULL_POINTS = 100
 
@@ -31,7 +26,7 @@ class GameResult:
     mean_latency: float
     longest_latency: float
     messages: int
-    conflict: tuple[Operation, ...] = ()
+    conflict: tuple[textbook.Operation, ...] = ()
     is_available: bool = False
 
     @property
@@ -47,29 +42,29 @@ class GameResult:
         return self.messages / self.operations if self.operations else 0.0
 
     @property
-    def score(self) -> course.Score:
+    def score(self) -> ShownScore:
         """The result as the picture and the web site show it."""
         answered = f"{self.answered} of {self.operations}"
         if self.conflict:
-            return course.Score(0, FULL_POINTS, f"not linearizable; {answered} answered", BAD)
-        tone = GOOD if self.is_available else OPEN
-        return course.Score(self.points, FULL_POINTS, f"{answered} operations answered", tone)
+            return ShownScore(0, FULL_POINTS, f"not linearizable; {answered} answered", "bad")
+        tone = "good" if self.is_available else "open"
+        return ShownScore(self.points, FULL_POINTS, f"{answered} operations answered", tone)
 
 
-def _is_available(operations: Sequence[Operation]) -> bool:
+def _is_available(operations: Sequence[textbook.Operation]) -> bool:
     answered = [operation.name for operation in operations if operation.end is not None]
     kinds = {operation.name for operation in operations}
     return 2 * len(answered) >= len(operations) > 0 and set(answered) == kinds
 
 
-class Score(History):
+class Score(textbook.History):
     """Observer that collects the operations and messages of a run of the game."""
 
     def __init__(self, ignored: Iterable[type] = ()) -> None:
         super().__init__()
         self._ignored = frozenset(ignored)
         self._messages = 0
-        self._judged: tuple[int, course.Score] | None = None
+        self._judged: tuple[int, ShownScore] | None = None
 
     @classmethod
     def of(cls, device: Device, ignored: Iterable[type] = ()) -> Score:
@@ -78,14 +73,12 @@ class Score(History):
         Messages of the types that are `ignored` are not counted.
         """
         score = cls(ignored)
-        emulator = device._medium._emulator
-        if isinstance(emulator, Simulation):
-            emulator.observe(score)
+        observe(device, score)
         return score
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Count a message."""
-        self._messages += event[3][4] not in self._ignored
+        self._messages += event.envelope.cls not in self._ignored
 
     def points(self) -> GameResult:
         """Compute the result of the run so far."""
@@ -97,14 +90,14 @@ class Score(History):
             mean_latency=sum(times) / len(times) / ROUND if times else 0.0,
             longest_latency=max(times, default=0) / ROUND,
             messages=self._messages,
-            conflict=linearize(operations).conflict,
+            conflict=textbook.linearize(operations).conflict,
             is_available=_is_available(operations),
         )
 
-    def so_far(self) -> course.Score:
+    def so_far(self) -> ShownScore:
         """Return the score so far. It is worked out again only after a call or an answer."""
-        if self._judged is None or self._judged[0] != self._places:
-            self._judged = self._places, self.points().score
+        if self._judged is None or self._judged[0] != self.steps:
+            self._judged = self.steps, self.points().score
         return self._judged[1]
 
     def written(self) -> list[object]:
@@ -118,7 +111,7 @@ class Score(History):
             yield "Score: not known, no operation was seen (a real process sees only its own)"
             return
         if points.conflict:
-            yield f"Consistency: NOT linearizable: {explain(points.conflict)}"
+            yield f"Consistency: NOT linearizable: {textbook.explain(points.conflict)}"
         elif not points.answered:
             yield "Consistency: nothing was answered, so nothing contradicts anything"
         else:

@@ -12,10 +12,8 @@ from itertools import chain, islice
 from types import SimpleNamespace
 from typing import Any
 
-from emulators.Device import Device
-from emulators.inspection.attributes import PROGRAM, author_of
-from emulators.inspection.own_attributes import OwnAttributes
-from emulators.MessageStub import MessageStub
+from emulators.api.lectures import peek
+from emulators.api.students import Device, MessageStub
 
 _MOST_PARTS = 2000
 """Parts of a node that are looked at, the outermost first."""
@@ -26,7 +24,7 @@ _NUMBERING = ("number", "answers")
 
 def stored_value(node: object, written: Sequence[object], left_out: Collection[str]) -> str:
     """Return in words what a node stores. The template's own place for it, `value`, comes first."""
-    attributes = _attributes(type(node)).of(node)
+    attributes = peek.attributes(node)
     given = attributes.get("value")
     if type(given) in _PLAIN:
         return str(given)
@@ -56,11 +54,10 @@ def _new_opener(kind: type) -> Callable[[Any], Iterable[object]]:
     for collection in (list, tuple, set, frozenset, deque):
         if issubclass(kind, collection):
             return collection.__iter__
-    if issubclass(kind, Device) or not (kind is SimpleNamespace or author_of(kind) == PROGRAM):
+    if issubclass(kind, Device) or not (kind is SimpleNamespace or peek.is_of_student(kind)):
         return lambda other: ()
-    read, left_out = _attributes(kind).of, _NUMBERING if issubclass(kind, MessageStub) else ()
+    read, left_out = peek.attributes, _NUMBERING if issubclass(kind, MessageStub) else ()
     return lambda holder: [part for name, part in read(holder).items() if name not in left_out]
 
 
 _opener: Callable[[type], Callable[[Any], Iterable[object]]] = lru_cache(maxsize=256)(_new_opener)
-_attributes: Callable[[type], OwnAttributes] = lru_cache(maxsize=256)(OwnAttributes)

@@ -5,16 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
-from emulators.course.declaration import Constant
+from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Limits
 from lectures.lecture16_coteries.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.factories import PropertyFactory
+    from emulators.api.lectures import PropertyFactory
     from lectures.lecture16_coteries.properties import IntersectingCoteries, OldestFirst
 
     return [PropertyFactory(kind, kind.of_program) for kind in (IntersectingCoteries, OldestFirst)]

@@ -1,6 +1,6 @@
 """What is special about files that rest on the original course or on an earlier release."""
 
-from emulators.course.earlier_templates import EarlierTemplates
+from emulators.api.lectures import EarlierTemplates
 
 EARLIER = EarlierTemplates(
     given={

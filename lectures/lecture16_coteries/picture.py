@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, index_of, kept
+from emulators.api.lectures import Picture, peek
 
 if TYPE_CHECKING:
-    from emulators.Device import Device
+    from emulators.api.students import Device
 
 
 def _coterie(device: Device) -> Iterable[int] | None:
@@ -17,20 +16,27 @@ def _coterie(device: Device) -> Iterable[int] | None:
 
 
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    from emulators.course.layout import matrix
+    from emulators.api.lectures import layout
 
-    return matrix(devices, _coterie)
+    return layout.matrix(devices, _coterie)
 
 
 def _marks(device: Device) -> dict[str, Any]:
-    votes, coterie = kept(device, "yes_votes", int), kept(device, "coterie", SEVERAL)
+    votes, coterie = (
+        peek.attribute(device, "yes_votes", int),
+        peek.attribute(device, "coterie", peek.COLLECTIONS),
+    )
     marks: dict[str, Any] = {}
-    if (kept(device, "waiting") or kept(device, "inside")) and votes is not None and coterie:
+    if (
+        (peek.attribute(device, "waiting") or peek.attribute(device, "inside"))
+        and votes is not None
+        and coterie
+    ):
         marks["pips"] = {"votes": (max(votes, 0), len(coterie))}  # an Inquire may overtake its Yes
-    candidate = _askers([kept(device, "candidate")])
-    if candidate and candidate != [index_of(device)]:
+    candidate = _askers([peek.attribute(device, "candidate")])
+    if candidate and candidate != [peek.index(device)]:
         marks["points"] = {"vote": candidate}
-    if deferred := _askers(kept(device, "queue", list) or ()):
+    if deferred := _askers(peek.attribute(device, "queue", list) or ()):
         marks["cells"] = {"queue": deferred}
     return marks
 

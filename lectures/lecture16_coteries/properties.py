@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from emulators.check.property import Missing, Property, is_a, required_field
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, Missing, Property
 
 Request = tuple[int, int]
 """A request: its timestamp and the device that asks. The smaller one is the older one."""
@@ -20,7 +19,7 @@ class Voting(Property):
 
     messages: tuple[str, ...] = ()
     _lacking: tuple[str, ...] = ()
-    raw_events = True
+    events_only = True
 
     @classmethod
     def of_program(cls, names: Mapping[str, Any]) -> Voting:
@@ -53,16 +52,16 @@ class IntersectingCoteries(Voting):
         self.asked: dict[int, frozenset[int]] = {}
         self.coteries: dict[int, frozenset[int]] = {}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note which devices are asked for permission."""
-        envelope = event[3]
-        if is_a(envelope, "Request"):
-            asked = self.asked.get(event[2], frozenset())
-            self.asked[event[2]] = asked | {envelope[3]}
+        envelope = event.envelope
+        if envelope.is_a("Request"):
+            asked = self.asked.get(event.device, frozenset())
+            self.asked[event.device] = asked | {envelope.destination}
 
-    def on_enter(self, event: RawEvent) -> None:
+    def on_enter(self, event: Event) -> None:
         """Report a coterie that does not intersect that of another device."""
-        device = event[2]
+        device = event.device
         if not self.asked and not self.coteries:
             return  # requests may travel inside other messages
         coterie = self.asked.pop(device, frozenset()) | {device}
@@ -113,38 +112,38 @@ class OldestFirst(Voting):
         """Return how many votes were judged."""
         return f"{self._votes:,} vote{'s' * (self._votes > 1)}"
 
-    def on_leave(self, event: RawEvent) -> None:
+    def on_leave(self, event: Event) -> None:
         """Note which request is finished."""
-        self.left[event[2]] = self.current.get(event[2], 0)
+        self.left[event.device] = self.current.get(event.device, 0)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note that a request or a release has arrived at a voter."""
-        _, _, voter, envelope = event
-        asker = envelope[2]
-        if is_a(envelope, "Request"):
-            timestamp = required_field(envelope, "timestamp")
+        voter, envelope = event.device, event.envelope
+        asker = envelope.sender
+        if envelope.is_a("Request"):
+            timestamp = envelope.required("timestamp")
             if timestamp > self.newest.get((voter, asker), -1):  # else a second copy
                 self.newest[voter, asker] = timestamp
                 queue = self.open.setdefault(voter, {})
                 queue[asker] = (*queue.get(asker, ()), timestamp)
-                if event[1] != self._moment:
-                    self._moment, self.fresh = event[1], set()
+                if event.time != self._moment:
+                    self._moment, self.fresh = event.time, set()
                 self.fresh.add((voter, asker, timestamp))
-        elif is_a(envelope, "Release"):
+        elif envelope.is_a("Release"):
             queue, served = self.open.setdefault(voter, {}), self.left.get(asker, -1)
             queue[asker] = tuple(time for time in queue.get(asker, ()) if time > served)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Report a vote for a request that is not the oldest."""
-        _, _, sender, envelope = event
-        if is_a(envelope, "Request"):
-            self.current[sender] = required_field(envelope, "timestamp")
-        elif is_a(envelope, "Yes"):
+        sender, envelope = event.device, event.envelope
+        if envelope.is_a("Request"):
+            self.current[sender] = envelope.required("timestamp")
+        elif envelope.is_a("Yes"):
             self._votes += 1
-            self._judge(event, sender, envelope[3])
+            self._judge(event, sender, envelope.destination)
 
-    def _judge(self, event: RawEvent, voter: int, chosen: int) -> None:
-        if event[1] != self._moment:
+    def _judge(self, event: Event, voter: int, chosen: int) -> None:
+        if event.time != self._moment:
             self.fresh = set()
         queue = self.open.get(voter, {})
         known = [(min(timestamps), asker) for asker, timestamps in queue.items() if timestamps]

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
 from lectures.lecture17_rpc.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:

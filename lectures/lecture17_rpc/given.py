@@ -7,10 +7,7 @@ from dataclasses import dataclass
 from string import ascii_lowercase
 from typing import Any, NamedTuple
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from emulators.operations import invoke, respond
+from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 
 SERVER = 0
 """Index of the server; with primary and backup, that of the view server."""

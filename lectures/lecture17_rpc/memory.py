@@ -7,15 +7,12 @@ from collections.abc import Iterator, Mapping
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.property import Property
-from emulators.Device import Device
-from emulators.inspection.attributes import attributes_of, variables_of
-from emulators.Medium import Medium
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, Property
+from emulators.api.students import Device, Medium
 from lectures.lecture17_rpc.given import KEYS, SERVER, StoreServer
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 SLACK = 25
 """Values for each client by which the memory of a server may differ between two moments."""
@@ -70,13 +67,13 @@ class BoundedMemory(Property):
         super().__init__()
         self._clients: set[int] = set()
         self._answered = 0
-        self._looks: list[tuple[int, RawEvent, dict[str, list[Any]]]] = []
+        self._looks: list[tuple[int, Event, dict[str, list[Any]]]] = []
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note a client."""
-        self._clients.add(event[2])
+        self._clients.add(event.device)
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Look at the server whenever the number of answers has doubled."""
         answered = self._answered = self._answered + 1
         if answered > self._slack and answered.bit_count() == 1 and SERVER in self.device:
@@ -86,7 +83,7 @@ class BoundedMemory(Property):
     def _slack(self) -> int:
         return SLACK * len(self._clients)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report the attribute that has grown most between the last two looks."""
         if len(self._looks) < 2:
             return
@@ -131,61 +128,64 @@ class AnswersForgotten(Property):
     name = "answers_forgotten"
     sentence = "The server keeps no answer that is known to have arrived."
     vacuous = ("_answers", "no answer had more than one word")
+    clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
         self._words: set[str | None] = {None, ""}
-        self._answers: dict[str, RawEvent] = {}
-        self._last: dict[int, RawEvent] = {}
-        self._unheard: dict[int, RawEvent] = {}  # what was sent and has not arrived, by serial
+        self._answers: dict[str, Event] = {}
+        self._last: dict[int, Event] = {}
+        self._unheard: dict[int, Event] = {}  # what was sent and has not arrived, by serial
         self._working: set[int] = set()
         self._is_over = False
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note a client and its word."""
-        self._working.add(event[2])
-        self._words.add(event[3].argument)
+        self._working.add(event.device)
+        self._words.add(event.subject.argument)
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Note an answer that has arrived."""
-        self._last[event[2]] = event
-        if isinstance(event[3], str) and event[3] not in self._words:
-            self._answers[event[3]] = event
+        self._last[event.device] = event
+        if isinstance(event.subject, str) and event.subject not in self._words:
+            self._answers[event.subject] = event
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a message on its way."""
-        self._unheard[event[3][1]] = event
+        self._unheard[event.envelope.serial] = event
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note that a message has arrived."""
-        self._unheard.pop(event[3][1], None)
+        self._unheard.pop(event.envelope.serial, None)
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: Event) -> None:
         """Note that a client has ended."""
-        self._working.discard(event[2])
+        self._working.discard(event.device)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report an attribute that has such an answer."""
         self._is_over = not self._working and SERVER in self.device
         if not self._is_over:
             return
         server = self.device[SERVER]
-        needed = [*server.store.values(), *(last[3] for last in self._untold())]
+        needed = [*server.store.values(), *(last.subject for last in self._untold())]
         for name, values in remembered(server).items():
             for text in values:
                 if isinstance(text, str) and text in self._answers and text not in needed:
                     self._report(name, self._answers[text])
 
-    def _untold(self) -> Iterator[RawEvent]:
+    def _untold(self) -> Iterator[Event]:
         """Return the last answers after which a message of their client has not arrived."""
         for client, last in self._last.items():
-            if any(sent[2] == client and sent[1] >= last[1] for sent in self._unheard.values()):
+            if any(
+                sent.device == client and sent.time >= last.time for sent in self._unheard.values()
+            ):
                 yield last
 
-    def _report(self, name: str, answer: RawEvent) -> None:
-        client = answer[2]
+    def _report(self, name: str, answer: Event) -> None:
+        client = answer.device
         self.violated(
-            f"self.{name} of device {SERVER} still has the answer {answer[3]!r:.30}\n"
+            f"self.{name} of device {SERVER} still has the answer {answer.subject!r:.30}\n"
             f"  device {client} has received it, and has ended",
             answer,
             hint="no request follows the last answer: what tells the server that it has arrived?"

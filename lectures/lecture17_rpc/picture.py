@@ -5,16 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import index_of, kept
+from emulators.api.lectures import Picture, peek
 
 _STORE, _VIEW_SERVER, _CLIENT = range(3)
 
 
 def _column(device: object) -> int:
-    if kept(device, "last_call") is not None:
+    if peek.attribute(device, "last_call") is not None:
         return _CLIENT
-    return _VIEW_SERVER if kept(device, "store") is None else _STORE
+    return _VIEW_SERVER if peek.attribute(device, "store") is None else _STORE
 
 
 def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
@@ -29,29 +28,31 @@ def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
 
 def _partners(device: object) -> list[int]:
     view = _view(device)
-    return [0] if view is None or view[1] != index_of(device) else [0, view[2] or 0]
+    return [0] if view is None or view[1] != peek.index(device) else [0, view[2] or 0]
 
 
 def _view(device: object) -> tuple[Any, ...] | None:
-    view: tuple[Any, ...] = kept(device, "view", tuple) or ()
+    view: tuple[Any, ...] = peek.attribute(device, "view", tuple) or ()
     return view if len(view) == 3 else None
 
 
 def _marks(device: object) -> dict[str, Any]:
     if _column(device) == _CLIENT:
-        call = str(kept(device, "last_call"))
-        return {"name": f"client {index_of(device)}", "role": call, "bold": call.endswith("…")}
-    texts = {key: text for key, text in (kept(device, "store", dict) or {}).items() if text}
+        call = str(peek.attribute(device, "last_call"))
+        return {"name": f"client {peek.index(device)}", "role": call, "bold": call.endswith("…")}
+    texts = {
+        key: text for key, text in (peek.attribute(device, "store", dict) or {}).items() if text
+    }
     if (view := _view(device)) is None:
         return (
-            {"values": texts, "name": f"server {index_of(device)}"}
+            {"values": texts, "name": f"server {peek.index(device)}"}
             if _column(device) == _STORE
             else {}
         )
     number, primary, backup = view
     if _column(device) == _VIEW_SERVER:
         return {"values": {"view": number}, "points": {"primary": primary}}
-    role = {backup: "backup", primary: "primary"}.get(index_of(device), "spare")
+    role = {backup: "backup", primary: "primary"}.get(peek.index(device), "spare")
     return {"role": role, "bold": role == "primary", "values": {"view": number, **texts}}
 
 

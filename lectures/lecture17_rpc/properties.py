@@ -7,13 +7,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.check.property import Property, is_a
-from emulators.kernel.time_units import seconds
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, Property, seconds
 from lectures.lecture17_rpc.given import Operation, execution
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 SHORTEST_TIMEOUT = 0.2
 
@@ -21,24 +19,24 @@ SHORTEST_TIMEOUT = 0.2
 class Calls(Property):
     """Base class of properties that follow the calls: `open` has the one of each client."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("_answered", "no operation was answered")
 
     def __init__(self) -> None:
         super().__init__()
         self.open: dict[int, Operation] = {}
-        self._invoked: dict[int, RawEvent] = {}
+        self._invoked: dict[int, Event] = {}
         self._answered = 0
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note that a call begins."""
-        name, word, key = event[3]
-        self.open[event[2]] = Operation(name, key, word)
-        self._invoked[event[2]] = event
+        name, word, key = event.subject
+        self.open[event.device] = Operation(name, key, word)
+        self._invoked[event.device] = event
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Note that a call has returned."""
-        if self.open.pop(event[2], None):
+        if self.open.pop(event.device, None):
             self._answered += 1
 
     def looked_at(self) -> str:
@@ -55,26 +53,26 @@ class OwnAnswers(Calls):
     def __init__(self) -> None:
         super().__init__()
         self.lines: dict[int, set[str]] = {}  # client -> what was logged during its call
-        self._received: dict[int, RawEvent] = {}
+        self._received: dict[int, Event] = {}
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Begin to collect executions."""
         super().on_invoke(event)
-        self.lines[event[2]] = set()
-        self._received.pop(event[2], None)
+        self.lines[event.device] = set()
+        self._received.pop(event.device, None)
 
-    def on_log(self, event: RawEvent) -> None:
+    def on_log(self, event: Event) -> None:
         """Note an execution."""
         for client in self.open:
-            self.lines[client].add(event[3])
+            self.lines[client].add(event.subject)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note the last message of a device, for the report."""
-        self._received[event[2]] = event
+        self._received[event.device] = event
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Report a result that no execution has had."""
-        _, _, client, result = event
+        client, result = event.device, event.subject
         operation = self.open.get(client)
         if operation and execution(operation, result) not in self.lines[client]:
             received = [self._received[client]] if client in self._received else []
@@ -98,28 +96,28 @@ class AtMostOnce(Property):
 
     name = "at_most_once"
     sentence = "No put and no append is executed twice."
-    raw_events = True
+    events_only = True
     vacuous = ("executed", "no put or append was executed")
 
     def __init__(self) -> None:
         super().__init__()
         self.executed: set[str] = set()
         self.writes: dict[str, str] = {}  # how the line of its execution begins -> an operation
-        self._first: dict[str, RawEvent] = {}
+        self._first: dict[str, Event] = {}
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note a put or an append."""
-        name, word, key = event[3]
+        name, word, key = event.subject
         if word is not None:
             operation = Operation(name, key, word)
             self.writes[execution(operation, None).partition(":")[0]] = str(operation)
 
-    def on_log(self, event: RawEvent) -> None:
+    def on_log(self, event: Event) -> None:
         """Report a second execution."""
-        operation = self.writes.get(event[3].partition(":")[0])
+        operation = self.writes.get(event.subject.partition(":")[0])
         if operation in self.executed:
             self.violated(
-                f"device {event[2]} executes {operation} twice",
+                f"device {event.device} executes {operation} twice",
                 self._first[operation],
                 event,
                 hint="how can the server tell a copy from a new request, however late it comes?",
@@ -144,23 +142,23 @@ class AllAnswered(Calls):
 
     def __init__(self) -> None:
         super().__init__()
-        self._sent: dict[int, list[RawEvent]] = {}
+        self._sent: dict[int, list[Event]] = {}
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Begin to collect what the client sends."""
         super().on_invoke(event)
-        self._sent[event[2]] = []
+        self._sent[event.device] = []
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a message of a call."""
-        if event[2] in self.open:
-            self._sent[event[2]].append(event)
+        if event.device in self.open:
+            self._sent[event.device].append(event)
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Forget the call of a client that has crashed."""
-        self.open.pop(event[2], None)
+        self.open.pop(event.device, None)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report the call that has been open for longest."""
         for client, operation in self.open.items():
             sent = self._sent[client]
@@ -184,20 +182,20 @@ class NoFlood(Calls):
 
     def __init__(self) -> None:
         super().__init__()
-        self._requests: dict[int, list[RawEvent]] = {}
+        self._requests: dict[int, list[Event]] = {}
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Begin to count anew."""
         super().on_invoke(event)
-        self._requests.get(event[2], []).clear()
+        self._requests.get(event.device, []).clear()
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Report a request too many."""
-        client = event[2]
-        if client in self._invoked and is_a(event[3], "Request"):
+        client = event.device
+        if client in self._invoked and event.envelope.is_a("Request"):
             requests = self._requests.setdefault(client, [])
             requests.append(event)
-            waited = seconds(event[1] - self._invoked[client][1])
+            waited = seconds(event.time - self._invoked[client].time)
             if len(requests) > 2 + waited / SHORTEST_TIMEOUT:
                 self.violated(
                     f"device {client} sends {len(requests)} requests within {waited:.2f} s",

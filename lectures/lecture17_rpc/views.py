@@ -4,44 +4,43 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.check.property import Property, field, is_a
-from emulators.trace.events import RawEnvelope, RawEvent
+from emulators.api.lectures import Envelope, Event, Property
 from lectures.lecture17_rpc.given import FIRST_VIEW, SERVER, View
 from lectures.lecture17_rpc.properties import AllAnswered, Calls
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 
-def _view_in(envelope: RawEnvelope) -> View | None:
+def _view_in(envelope: Envelope) -> View | None:
     """Return the view that a message of the view server announces."""
-    view = field(envelope, "view") if envelope[2] == SERVER and is_a(envelope, "ViewIs") else None
+    view = envelope.field("view") if envelope.sender == SERVER and envelope.is_a("ViewIs") else None
     return view if isinstance(view, View) else None
 
 
 class Views(Property):
     """Base class of properties that know the latest `view`, and whether it `is_confirmed`."""
 
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
         self.view, self.is_confirmed = FIRST_VIEW, True
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a new view."""
-        if (view := _view_in(event[3])) and view != self.view:
+        if (view := _view_in(event.envelope)) and view != self.view:
             self.announced(view, event)
             self.view, self.is_confirmed = view, False
 
-    def announced(self, view: View, event: RawEvent) -> None:
+    def announced(self, view: View, event: Event) -> None:
         """Called with each new view, while `self.view` is still the one before."""
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note that the primary confirms its view."""
-        envelope = event[3]
-        if envelope[2] == self.view.primary and is_a(envelope, "Ping"):
-            self.is_confirmed |= field(envelope, "confirmed") == self.view.number
+        envelope = event.envelope
+        if envelope.sender == self.view.primary and envelope.is_a("Ping"):
+            self.is_confirmed |= envelope.field("confirmed") == self.view.number
 
 
 class SafeViews(Views):
@@ -53,9 +52,9 @@ class SafeViews(Views):
 
     def __init__(self) -> None:
         super().__init__()
-        self._announced: list[RawEvent] = []
+        self._announced: list[Event] = []
 
-    def announced(self, view: View, event: RawEvent) -> None:
+    def announced(self, view: View, event: Event) -> None:
         """Report a view that must not follow the one before."""
         old = self.view
         self._announced.append(event)
@@ -88,7 +87,7 @@ class OnePrimary(Views, Calls):
 
     name = "one_primary"
     sentence = "Once a new primary has answered, the old one answers no new call."
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
@@ -97,42 +96,43 @@ class OnePrimary(Views, Calls):
         self.newest = 0  # the latest view in which a primary has answered
         self.floors: dict[int, int] = {}  # client -> `newest` when its call began
         self.replies: dict[int, set[tuple[int, str]]] = {}  # client -> sources and results
-        self._first: dict[int, RawEvent] = {}  # view -> its first Reply
+        self._first: dict[int, Event] = {}  # view -> its first Reply
 
-    def announced(self, view: View, event: RawEvent) -> None:
+    def announced(self, view: View, event: Event) -> None:
         """Note the primary."""
         self.led[view.primary] = view.number
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note which primary has answered before this call."""
         super().on_invoke(event)
-        self.floors[event[2]], self.replies[event[2]] = self.newest, set()
+        self.floors[event.device], self.replies[event.device] = self.newest, set()
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note the first answer of a primary in a view."""
         super().on_send(event)
-        number = self.knows.get(event[2], 0)
-        if is_a(event[3], "Reply") and self.newest < number == self.led.get(event[2]):
+        number = self.knows.get(event.device, 0)
+        if event.envelope.is_a("Reply") and self.newest < number == self.led.get(event.device):
             self.newest, self._first[number] = number, event
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note what a replica knows, and who answers a client."""
-        _, _, device, envelope = event
+        device, envelope = event.device, event.envelope
         if view := _view_in(envelope):
             self.knows[device] = max(view.number, self.knows.get(device, 0))
-        elif device in self.open and is_a(envelope, "Reply"):
-            self.replies[device].add((envelope[2], repr(field(envelope, "result"))))
+        elif device in self.open and envelope.is_a("Reply"):
+            self.replies[device].add((envelope.sender, repr(envelope.field("result"))))
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Report a result that only former primaries have sent."""
-        _, _, client, result = event
+        client, result = event.device, event.subject
         sources = [source for source, text in self.replies.get(client, ()) if text == repr(result)]
         floor = self.floors.get(client, 0)
         if sources and client in self.open and all(self.led.get(at, 0) < floor for at in sources):
             first = self._first[floor]
             self.violated(
-                f"device {min(sources)} answers {self.open[client]}, but device {first[2]} is "
-                f"primary\n  device {first[2]} had answered in view {floor} before this call began",
+                f"device {min(sources)} answers {self.open[client]}, but device {first.device} is "
+                f"primary\n  device {first.device} had answered in view {floor} "
+                "before this call began",
                 first,
                 self._invoked[client],
                 event,
@@ -148,7 +148,7 @@ class AnsweredUnlessStuck(Views, AllAnswered):
 
     name = "answered_unless_stuck"
     sentence = "Every call returns, unless the primary crashes without a backup to take over."
-    raw_events = True
+    events_only = True
     _hint = (
         "follow the request: does the client learn of the view, is what the backup has not "
         "acknowledged sent again, and is a silent replica replaced?"
@@ -158,22 +158,22 @@ class AnsweredUnlessStuck(Views, AllAnswered):
         super().__init__()
         self.crashed: set[int | None] = set()
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a view, or a message of a call."""
         Views.on_send(self, event)
         AllAnswered.on_send(self, event)
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note a crash."""
         super().on_crash(event)
-        self.crashed.add(event[2])
+        self.crashed.add(event.device)
 
     @property
     def _is_stuck(self) -> bool:
         has_heir = self.is_confirmed and self.view.backup not in {None, *self.crashed}
         return bool(self.open) and self.view.primary in self.crashed and not has_heir
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report the call that has been open for longest."""
         if not self._is_stuck:
             super().end(run)

@@ -6,13 +6,12 @@ from collections.abc import Callable
 from functools import lru_cache
 from textwrap import indent
 
-from emulators.check.property import Property
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, Property
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.logs import ServerState, side_by_side, state_of
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
 
-Evidence = tuple[RawEvent | None, str]
+Evidence = tuple[Event | None, str]
 """A guilty event, if there is one, with a few words for the picture."""
 _KINDS = {
     RequestVote: "request_vote",
@@ -39,13 +38,14 @@ class ServerProperty(Property):
     state of the server that sends or receives, the event, and the message.
     """
 
-    raw_events = True
+    events_only = True
+    clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
         self.servers: dict[int, ServerState] = {}
         self.crashed: set[int] = set()
-        self._received: dict[int, RawEvent] = {}
+        self._received: dict[int, Event] = {}
         self._now = 0
 
     @property
@@ -63,45 +63,45 @@ class ServerProperty(Property):
         judge: type = type(self)
         return not any(_listener(judge, "sent", message) for message in _KINDS)
 
-    def on_change(self, event: RawEvent) -> None:
+    def on_change(self, event: Event) -> None:
         """Note the new state of a server."""
-        if now := self.summary(event[2], _state_if_server):
+        if now := self.summary(event.device, _state_if_server):
             before = now if now.device in self.crashed else self.servers.get(now.device, now)
-            self.servers[now.device], self._now = now, event[1]
+            self.servers[now.device], self._now = now, event.time
             self.crashed.discard(now.device)
             self.changed(before, now)
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note that a server is down."""
-        if event[2] in self.servers:
-            self.crashed.add(event[2])
+        if event.device in self.servers:
+            self.crashed.add(event.device)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Pass a message that a server sends to the method for its kind."""
         self._pass_on("sent", event)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Pass a message that a server receives to the method for its kind."""
-        self._received[event[2]] = event
+        self._received[event.device] = event
         self._pass_on("got", event)
 
-    def _pass_on(self, verb: str, event: RawEvent) -> None:
+    def _pass_on(self, verb: str, event: Event) -> None:
         judge: type = type(self)
-        listener = _listener(judge, verb, event[3][4])
-        if listener is not None and event[2] in self.servers:
-            message = object.__new__(event[3][4])
-            message.__dict__ = event[3][5]  # only to be read, so a copy would be a waste
-            listener(self, self.servers[event[2]], event, message)
+        listener = _listener(judge, verb, event.envelope.cls)
+        if listener is not None and event.device in self.servers:
+            message = object.__new__(event.envelope.cls)
+            message.__dict__ = event.envelope.fields  # only to be read, so a copy would be a waste
+            listener(self, self.servers[event.device], event, message)
 
-    def cause(self, server: ServerState) -> RawEvent | None:
+    def cause(self, server: ServerState) -> Event | None:
         """Return the message that a server has received at the moment of its change, if any."""
         event = self._received.get(server.device)
-        return event if event is not None and event[1] == self._now else None
+        return event if event is not None and event.time == self._now else None
 
     def accuse(self, reason: str, *evidence: Evidence, hint: str, at: int | None = None) -> None:
         """Report a violation with the logs, of long ones the part around the index `at`."""
         shown = {id(event): (event, note) for event, note in evidence if event is not None}
-        events = sorted(shown.values(), key=lambda pair: pair[0][1])
+        events = sorted(shown.values(), key=lambda pair: pair[0].time)
         logs = side_by_side(self.servers.values(), self.crashed, at)
         self.violated(
             f"{reason}\n{indent(logs, '    ')}",

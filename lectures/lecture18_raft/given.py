@@ -5,10 +5,7 @@ import time
 from string import ascii_lowercase, ascii_uppercase
 from typing import Any
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.operations import invoke, respond
-from emulators.requests import reply, request
+from emulators.api.students import Device, Medium, invoke, reply, request, respond
 from lectures.lecture18_raft.bounds import AGREE_WITHIN
 from lectures.lecture18_raft.messages import Entry, Operation, Reply, Request, Submit
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import Any, NamedTuple
 
-from emulators.check.property import Missing, frozen, required
+from emulators.api.lectures import Missing, frozen, required
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.messages import Entry
 

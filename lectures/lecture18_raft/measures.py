@@ -5,8 +5,7 @@ A server shows that it leads by its first `AppendEntries`, which it sends at onc
 
 from __future__ import annotations
 
-from emulators.course import MeasuredRun
-from emulators.trace.events import Event
+from emulators.api.lectures import Event, MeasuredRun
 from lectures.lecture18_raft.messages import AppendEntries
 
 

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from emulators.MessageStub import MessageStub
+from emulators.api.students import MessageStub
 
 
 class Entry(NamedTuple):

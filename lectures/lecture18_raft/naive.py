@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from emulators.Medium import Medium
+from emulators.api.students import Medium
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.messages import AppendEntries, Entry, Submit
 

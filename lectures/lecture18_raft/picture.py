@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Picture
+from emulators.api.lectures import Picture
 
 if TYPE_CHECKING:
-    from emulators.Device import Device
+    from emulators.api.students import Device
 
 
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    from emulators.course.layout import column
+    from emulators.api.lectures import layout
 
-    return column(devices)
+    return layout.column(devices)
 
 
 PICTURE = Picture(

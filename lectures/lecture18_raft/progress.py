@@ -5,15 +5,14 @@ from __future__ import annotations
 from collections import Counter, defaultdict, deque
 from typing import TYPE_CHECKING
 
-from emulators.kernel.time_units import seconds, ticks
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, seconds, ticks
 from lectures.lecture18_raft import bounds
 from lectures.lecture18_raft.following import ServerProperty
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 _IN_TIME = ticks(0.1)
 """The longest way of a message in a calm network: one round."""
@@ -31,42 +30,42 @@ class ProgressProperty(ServerProperty):
         self.calm_since = 0
         self.paused: set[int] = set()
 
-    def _disturb(self, event: RawEvent) -> None:
-        self.calm_since = max(self.calm_since, event[1])
+    def _disturb(self, event: Event) -> None:
+        self.calm_since = max(self.calm_since, event.time)
 
     on_restart = on_partition = on_heal = on_delay = on_corrupt = on_swap = _disturb
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note a fault."""
         super().on_crash(event)
         self._disturb(event)
 
-    def on_pause(self, event: RawEvent) -> None:
+    def on_pause(self, event: Event) -> None:
         """Note that a device stands still, or is slow."""
-        self.paused.add(event[2])
+        self.paused.add(event.device)
 
-    def on_resume(self, event: RawEvent) -> None:
+    def on_resume(self, event: Event) -> None:
         """Note the end of a fault."""
-        self.paused.discard(event[2])
+        self.paused.discard(event.device)
         self._disturb(event)
 
-    def on_lose(self, event: RawEvent) -> None:
+    def on_lose(self, event: Event) -> None:
         """Note a fault, unless the message was for a server that is down."""
-        if event[3][3] not in self.crashed:
+        if event.envelope.destination not in self.crashed:
             self._disturb(event)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note a message that will be late."""
         self._note_way(event)
         super().on_send(event)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note a message that is late."""
         self._note_way(event)
         super().on_receive(event)
 
-    def _note_way(self, event: RawEvent) -> None:
-        arrives, sent = event[3][0], event[3][7]
+    def _note_way(self, event: Event) -> None:
+        arrives, sent = event.envelope.arrives, event.envelope.sent
         if arrives - sent > _IN_TIME:
             self.calm_since = max(self.calm_since, arrives)
 
@@ -74,11 +73,11 @@ class ProgressProperty(ServerProperty):
         """Return the servers that have not crashed."""
         return [server for server in self.servers.values() if server.device not in self.crashed]
 
-    def calm_for(self, run: Simulation, since: int = 0) -> float:
+    def calm_for(self, run: RunView, since: int = 0) -> float:
         """Return for how many seconds after a time a majority has been able to work."""
         if self.paused or len(self.running()) < self.majority:
             return 0.0
-        return seconds(run.scheduler.now - max(self.calm_since, since))
+        return seconds(run.time - max(self.calm_since, since))
 
     def leader(self) -> ServerState | None:
         """Return the leader, if it is the only one and all running servers are in its term."""
@@ -91,7 +90,7 @@ class ProgressProperty(ServerProperty):
 class LeaderElected(ProgressProperty):
     """In a calm network the servers find a leader, and keep it while they hear it."""
 
-    raw_events = safety = True
+    events_only = safety = True
     vacuous = (
         "has_leader",
         f"there is no leader, but it has not been calm for {bounds.ELECT_WITHIN:g} s",
@@ -100,16 +99,16 @@ class LeaderElected(ProgressProperty):
 
     def __init__(self) -> None:
         super().__init__()
-        self._heard: dict[tuple[int, int], deque[RawEvent]] = defaultdict(lambda: deque(maxlen=8))
+        self._heard: dict[tuple[int, int], deque[Event]] = defaultdict(lambda: deque(maxlen=8))
 
-    def got_append_entries(self, server: ServerState, event: RawEvent, got: AppendEntries) -> None:
+    def got_append_entries(self, server: ServerState, event: Event, got: AppendEntries) -> None:
         """Note when a server has heard the leader of a term."""
         self._heard[server.device, got.term].append(event)
 
-    def sent_request_vote(self, server: ServerState, event: RawEvent, sent: RequestVote) -> None:
+    def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
         """Judge a server that gives up on a leader."""
         for heard in reversed(self._heard.pop((server.device, sent.term - 1), ())):
-            age = event[1] - heard[1]
+            age = event.time - heard.time
             if _JUST_HEARD[0] < age < _JUST_HEARD[1] and not self.paused:
                 self.accuse(
                     f"device {server.device} stands for election {seconds(age):.2f} s after it has "
@@ -120,7 +119,7 @@ class LeaderElected(ProgressProperty):
                     f"which is at least {bounds.ELECTION_TIMEOUT_RANGE[0]} s",
                 )
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Demand a leader, if there has been time to find one."""
         self.has_leader = self.leader() is not None
         if not self.has_leader and (calm := self.calm_for(run)) >= bounds.ELECT_WITHIN:
@@ -139,7 +138,7 @@ class LeaderElected(ProgressProperty):
 class Agreement(ProgressProperty):
     """In a calm network all servers apply what the leader has appended in its term."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("agreed", "no leader has had an entry of its term for long enough")
     agreed = 0
 
@@ -152,7 +151,7 @@ class Agreement(ProgressProperty):
         if now.leads and (not before.leads or now.last != before.last):
             self.last_news = self._now
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Demand that all have applied the leader's log, if there has been time for that."""
         leader = self.leader()
         if leader is None or leader.end[0] != leader.term:
@@ -189,7 +188,7 @@ def _backlog(server: ServerState, leader: ServerState, due: int) -> tuple[str, s
 class FewMessages(ServerProperty):
     """No server sends another more messages than its budget allows."""
 
-    raw_events = needs_clock = True
+    events_only = needs_clock = True
     vacuous = ("counts", "no server has sent a message to another")
 
     def __init__(self) -> None:
@@ -202,14 +201,15 @@ class FewMessages(ServerProperty):
         if now.leads:
             self.entries += max(0, now.last - before.last)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Count a message that is no answer."""
-        sender, destination, kind = event[3][2:5]
+        sent = event.envelope
+        sender, destination, kind = sent.sender, sent.destination, sent.cls
         is_between_servers = sender in self.servers and destination in self.servers
         if not is_between_servers or sender == destination or issubclass(kind, (Vote, AppendReply)):
             return
         self.counts[sender, destination] += 1
-        count, time = self.counts[sender, destination], seconds(event[1])
+        count, time = self.counts[sender, destination], seconds(event.time)
         if count > bounds.message_budget(time, self.entries):
             self.accuse(
                 f"device {sender} has sent device {destination} {count} messages in {time:.1f} s",
@@ -225,7 +225,7 @@ class FewMessages(ServerProperty):
 class ShortLogs(ProgressProperty):
     """A server that has nothing to do keeps few committed entries in its log."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("is_judged", f"no server has committed more than {bounds.LONGEST_LOG} entries")
     is_judged = False
 
@@ -238,10 +238,10 @@ class ShortLogs(ProgressProperty):
         if now.commit != before.commit:
             self.last_commits[now.device] = self._now
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Judge the servers that have had a second to make a snapshot."""
         for server in self.running():
-            is_idle = run.scheduler.now - self.last_commits.get(server.device, 0) >= ticks(1)
+            is_idle = run.time - self.last_commits.get(server.device, 0) >= ticks(1)
             if is_idle and server.commit > bounds.LONGEST_LOG and not self.paused:
                 self.is_judged = True
                 if (kept := server.commit - server.start) > bounds.LONGEST_LOG:

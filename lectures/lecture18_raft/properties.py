@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event
 from lectures.lecture18_raft.following import ServerProperty
 from lectures.lecture18_raft.logs import ServerState, same
 from lectures.lecture18_raft.messages import AppendEntries, Entry
@@ -13,25 +13,23 @@ from lectures.lecture18_raft.messages import AppendEntries, Entry
 class ElectionSafety(ServerProperty):
     """A term has at most one leader."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("leaders", "nobody was elected")
 
     def __init__(self) -> None:
         super().__init__()
-        self.leaders: dict[int, tuple[int, RawEvent | None]] = {}
+        self.leaders: dict[int, tuple[int, Event | None]] = {}
 
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Note a server that has become a leader."""
         if now.leads and not before.leads:
             self._note(now.device, now.term, self.cause(now))
 
-    def sent_append_entries(
-        self, server: ServerState, event: RawEvent, sent: AppendEntries
-    ) -> None:
+    def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
         """Note a server that acts as a leader."""
         self._note(server.device, sent.term, event)
 
-    def _note(self, device: int, term: int, event: RawEvent | None) -> None:
+    def _note(self, device: int, term: int, event: Event | None) -> None:
         first, elected = self.leaders.setdefault(term, (device, event))
         if first != device:
             self.accuse(
@@ -49,7 +47,7 @@ class ElectionSafety(ServerProperty):
 class LeaderAppendOnly(ServerProperty):
     """A leader never removes or replaces an entry of its log."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("has_judged", "no leader had an entry")
     has_judged = False
 
@@ -69,7 +67,7 @@ class LeaderAppendOnly(ServerProperty):
 class LogMatching(ServerProperty):
     """Two logs with an entry of the same index and term are equal up to that entry."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("entries", "no log had an entry")
 
     def __init__(self) -> None:
@@ -111,10 +109,10 @@ class Commit(NamedTuple):
     entry: Entry
     device: int
     term: int
-    event: RawEvent | None
+    event: Event | None
 
     @property
-    def evidence(self) -> tuple[RawEvent | None, str]:
+    def evidence(self) -> tuple[Event | None, str]:
         """The event, with its note."""
         return self.event, f"commits {self.entry} in term {self.term}"
 
@@ -146,7 +144,7 @@ class CommitProperty(ServerProperty):
 class LeaderCompleteness(CommitProperty):
     """A leader has all entries that were committed in earlier terms."""
 
-    raw_events = True
+    events_only = True
 
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Judge a new leader, and all leaders by new commits."""
@@ -176,17 +174,17 @@ class LeaderCompleteness(CommitProperty):
 class StateMachineSafety(CommitProperty):
     """Committed entries stay, and all servers apply the same commands in the same order."""
 
-    raw_events = True
+    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
         self.applied_earlier: dict[int, int] = {}
         """The last index that each server has applied before a crash."""
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note how far a server has come: it may keep its state machine, and go on from there."""
         super().on_crash(event)
-        if (server := self.servers.get(event[2])) and server.applied:
+        if (server := self.servers.get(event.device)) and server.applied:
             earlier = self.applied_earlier.get(server.device, 0)
             self.applied_earlier[server.device] = max(earlier, server.applied[-1][0])
 

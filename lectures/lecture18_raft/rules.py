@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import NamedTuple
 
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event
 from lectures.lecture18_raft.following import Evidence, ServerProperty
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
@@ -18,35 +18,35 @@ from lectures.lecture18_raft.messages import AppendEntries, AppendReply, Request
 class VoteRules(ServerProperty):
     """A server votes once in a term, never for an older log, and leads only with a majority."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("votes", "nobody stood for election")
 
     def __init__(self) -> None:
         super().__init__()
-        self.votes: dict[tuple[int, int], tuple[int, RawEvent]] = {}
+        self.votes: dict[tuple[int, int], tuple[int, Event]] = {}
         """By voter and term: for whom."""
         self.log_ends: dict[tuple[int, int], tuple[int, int]] = {}
         """By candidate and term: where its log ended."""
-        self.asked: dict[tuple[int, int, int], tuple[tuple[int, int], RawEvent]] = {}
+        self.asked: dict[tuple[int, int, int], tuple[tuple[int, int], Event]] = {}
         """By voter, candidate and term: where the voter's log ended when it was asked."""
         self.voters: dict[tuple[int, int], set[int]] = defaultdict(set)
         """By candidate and term: whose votes it has received."""
         self._answers: dict[int, list[Evidence]] = defaultdict(list)
 
-    def sent_request_vote(self, server: ServerState, event: RawEvent, sent: RequestVote) -> None:
+    def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
         """Note a candidate, which votes for itself."""
         if self._is_first_vote(server.device, sent.term, server.device, event):
             self._answers[server.device] = []
             if server.term == sent.term and server.role == "candidate":
                 self.log_ends[server.device, sent.term] = server.end
 
-    def got_request_vote(self, server: ServerState, event: RawEvent, got: RequestVote) -> None:
+    def got_request_vote(self, server: ServerState, event: Event, got: RequestVote) -> None:
         """Note that a server has been asked."""
         self.asked[server.device, got.source, got.term] = server.end, event
 
-    def sent_vote(self, server: ServerState, event: RawEvent, vote: Vote) -> None:
+    def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
         """Judge a vote."""
-        voter, candidate = server.device, event[3][3]
+        voter, candidate = server.device, event.envelope.destination
         if not vote.granted or not self._is_first_vote(voter, vote.term, candidate, event):
             return
         if (voter, candidate, vote.term) not in self.asked:
@@ -68,7 +68,7 @@ class VoteRules(ServerProperty):
                 hint="what counts first, and what only in a tie? What does the candidate send?",
             )
 
-    def _is_first_vote(self, voter: int, term: int, candidate: int, event: RawEvent) -> bool:
+    def _is_first_vote(self, voter: int, term: int, candidate: int, event: Event) -> bool:
         first, given = self.votes.setdefault((voter, term), (candidate, event))
         if first != candidate:
             whom = ["itself" if who == voter else f"device {who}" for who in (first, candidate)]
@@ -80,7 +80,7 @@ class VoteRules(ServerProperty):
             )
         return given is event
 
-    def got_vote(self, server: ServerState, event: RawEvent, vote: Vote) -> None:
+    def got_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
         """Note a vote that a server may count."""
         voters, note = self.voters[server.device, vote.term], "a vote"
         if not vote.granted:
@@ -98,13 +98,11 @@ class VoteRules(ServerProperty):
         if now.leads and not before.leads:
             self._judge_leader(now.device, now.term, None)
 
-    def sent_append_entries(
-        self, server: ServerState, event: RawEvent, sent: AppendEntries
-    ) -> None:
+    def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
         """Judge a server that acts as a leader."""
         self._judge_leader(server.device, sent.term, event)
 
-    def _judge_leader(self, device: int, term: int, event: RawEvent | None) -> None:
+    def _judge_leader(self, device: int, term: int, event: Event | None) -> None:
         votes = len(self.voters[device, term] | {device})
         if votes >= self.majority:
             return
@@ -133,7 +131,7 @@ class Ack(NamedTuple):
     term: int
     at: int
     entry_term: int | None
-    event: RawEvent
+    event: Event
 
 
 class AckProperty(ServerProperty):
@@ -143,7 +141,7 @@ class AckProperty(ServerProperty):
         super().__init__()
         self.acks: dict[int, Ack] = {}
 
-    def note_ack(self, server: ServerState, event: RawEvent, sent: AppendReply) -> bool:
+    def note_ack(self, server: ServerState, event: Event, sent: AppendReply) -> bool:
         """Note a reply; return whether it confirms an entry that can be compared with the log."""
         if not sent.success or sent.match_index <= 0 or sent.term != server.term:
             return False
@@ -156,22 +154,20 @@ class AckProperty(ServerProperty):
 class AppendRules(AckProperty):
     """A follower confirms only what it shares with the leader of its term, and keeps that."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("acks", "no entry was confirmed")
 
     def __init__(self) -> None:
         super().__init__()
         self.leaders: set[tuple[int, int]] = set()
 
-    def sent_append_entries(
-        self, server: ServerState, event: RawEvent, sent: AppendEntries
-    ) -> None:
+    def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
         """Note who leads a term."""
         self.leaders.add((server.device, sent.term))
 
-    def sent_append_reply(self, server: ServerState, event: RawEvent, sent: AppendReply) -> None:
+    def sent_append_reply(self, server: ServerState, event: Event, sent: AppendReply) -> None:
         """Compare what a follower confirms with its log, and with that of the leader."""
-        leader, index = self.servers.get(event[3][3]), sent.match_index
+        leader, index = self.servers.get(event.envelope.destination), sent.match_index
         if leader is None or not self.note_ack(server, event, sent):
             return
         if leader.term < sent.term and (leader.device, sent.term) not in self.leaders:
@@ -218,7 +214,7 @@ def _agree(follower: ServerState, leader: ServerState, index: int) -> bool:
 class CommitRule(ServerProperty):
     """An entry is committed only when a majority has confirmed it, or a later one, in its term."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("safe", "no majority has confirmed an entry")
 
     def __init__(self) -> None:
@@ -229,7 +225,7 @@ class CommitRule(ServerProperty):
         """The index up to which entries may be committed."""
         self._replies: dict[tuple[int, int], Evidence] = {}
 
-    def got_append_reply(self, server: ServerState, event: RawEvent, got: AppendReply) -> None:
+    def got_append_reply(self, server: ServerState, event: Event, got: AppendReply) -> None:
         """Note what a leader may count, and what it may commit."""
         note = f"an answer of term {got.term}" if got.term != server.term else ""
         if got.success or note:
@@ -244,11 +240,9 @@ class CommitRule(ServerProperty):
         if len(indices) == len(self.servers):  # what all have is safe in any term
             self.safe = max(self.safe, indices[-1])
 
-    def sent_append_entries(
-        self, server: ServerState, event: RawEvent, sent: AppendEntries
-    ) -> None:
+    def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
         """Compare what a leader believes of a follower with what it has heard."""
-        follower = event[3][3]
+        follower = event.envelope.destination
         try:
             believed = int(server.match_index[follower])
         except (TypeError, LookupError):  # it keeps that in another way
@@ -301,50 +295,50 @@ class CommitRule(ServerProperty):
 class Persistence(AckProperty):
     """What a server has said of its term, vote and log is stored before, and survives a restart."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("terms", "no server has said anything")
 
     def __init__(self) -> None:
         super().__init__()
-        self.terms: dict[int, tuple[int, RawEvent]] = {}
+        self.terms: dict[int, tuple[int, Event]] = {}
         """The latest term that each server has named."""
-        self.votes: dict[tuple[int, int], tuple[int, RawEvent]] = {}
-        self.last_lives: dict[int, tuple[ServerState, RawEvent]] = {}
+        self.votes: dict[tuple[int, int], tuple[int, Event]] = {}
+        self.last_lives: dict[int, tuple[ServerState, Event]] = {}
         """Servers that have had no message since their crash, as they were at that moment."""
         self.restarts = 0
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Keep what a server knew."""
         super().on_crash(event)
-        if event[2] in self.servers:
-            self.last_lives.setdefault(event[2], (self.servers[event[2]], event))
+        if event.device in self.servers:
+            self.last_lives.setdefault(event.device, (self.servers[event.device], event))
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Judge a server at its first message: until then it may restore what it has stored."""
         self._judge_restart(event)
         super().on_send(event)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Judge a server at its first message."""
         self._judge_restart(event)
         super().on_receive(event)
 
-    def sent_request_vote(self, server: ServerState, event: RawEvent, sent: RequestVote) -> None:
+    def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
         """Judge the vote of a candidate for itself."""
         self._judge_word(server, event, sent.term, server.device)
 
-    def sent_vote(self, server: ServerState, event: RawEvent, vote: Vote) -> None:
+    def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
         """Judge a vote."""
-        self._judge_word(server, event, vote.term, event[3][3] if vote.granted else None)
+        self._judge_word(
+            server, event, vote.term, event.envelope.destination if vote.granted else None
+        )
 
-    def sent_append_reply(self, server: ServerState, event: RawEvent, sent: AppendReply) -> None:
+    def sent_append_reply(self, server: ServerState, event: Event, sent: AppendReply) -> None:
         """Note what a follower confirms."""
         self._judge_word(server, event, sent.term, None)
         self.note_ack(server, event, sent)
 
-    def _judge_word(
-        self, server: ServerState, event: RawEvent, term: int, vote: int | None
-    ) -> None:
+    def _judge_word(self, server: ServerState, event: Event, term: int, vote: int | None) -> None:
         if term > self.terms.get(server.device, (0,))[0]:
             self.terms[server.device] = term, event
         if vote is not None:
@@ -368,10 +362,10 @@ class Persistence(AckProperty):
         if ack and is_awake and not now.holds(ack.at, ack.entry_term):
             del self.acks[now.device]
 
-    def _judge_restart(self, event: RawEvent) -> None:
-        if event[2] not in self.last_lives:
+    def _judge_restart(self, event: Event) -> None:
+        if event.device not in self.last_lives:
             return
-        (old, crash), now = self.last_lives.pop(event[2]), self.servers[event[2]]
+        (old, crash), now = self.last_lives.pop(event.device), self.servers[event.device]
         self.restarts += 1
         term, named = self.terms.get(now.device, (0, None))
         vote, ack = self.votes.get((now.device, now.term)), self.acks.get(now.device)

@@ -5,13 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import UsageError
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
-from emulators.course.declaration import Constant
+from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Limits, UsageError
 from lectures.lecture19_commit.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _properties() -> Sequence[Declared]:

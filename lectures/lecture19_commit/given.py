@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub
 
 COORDINATOR = 0
 COMMIT, ABORT = "commit", "abort"

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, index_of, kept, size_of
+from emulators.api.lectures import Picture, peek
 
 
 def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
@@ -18,13 +17,13 @@ def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
 def _marks(device: object) -> dict[str, Any]:
     """Return the marks of the coordinator. A bank has an `appearance` of its own."""
     marks: dict[str, Any] = {}
-    if index_of(device) != 0:
+    if peek.index(device) != 0:
         return marks
-    if decision := kept(device, "decision", str):
+    if decision := peek.attribute(device, "decision", str):
         marks["values"] = {"decision": decision}
-    votes = kept(device, "yes_votes", SEVERAL)
+    votes = peek.attribute(device, "yes_votes", peek.COLLECTIONS)
     if votes or (votes is not None and not decision):  # a restart may keep only the decision
-        marks["pips"] = {"yes": (len(votes), size_of(device) - 1)}
+        marks["pips"] = {"yes": (len(votes), peek.number_of_devices(device) - 1)}
     return marks
 
 

@@ -7,11 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.base.errors import devices, wait
-from emulators.check.property import Property, field, is_a
-from emulators.check.slowest_message import longest_way
-from emulators.kernel.time_units import ROUND, ticks
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import ROUND, Envelope, Event, Property, ticks, words
 from lectures.lecture19_commit.given import (
     ABORT,
     ABORTED,
@@ -23,37 +19,41 @@ from lectures.lecture19_commit.given import (
 )
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 DEADLINE = 10
 """Seconds without a fault in which a participant has to decide."""
 _VERBS = {PREPARED: "prepares", REFUSED: "refuses", COMMITTED: "commits", ABORTED: "aborts"}
 
 
-def entry_of(event: RawEvent) -> str:
+def _is_slow(envelope: Envelope) -> bool:
+    return envelope.arrives - envelope.sent > ROUND
+
+
+def entry_of(event: Event) -> str:
     """Return what an account has done in an event, or an empty text."""
-    return str(event[3]) if getattr(event[3], "name", "") == JOURNAL else ""
+    return str(event.subject) if getattr(event.subject, "name", "") == JOURNAL else ""
 
 
 class OfAccounts(Property):
     """Base class of properties that know what each account has done last."""
 
-    raw_events = True
+    events_only = True
     vacuous = ("entries", "no account has done anything")
 
     def __init__(self) -> None:
         super().__init__()
         self.entries: dict[int, str] = {}
-        self._events: dict[int, RawEvent] = {}
+        self._events: dict[int, Event] = {}
 
-    def on_log(self, event: RawEvent) -> None:
+    def on_log(self, event: Event) -> None:
         """Judge an entry of the journal, and keep it. Who has refused need not abort as well."""
         if entry := entry_of(event):
-            self.judge(event[2], entry, event)
-            if (self.entries.get(event[2]), entry) != (REFUSED, ABORTED):
-                self.entries[event[2]], self._events[event[2]] = entry, event
+            self.judge(event.device, entry, event)
+            if (self.entries.get(event.device), entry) != (REFUSED, ABORTED):
+                self.entries[event.device], self._events[event.device] = entry, event
 
-    def judge(self, bank: int, entry: str, event: RawEvent) -> None:
+    def judge(self, bank: int, entry: str, event: Event) -> None:
         """Check a new entry against the earlier ones."""
 
     def having(self, *entries: str | None) -> list[int]:
@@ -75,16 +75,16 @@ class Atomicity(OfAccounts):
         self._restarted: set[int] = set()
         self._said_abort: set[int] = set()
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note who tells another to abort, for the hint."""
-        if is_a(event[3], "Decision") and field(event[3], "outcome") == ABORT:
-            self._said_abort.add(event[2])
+        if event.envelope.is_a("Decision") and event.envelope.field("outcome") == ABORT:
+            self._said_abort.add(event.device)
 
-    def on_restart(self, event: RawEvent) -> None:
+    def on_restart(self, event: Event) -> None:
         """Note who may have forgotten something."""
-        self._restarted.add(event[2])
+        self._restarted.add(event.device)
 
-    def judge(self, bank: int, entry: str, event: RawEvent) -> None:
+    def judge(self, bank: int, entry: str, event: Event) -> None:
         """Report an entry after the bank's own decision, or against that of another."""
         before = self.entries.get(bank, PREPARED)
         opposite = (ABORTED, REFUSED) if entry == COMMITTED else (COMMITTED,)
@@ -100,7 +100,7 @@ class Atomicity(OfAccounts):
                 notes=[_VERBS[its], _VERBS[entry]],
             )
 
-    def _report_second(self, bank: int, entry: str, event: RawEvent) -> None:
+    def _report_second(self, bank: int, entry: str, event: Event) -> None:
         before = self.entries[bank]
         again = " a second time" if entry == before else f" after it has {before}"
         self.violated(
@@ -138,7 +138,7 @@ class Validity(OfAccounts):
         super().__init__()
         self.prepared: set[int] = set()
 
-    def judge(self, bank: int, entry: str, event: RawEvent) -> None:
+    def judge(self, bank: int, entry: str, event: Event) -> None:
         """Report a commit before every account has prepared."""
         if entry == PREPARED:
             self.prepared.add(bank)
@@ -156,41 +156,42 @@ class AfterFaults(OfAccounts):
     """Base class of properties of the end of a run, which know its faults."""
 
     needs_clock = True
+    clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
         self.down: set[int] = set()
         self.cuts = 0
-        self._of_devices: list[RawEvent] = []
-        self._of_messages: list[RawEvent] = []
+        self._of_devices: list[Event] = []
+        self._of_messages: list[Event] = []
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note that a device is down, or stands still."""
-        self.down.add(event[2])
+        self.down.add(event.device)
         self._of_devices.append(event)
 
-    def on_restart(self, event: RawEvent) -> None:
+    def on_restart(self, event: Event) -> None:
         """Note that a device is back."""
-        self.down.discard(event[2])
+        self.down.discard(event.device)
         self._of_devices.append(event)
 
     on_pause, on_resume = on_crash, on_restart
 
-    def on_partition(self, event: RawEvent) -> None:
+    def on_partition(self, event: Event) -> None:
         """Count the partitions that last."""
-        self.cuts += 1 if event[0] == "partition" else -1
+        self.cuts += 1 if event.kind == "partition" else -1
         self._of_devices.append(event)
 
     on_heal = on_partition
 
-    def on_lose(self, event: RawEvent) -> None:
+    def on_lose(self, event: Event) -> None:
         """Note a loss, unless it is part of a crash."""
-        if event[2] not in self.down:
+        if event.device not in self.down:
             self._of_messages.append(event)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note a message that is late."""
-        if longest_way([event[3]]) > ROUND:
+        if _is_slow(event.envelope):
             self._of_messages.append(event)
 
 
@@ -199,16 +200,17 @@ class NoNeedlessAbort(AfterFaults):
 
     _excuse = ""
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report an abort for which the run has no reason."""
         if self.having(REFUSED):
             self._excuse = "an account has refused"
-        elif self._of_devices or self._of_messages or longest_way(run.in_transit()) > ROUND:
+        elif self._of_devices or self._of_messages or any(map(_is_slow, run.in_transit())):
             self._excuse = "the run has faults"
         elif aborts := [self._events[bank] for bank in self.having(ABORTED)]:
-            first = min(aborts, key=lambda event: event[1])
+            first = min(aborts, key=lambda event: event.time)
             self.violated(
-                f"device {first[2]} aborts, although no account has refused and nothing has failed",
+                f"device {first.device} aborts, although no account has refused "
+                "and nothing has failed",
                 first,
                 hint="who gives up, and how long has it waited? An answer can take 0.2 s",
                 notes=["aborts"],
@@ -228,7 +230,7 @@ class AllDecide(AfterFaults):
         super().__init__()
         self._exempt: dict[int, str] = {}
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a participant that has had time enough, and has not decided."""
         for bank in self.having(None, PREPARED):
             if excuse := self._excuse(bank, run):
@@ -242,10 +244,10 @@ class AllDecide(AfterFaults):
         waiting = [bank for bank in self.having(PREPARED) if bank not in self.down]
         if waiting and self.blocked():
             why = "is down" if COORDINATOR in self.down else "is cut off"
-            who = f"{devices(waiting)} {wait(waiting)}"
+            who = f"{words.devices(waiting)} {'waits' if len(waiting) == 1 else 'wait'}"
             self.report_blocked(f"{who} for the coordinator, which {why}")
 
-    def _excuse(self, bank: int, run: Simulation) -> str:
+    def _excuse(self, bank: int, run: RunView) -> str:
         if bank in self.down:
             return "it is down"
         if bank in self.having(PREPARED) and (blocked := self.blocked()):
@@ -258,12 +260,12 @@ class AllDecide(AfterFaults):
             return "it is blocked: it has voted yes, and the coordinator is down"
         return "the network is still cut" * bool(self.cuts)
 
-    def _had_time(self, run: Simulation) -> bool:
-        def is_calm(faults: list[RawEvent]) -> bool:
-            return run.scheduler.now - (faults[-1][1] if faults else 0) >= ticks(DEADLINE)
+    def _had_time(self, run: RunView) -> bool:
+        def is_calm(faults: list[Event]) -> bool:
+            return run.time - (faults[-1].time if faults else 0) >= ticks(DEADLINE)
 
         if is_calm(self._of_devices):
-            return is_calm(self._of_messages) and longest_way(run.in_transit()) <= ROUND
+            return is_calm(self._of_messages) and not any(map(_is_slow, run.in_transit()))
         return run.stopped_by not in ("time", "rounds")  # else nothing more can happen
 
     def _report(self, bank: int) -> None:
@@ -285,8 +287,8 @@ class AllDecide(AfterFaults):
 
     def hint(self, bank: int) -> str:
         """Return what to look at if a participant that has voted yes does not decide."""
-        crashed = {event[2] for event in self._of_devices if event[0] == "crash"}
-        after = f" And after the crash of {devices(sorted(crashed))}?" * bool(crashed)
+        crashed = {event.device for event in self._of_devices if event.kind == "crash"}
+        after = f" And after the crash of {words.devices(sorted(crashed))}?" * bool(crashed)
         return f"does the coordinator decide? Who sees to it that device {bank} learns it?{after}"
 
     def not_judged(self) -> str:

@@ -6,20 +6,20 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
 from lectures.lecture20_eventual_consistency.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.check.factories import Declared
+    from emulators.api.lectures import Declared
 
 
 def _of_replicas(meaning: str, is_exact: bool) -> Sequence[Declared]:
-    from emulators.check.factories import plain
+    from emulators.api.lectures import configured
     from lectures.lecture20_eventual_consistency import properties, specifications
 
     specification = getattr(specifications, meaning)()
     kinds = properties.RightValues, properties.Convergence, properties.NoUpdateLost
-    of_values = (plain(kind, specification, is_exact) for kind in kinds)
+    of_values = (configured(kind, specification, is_exact) for kind in kinds)
     return [*of_values, properties.Available, properties.FewMessages]
 
 

@@ -7,11 +7,8 @@ import threading
 from collections.abc import Collection
 from typing import Any
 
-from emulators.Device import Device
-from emulators.inspection.legacy_syntax import CallableInt, class_uses_calls
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from emulators.operations import invoke, respond
+from emulators.api.lectures import index_for
+from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 
 MOST_UPDATES = 5  # of each user
 BUSY_FOR = 2.0  # seconds in which the users make their updates
@@ -24,7 +21,7 @@ class DataType:
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         # Of the replica that has made this object. A file may write self.index(), as in a device.
-        self.index = CallableInt(index) if class_uses_calls(type(self)) else index
+        self.index = index_for(type(self), index)
         self.number_of_replicas = number_of_replicas
 
     def value(self) -> Any:

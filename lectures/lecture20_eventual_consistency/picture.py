@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from emulators.course import Picture
-from emulators.course.attributes import index_of
+from emulators.api.lectures import Picture, peek
 
 _PARTS = ("home", "home", "home", "stand-in", "stand-in")
 
@@ -17,7 +16,7 @@ def _is_a(device: object, name: str) -> bool:
 
 def _marks(device: object) -> dict[str, Any]:
     if _is_a(device, "StorageNode"):
-        return {"role": _PARTS[min(index_of(device) or 0, len(_PARTS) - 1)]}
+        return {"role": _PARTS[min(peek.index(device) or 0, len(_PARTS) - 1)]}
     return {"role": "client"} if _is_a(device, "Shopper") else {}
 
 

@@ -6,9 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.property import Property
-from emulators.kernel.time_units import seconds, ticks
-from emulators.trace.events import RawEnvelope, RawEvent
+from emulators.api.lectures import Envelope, Event, Property, seconds, ticks
 from lectures.lecture20_eventual_consistency.given import LOOK_EVERY
 from lectures.lecture20_eventual_consistency.specifications import (
     Objection,
@@ -17,7 +15,7 @@ from lectures.lecture20_eventual_consistency.specifications import (
 )
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 CATCH_UP = 10
 """Seconds without an update or a fault after which the replicas have to agree."""
@@ -30,55 +28,56 @@ Numbers = frozenset[int]
 class Observed(Property):
     """Base class of properties that know the last result of each device, and the last fault."""
 
-    raw_events = True
+    events_only = True
+    clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
         self.shown: dict[int, Any] = {}
         self.down: set[int] = set()
         self.partitions: list[list[list[int]]] = []
-        self._calls: dict[int, RawEvent] = {}
+        self._calls: dict[int, Event] = {}
         self._disturbed = 0
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note an operation."""
-        self._calls[event[2]] = event
-        if event[3].name not in _QUERIES:
-            self._disturbed = event[1]
+        self._calls[event.device] = event
+        if event.subject.name not in _QUERIES:
+            self._disturbed = event.time
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Note a result."""
-        self.shown[event[2]] = event[3]
+        self.shown[event.device] = event.subject
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note a late message."""
-        self._disturbed = max(self._disturbed, _late_arrival(event[3]))
+        self._disturbed = max(self._disturbed, _late_arrival(event.envelope))
 
-    def on_lose(self, event: RawEvent) -> None:
+    def on_lose(self, event: Event) -> None:
         """Note a message that is lost although its way is open."""
-        if self.reaches(event[3][2], event[2]):
-            self._disturbed = event[1]
+        if self.reaches(event.envelope.sender, event.device):
+            self._disturbed = event.time
 
-    def on_partition(self, event: RawEvent) -> None:
+    def on_partition(self, event: Event) -> None:
         """Note who is cut off."""
-        self.partitions.append(event[3])
-        self._disturbed = event[1]
+        self.partitions.append(event.subject)
+        self._disturbed = event.time
 
-    def on_heal(self, event: RawEvent) -> None:
+    def on_heal(self, event: Event) -> None:
         """Note that a partition is over."""
-        self.partitions.remove(event[3])
-        self._disturbed = event[1]
+        self.partitions.remove(event.subject)
+        self._disturbed = event.time
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note that a device is down."""
-        self.down.add(event[2])
-        self.shown.pop(event[2], None)
-        self._disturbed = event[1]
+        self.down.add(event.device)
+        self.shown.pop(event.device, None)
+        self._disturbed = event.time
 
-    def on_restart(self, event: RawEvent) -> None:
+    def on_restart(self, event: Event) -> None:
         """Note that a device is back."""
-        self.down.discard(event[2])
-        self._disturbed = event[1]
+        self.down.discard(event.device)
+        self._disturbed = event.time
 
     def reaches(self, sender: int, destination: int) -> bool:
         """Return whether a message can arrive now."""
@@ -91,15 +90,15 @@ class Observed(Property):
         """Return those of some devices that are not down."""
         return [device for device in devices if device not in self.down]
 
-    def is_calm(self, run: Simulation, duration: float) -> bool:
+    def is_calm(self, run: RunView, duration: float) -> bool:
         """Return whether nothing has disturbed the last seconds of a run."""
         last = max([self._disturbed, *map(_late_arrival, run.in_transit())])
-        return seconds(run.scheduler.now - last) > duration + LOOK_EVERY
+        return seconds(run.time - last) > duration + LOOK_EVERY
 
 
-def _late_arrival(envelope: RawEnvelope) -> int:
+def _late_arrival(envelope: Envelope) -> int:
     """Return when a message arrives if it is late, or else 0."""
-    return envelope[0] if envelope[0] - envelope[7] > _SLOW else 0
+    return envelope.arrives if envelope.arrives - envelope.sent > _SLOW else 0
 
 
 class Eventual(Observed):
@@ -108,13 +107,13 @@ class Eventual(Observed):
     needs_clock = True
     _is_too_early = False
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report what is wrong, unless the replicas may still mend it."""
         self.judge_the_end()
         if self.violation is not None and (self.partitions or not self.has_had_time(run)):
             self.violation, self._is_too_early = None, True
 
-    def has_had_time(self, run: Simulation) -> bool:
+    def has_had_time(self, run: RunView) -> bool:
         """Return whether the replicas must have caught up."""
         return self.is_calm(run, CATCH_UP)
 
@@ -146,18 +145,18 @@ class History(Observed):
         self.surely: dict[int, Numbers] = defaultdict(frozenset)
         self.perhaps: dict[int, Numbers] = defaultdict(frozenset)
         self.carried: dict[int, Numbers] = {}
-        self._receipts: dict[int, RawEvent] = {}
+        self._receipts: dict[int, Event] = {}
         self.unread: dict[int, Numbers] = defaultdict(frozenset)
-        self._events: list[list[RawEvent]] = []  # the call of each update, and its answer
+        self._events: list[list[Event]] = []  # the call of each update, and its answer
 
     def value_of(self, device: int) -> Any:
         """Return what a replica has shown last."""
         return self.shown.get(device, self._specification.initial)
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note an update, and what its replica has seen."""
         super().on_invoke(event)
-        device, (method, argument, _) = event[2], event[3]
+        device, (method, argument, _) = event.device, event.subject
         if method == "read" and self.is_exact:
             self.perhaps[device] |= self.unread.pop(device, frozenset())
             self.surely[device] = self.perhaps[device]
@@ -169,24 +168,26 @@ class History(Observed):
             self.surely[device] |= {number}
             self.perhaps[device] |= {number}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note what a message can tell."""
-        self.carried[event[3][1]] = self.perhaps[event[2]]
+        self.carried[event.envelope.serial] = self.perhaps[event.device]
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: Event) -> None:
         """Note that a copy tells the same."""
-        self.carried[event[3][1]] = self.carried[event[3].original]
+        self.carried[event.envelope.serial] = self.carried[event.envelope.original]
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note what a replica can have learnt."""
         super().on_receive(event)
-        self._receipts[event[2]] = event
-        (self.unread if self.is_exact else self.perhaps)[event[2]] |= self.carried[event[3][1]]
+        self._receipts[event.device] = event
+        (self.unread if self.is_exact else self.perhaps)[event.device] |= self.carried[
+            event.envelope.serial
+        ]
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Note what a value proves."""
         super().on_respond(event)
-        device, value = event[2], event[3]
+        device, value = event.device, event.subject
         for events in self._events:
             if events == [self._calls[device]]:
                 events.append(event)
@@ -196,16 +197,16 @@ class History(Observed):
         else:
             self.surely[device] |= {*self._specification.proven(value, *seen)}
 
-    def on_wrong_value(self, event: RawEvent, objection: Objection) -> None:
+    def on_wrong_value(self, event: Event, objection: Objection) -> None:
         """Hear of a result that the updates do not explain."""
 
     def named(self, numbers: Numbers) -> list[Update]:
         """Return the updates with these numbers, the oldest first."""
         return [self.updates[number] for number in sorted(numbers)]
 
-    def report(self, who: str, objection: Objection, *last: RawEvent) -> None:
+    def report(self, who: str, objection: Objection, *last: Event) -> None:
         """Report an objection with its updates."""
-        guilty: list[RawEvent] = []
+        guilty: list[Event] = []
         notes: list[str] = []
         for update, note in sorted(objection.notes.items()):
             events = [event for event in self._events[update.number] if event not in last]
@@ -225,11 +226,13 @@ class RightValues(History):
     sentence = "A replica shows the result of the updates that it has seen, its own among them."
     vacuous = ("updates", "there was no update")
 
-    def on_wrong_value(self, event: RawEvent, objection: Objection) -> None:
+    def on_wrong_value(self, event: Event, objection: Objection) -> None:
         """Report it; a read comes with the message before it."""
-        is_read = self._calls[event[2]][3].name == "read" and event[2] in self._receipts
-        before = [self._receipts[event[2]]] if is_read else []
-        self.report(f"device {event[2]}", objection, *before, event)
+        is_read = (
+            self._calls[event.device].subject.name == "read" and event.device in self._receipts
+        )
+        before = [self._receipts[event.device]] if is_read else []
+        self.report(f"device {event.device}", objection, *before, event)
 
 
 class EventualHistory(History, Eventual):
@@ -237,7 +240,7 @@ class EventualHistory(History, Eventual):
 
     _has_lost = False
 
-    def on_lose(self, event: RawEvent) -> None:
+    def on_lose(self, event: Event) -> None:
         """Note that the network has lost something."""
         super().on_lose(event)
         self._has_lost = True
@@ -251,7 +254,7 @@ class EventualHistory(History, Eventual):
             "send, also one that keeps receiving?"
         )
 
-    def has_had_time(self, run: Simulation) -> bool:
+    def has_had_time(self, run: RunView) -> bool:
         """Return whether the replicas must have caught up; exact messages do it as they arrive."""
         return not run.in_transit() if self.is_exact else super().has_had_time(run)
 
@@ -308,7 +311,7 @@ class Convergence(EventualHistory):
         if not self.is_exact:
             hint = f"does each replica pass on its newest data, and merge what arrives? And {hint}"
         calls = (self._calls[device] for device in (first, other) if device in self._calls)
-        self.violated(reason, *sorted(calls, key=lambda call: call[1]), hint=hint)
+        self.violated(reason, *sorted(calls, key=lambda call: call.time), hint=hint)
 
 
 class Available(Property):
@@ -316,45 +319,47 @@ class Available(Property):
 
     name = "available"
     sentence = "A replica answers at once, also while it is cut off."
-    needs_clock = raw_events = True
+    needs_clock = events_only = True
     vacuous = ("_answers", "there was no operation")
 
     def __init__(self) -> None:
         super().__init__()
-        self._open: dict[int, RawEvent] = {}
+        self._open: dict[int, Event] = {}
         self._answers = 0
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note an operation; the one before should be over."""
-        self._judge(event[2], event[1])
-        self._open.setdefault(event[2], event)
+        self._judge(event.device, event.time)
+        self._open.setdefault(event.device, event)
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Note an answer."""
-        self._judge(event[2], event[1])
-        self._open.pop(event[2], None)
+        self._judge(event.device, event.time)
+        self._open.pop(event.device, None)
         self._answers += 1
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Judge the open operations, since time has passed."""
         for device in self._open:
-            self._judge(device, event[1])
+            self._judge(device, event.time)
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: Event) -> None:
         """Report a replica that stops."""
         hint = "a replica serves for ever: its run must not return"
-        self.violated(f"device {event[2]} stops, and answers its user no more", event, hint=hint)
+        self.violated(
+            f"device {event.device} stops, and answers its user no more", event, hint=hint
+        )
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Judge the operations without an answer."""
         for device in self._open.keys() - {failure.device for failure in run.failures}:
-            self._judge(device, run.scheduler.now)
+            self._judge(device, run.time)
 
     def _judge(self, device: int, now: int) -> None:
         call = self._open.get(device)
-        if call is not None and seconds(now - call[1]) >= 0.1:
+        if call is not None and seconds(now - call.time) >= 0.1:
             self.violated(
-                f"device {device} keeps its user waiting for “{call[3]}”",
+                f"device {device} keeps its user waiting for “{call.subject}”",
                 call,
                 hint="an update changes the replica's own data; the others hear of it later",
                 notes=["waits"],
@@ -370,21 +375,21 @@ class FewMessages(Property):
 
     name = "few_messages"
     sentence = "A device sends another one at most 25 messages a second, and 50 more."
-    needs_clock = raw_events = True
+    needs_clock = events_only = True
     vacuous = ("_sent", "no message was sent")
 
     def __init__(self) -> None:
         super().__init__()
         self._sent: Counter[tuple[int, int]] = Counter()
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Count a message."""
-        channel = event[2], event[3][3]
+        channel = event.device, event.envelope.destination
         self._sent[channel] += 1
-        if self._sent[channel] > 50 + 25 * seconds(event[1]):
+        if self._sent[channel] > 50 + 25 * seconds(event.time):
             self.violated(
                 f"device {channel[0]} sends device {channel[1]} {self._sent[channel]} messages "
-                f"in {seconds(event[1]):.1f} seconds",
+                f"in {seconds(event.time):.1f} seconds",
                 event,
                 hint="if every message causes another one, they never end: what needs no answer?",
             )

@@ -5,14 +5,12 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
-from emulators.check.property import Property
-from emulators.kernel.time_units import seconds
-from emulators.trace.events import RawEvent
+from emulators.api.lectures import Event, Property, seconds
 from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, Elements, R, W
 from lectures.lecture20_eventual_consistency.properties import Eventual, Observed
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.api.lectures import RunView
 
 ANSWER_WITHIN = 3
 """Seconds without a fault in which a client that reaches a quorum has to answer."""
@@ -28,25 +26,25 @@ class Puts(Observed):
         self.replaced: dict[str, frozenset[str]] = {}
         self.context: dict[int, frozenset[str]] = defaultdict(frozenset)
         self.done: list[str] = []
-        self._puts: dict[str, RawEvent] = {}
+        self._puts: dict[str, Event] = {}
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note what a put replaces."""
         super().on_invoke(event)
-        if event[3].name == "put":
-            value = event[3].argument
-            self.replaced[value], self._puts[value] = self.context[event[2]], event
-            self.context[event[2]] |= {value}
+        if event.subject.name == "put":
+            value = event.subject.argument
+            self.replaced[value], self._puts[value] = self.context[event.device], event
+            self.context[event.device] |= {value}
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Note what a client has read, and which puts are done."""
         super().on_respond(event)
-        call = self._calls[event[2]][3]
+        call = self._calls[event.device].subject
         if call.name == "put":
             self.done.append(call.argument)
         elif call.name == "get":
-            for value in self.written(event[3]):
-                self.context[event[2]] |= {value, *self.replaced[value]}
+            for value in self.written(event.subject):
+                self.context[event.device] |= {value, *self.replaced[value]}
 
     def written(self, result: object) -> list[str]:
         """Return the values in a result that some put has written."""
@@ -68,13 +66,13 @@ class OnlySiblings(Puts):
     sentence = "A get returns values that were put, and none that another of them replaces."
     vacuous = ("replaced", "there was no put")
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Judge the result of a get."""
         super().on_respond(event)
-        if self._calls[event[2]][3].name != "get":
+        if self._calls[event.device].subject.name != "get":
             return
-        values, returns = self.written(event[3]), f"device {event[2]} gets {event[3]}"
-        if not isinstance(event[3], list) or len(values) < len(event[3]):
+        values, returns = self.written(event.subject), f"device {event.device} gets {event.subject}"
+        if not isinstance(event.subject, list) or len(values) < len(event.subject):
             hint = "get returns a set of the values alone, without their vectors"
             self.violated(f"{returns}, which is no set of values that were put", event, hint=hint)
         for value in values:
@@ -99,19 +97,19 @@ class FreshReads(Puts):
         super().__init__()
         self.due: dict[int, list[str]] = {}
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note which puts are finished."""
         super().on_invoke(event)
-        self.due[event[2]] = [*self.done] if event[3].name == "get" else []
+        self.due[event.device] = [*self.done] if event.subject.name == "get" else []
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Judge the result of a get."""
         super().on_respond(event)
-        values = self.written(event[3])
-        for value in self.due[event[2]]:
+        values = self.written(event.subject)
+        for value in self.due[event.device]:
             if value not in values and not self.successors(value, values):
                 self.violated(
-                    f"device {event[2]} gets {event[3]} after the put of {value}",
+                    f"device {event.device} gets {event.subject} after the put of {value}",
                     *(self._puts[value], event),
                     hint="are the home nodes asked first, and do all their answers count? "
                     "Is a version kept that is concurrent with another?",
@@ -179,7 +177,7 @@ class Quorums(Property):
 
     name = "quorums"
     sentence = f"A get waits for {R} nodes, and a put for {W}."
-    raw_events = True
+    events_only = True
     vacuous = ("_answers", "no operation was answered")
 
     def __init__(self) -> None:
@@ -188,41 +186,43 @@ class Quorums(Property):
         self.known: dict[int, frozenset[tuple[int, int]]] = defaultdict(frozenset)
         self.carried: dict[int, frozenset[tuple[int, int]]] = {}
         self.open: dict[int, int] = {}
-        self._calls: list[RawEvent] = []
+        self._calls: list[Event] = []
         self._answers = 0
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note an operation of a client."""
-        if event[3].name in _QUORUMS:
-            self.open[event[2]] = len(self._calls)
-            self.known[event[2]] |= {(len(self._calls), event[2])}
+        if event.subject.name in _QUORUMS:
+            self.open[event.device] = len(self._calls)
+            self.known[event.device] |= {(len(self._calls), event.device)}
             self._calls.append(event)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: Event) -> None:
         """Note what a message can tell."""
-        self.carried[event[3][1]] = self.known[event[2]]
+        self.carried[event.envelope.serial] = self.known[event.device]
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: Event) -> None:
         """Note that a copy tells the same."""
-        self.carried[event[3][1]] = self.carried[event[3].original]
+        self.carried[event.envelope.serial] = self.carried[event.envelope.original]
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: Event) -> None:
         """Note of which open operations a device can have heard."""
-        pairs = self.known[event[2]] | self.carried[event[3][1]]
+        pairs = self.known[event.device] | self.carried[event.envelope.serial]
         current = {pair for pair in pairs if pair[0] in self.open.values()}
-        self.known[event[2]] = frozenset(current | {(call, event[2]) for call, _ in current})
+        self.known[event.device] = frozenset(
+            current | {(call, event.device) for call, _ in current}
+        )
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Count the nodes behind an answer."""
-        if (number := self.open.pop(event[2], None)) is None:
+        if (number := self.open.pop(event.device, None)) is None:
             return
         self._answers += 1
         call = self._calls[number]
-        nodes = [node for node in _NODES if (number, node) in self.known[event[2]]]
-        if len(nodes) < _QUORUMS[call[3].name]:
+        nodes = [node for node in _NODES if (number, node) in self.known[event.device]]
+        if len(nodes) < _QUORUMS[call.subject.name]:
             heard = f"only from device {nodes[0]}" if nodes else "from no node"
             self.violated(
-                f"device {event[2]} ends “{call[3]}”, and has heard {heard}",
+                f"device {event.device} ends “{call.subject}”, and has heard {heard}",
                 *(call, event),
                 hint="does an answer count twice, or one to an earlier operation?",
             )
@@ -242,38 +242,39 @@ class SloppilyAvailable(Observed):
 
     def __init__(self) -> None:
         super().__init__()
-        self._waiting: dict[int, RawEvent | None] = {}
+        self._waiting: dict[int, Event | None] = {}
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: Event) -> None:
         """Note an operation of a client."""
-        if event[3].name in _QUORUMS:
-            self._waiting[event[2]] = event
+        if event.subject.name in _QUORUMS:
+            self._waiting[event.device] = event
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: Event) -> None:
         """Note an answer."""
-        if event[2] in self._waiting:
-            self._judge(event[1])
-            self._waiting[event[2]] = None
+        if event.device in self._waiting:
+            self._judge(event.time)
+            self._waiting[event.device] = None
 
-    def on_heal(self, event: RawEvent) -> None:
+    def on_heal(self, event: Event) -> None:
         """Judge who has waited for the end of a partition."""
-        self._judge(event[1])
+        self._judge(event.time)
         super().on_heal(event)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Judge the operations without an answer."""
         if self.is_calm(run, ANSWER_WITHIN):
-            self._judge(run.scheduler.now)
+            self._judge(run.time)
 
     def _judge(self, now: int) -> None:
         for client in self.living(self._waiting):
             call = self._waiting[client]
             nodes = [node for node in _NODES if self.reaches(client, node)]
-            if call is None or len(nodes) < _QUORUMS[call[3].name]:
+            if call is None or len(nodes) < _QUORUMS[call.subject.name]:
                 continue
-            if seconds(now - max(call[1], self._disturbed)) > ANSWER_WITHIN:
+            if seconds(now - max(call.time, self._disturbed)) > ANSWER_WITHIN:
                 self.violated(
-                    f"device {client} reaches {len(nodes)} nodes, and does not finish “{call[3]}”",
+                    f"device {client} reaches {len(nodes)} nodes, "
+                    f"and does not finish “{call.subject}”",
                     call,
                     hint="does it ask again, and does it ask the stand-ins?",
                     notes=["waits"],

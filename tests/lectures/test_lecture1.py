@@ -2,12 +2,8 @@
 
 from dataclasses import replace
 
-from emulators.check.describe_violations import devices
-from emulators.check.properties.deadlock_and_termination import Termination
-from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading import case
-from emulators.grading.verdict import Failed
-from emulators.kernel.time_units import Limits, ticks
+from emulators.api.lectures import Limits, textbook, ticks, words
+from emulators.api.suites import Failed, case
 from lectures.lecture01_gossip import original
 from lectures.lecture01_gossip.properties import NothingInvented, required_secrets, told
 
@@ -70,10 +66,12 @@ def termination(submission, *before):
     """What asks for an end; nothing where this class has lost a point for that in a task before."""
     if submission.name_of(submission.algorithm) in map(submission.name_of, before):
         try:
-            runs(replace(submission, evidence=False), devices=(2, 3, 5, 10)).satisfy(Termination)
+            runs(replace(submission, evidence=False), devices=(2, 3, 5, 10)).satisfy(
+                textbook.Termination
+            )
         except Failed:
             return []
-    return [Termination]
+    return [textbook.Termination]
 
 
 # -- what is learnt
@@ -101,7 +99,7 @@ def everybody_learns_everything(run):
         others = (other for other in range(len(own)) if other != index)
         missing = [other for other in others if not own[other] or own[other] - known]
         if missing:
-            reason = f"device {index} never received the secret of {devices(missing)}"
+            reason = f"device {index} never received the secret of {words.devices(missing)}"
             for event, message in run.messages("undeliverable"):
                 why = f"device {event.device} sends to nobody: the destination is"
                 return run.wrong(f"{reason}; {why} {message.destination!r}", event, at_end=True)
@@ -111,13 +109,13 @@ def everybody_learns_everything(run):
             hint = WHO_TELLS if listens else f"device {index} {why}"
             return run.wrong(reason, hint=hint, at_end=True)
     for index, device in enumerate(run.devices):
-        if run.config.template == ORIGINAL:
+        if run.is_original:
             known = original.kept(run, index, set().union(*own)) | own[index]
         else:
             known = required_secrets(device)
         if lost := [other for other, secret in enumerate(own) if secret - known]:
             return run.wrong(
-                f"device {index} has had the secret of {devices(lost)}, "
+                f"device {index} has had the secret of {words.devices(lost)}, "
                 "and has not kept it in _secrets",
                 hint="add what comes to what is known: `a.update(b)` changes a, `a.union(b)` not",
             )
@@ -148,7 +146,7 @@ def as_few_as_possible(run):
     devices, sent = run.config.devices, run.statistics.sent
     if sent <= 2 * devices - 2:
         return None
-    if run.config.template == ORIGINAL and original.has_fewest_calls(run):
+    if run.is_original and original.has_fewest_calls(run):
         return None
     return f"{sent} messages were sent among {devices} devices; {2 * devices - 2} are enough"
 
@@ -217,7 +215,7 @@ def test_no_secret_comes_from_nowhere(submission):
 )
 def test_every_run_returns(submission):
     """Every `run` returns, and nobody is left waiting."""
-    attacked(submission, (2, 3, 5, 10)).satisfy(Termination)
+    attacked(submission, (2, 3, 5, 10)).satisfy(textbook.Termination)
 
 
 @case(
@@ -231,7 +229,9 @@ def test_fifty_devices(submission):
     """It works among many devices as well."""
     run = next(iter(runs(submission, devices=(10,), seeds=1)))
     many = 50 if run.statistics.sent < CHATTY else 20
-    ends = [Termination] if run.ended == "done" else []  # else that has cost its point already
+    ends = (
+        [textbook.Termination] if run.ended == "done" else []
+    )  # else that has cost its point already
     runs(submission, devices=(many,), seeds=2).satisfy(everybody_learns_everything, *ends)
 
 

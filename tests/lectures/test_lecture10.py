@@ -7,14 +7,16 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 from itertools import pairwise
 
-from emulators.base.errors import UsageError
-from emulators.check.property import CannotTell, carried, is_a, required
-from emulators.grading import case
-from emulators.grading.graded_run import graded_run
-from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotPassed, NotYetImplemented
-from emulators.network.byzantine import Liar
-from emulators.runs.config import RunConfig
-from emulators.runs.program import constant_of
+from emulators.api.lectures import CannotTell, Liar, UsageError, required
+from emulators.api.suites import (
+    CouldNotRun,
+    Failed,
+    NotAsked,
+    NotPassed,
+    NotYetImplemented,
+    case,
+    graded_run,
+)
 from lectures.lecture10_blockchain import forgers, original
 from lectures.lecture10_blockchain.forgers import FIELDS, FORGED, SIGNATURE, ZEROS, leaves
 from lectures.lecture10_blockchain.original import HEEDED
@@ -56,8 +58,7 @@ class Counting(Liar):
 
 def settable(submission, **settings):
     """Those of these settings for which the program has a constant."""
-    program = RunConfig(submission.lecture, "", exercises=submission.folder)
-    return {name: settings[name] for name in settings if constant_of(program, name) is not None}
+    return {name: settings[name] for name in settings if submission.has_constant(name)}
 
 
 def at_the_start(submission, size):
@@ -137,8 +138,8 @@ def only_messages_bring_transactions(run):
         if event.device not in miners:
             continue
         if event.kind == "receive":
-            brought[event.device].update(map(str, carried(event.subject)))
-        elif event.kind == "send" and is_a(event.subject, "BlockchainMessage"):
+            brought[event.device].update(map(str, event.envelope.carried()))
+        elif event.kind == "send" and event.envelope.is_a("BlockchainMessage"):
             own = {*map(str, transactions(chain_in(event)))}
             for one in own & sent - brought[event.device]:
                 if one not in "\n".join(brought[event.device]):
@@ -186,7 +187,7 @@ def no_shorter_chain_goes_on(run):
     """No miner goes on with a chain that is shorter than a valid one it was shown."""
     shown, miners = defaultdict(list), chains(run)
     for event in run.trace.of("send", "receive"):
-        if event.device not in miners or not is_a(event.subject, "BlockchainMessage"):
+        if event.device not in miners or not event.envelope.is_a("BlockchainMessage"):
             continue
         chain = chain_in(event)
         if event.kind == "receive":
@@ -228,7 +229,7 @@ def lie_taken(run, wrong_with, hint):
     shown = [
         event
         for event, _ in run.messages("receive", of="BlockchainMessage")
-        if event.device in miners and event.subject[2] in run.liars
+        if event.device in miners and event.envelope.sender in run.liars
     ]
     sent = (event for event, _ in run.messages(of="BlockchainMessage") if event.device in miners)
     held = [*((event.device, chain_in(event)) for event in sent), *miners.items()]

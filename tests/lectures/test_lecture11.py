@@ -5,10 +5,8 @@ Finger tables and client are given. Routing is judged in a ring that nobody join
 
 from dataclasses import replace
 
-from emulators.check.property import is_a, required, required_field
-from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading import case
-from emulators.grading.verdict import CouldNotRun, Failed
+from emulators.api.lectures import required
+from emulators.api.suites import CouldNotRun, Failed, case
 from lectures.lecture11_chord import original
 from lectures.lecture11_chord.properties import note_put, owner, ring_of, saved_guids
 
@@ -51,10 +49,10 @@ def everything_is_stored(run):
     """What the client PUTs is saved by a node."""
     ended = {}
     for event in run.trace.of("send", "receive", "undeliverable"):
-        if is_a(event.subject, "PutMessage"):
-            guid = required_field(event.subject, "guid")
+        if event.envelope.is_a("PutMessage"):
+            guid = event.envelope.required("guid")
             note_put(ended, event.device, guid, sent=event.kind != "receive")
-    guids_at = original.saved_guids if run.config.template == ORIGINAL else saved_guids
+    guids_at = original.saved_guids if run.is_original else saved_guids
     stored = {guid for device in run.devices[1:] for guid in guids_at(device, ended)}
     last_hops = {
         message.guid: (event, message.destination)

@@ -8,13 +8,9 @@ from dataclasses import replace
 from functools import wraps
 from itertools import combinations, product
 
-from emulators.check.describe_violations import devices as named
-from emulators.check.property import attribute, field, frozen, is_a
-from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading import case
-from emulators.grading.verdict import CouldNotRun, Failed
-from emulators.network.byzantine import Liar
-from emulators.simulation.faults.adversary import Adversary
+from emulators.api.lectures import Liar, attribute, frozen
+from emulators.api.lectures import words as named
+from emulators.api.suites import Adversary, CouldNotRun, Failed, case
 from lectures.lecture12_aodv import original
 from lectures.lecture12_aodv.hops import hops, neighbors, requests, returned
 from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
@@ -96,7 +92,7 @@ def lost_requests(run):
 def requests_arrive(run):
     """Every route request reaches its last device, unless another one answers in its place."""
     lost = lost_requests(run)
-    if run.config.template == ORIGINAL:
+    if run.is_original:
         unexcused = original.unexcused(run, lost, deaf_to=[original.REQUEST])
         if lost and not unexcused and lost == requests(run):
             return run.nothing_to_judge("no request had a way")
@@ -138,12 +134,12 @@ def somebody_asks(run):
 def floods_end(run):
     """No device sends one request to one neighbor again and again."""
     sent = hops(run, "send", "AodvRreqMessage")
-    links = [(hop.device, hop.event.subject[3], hop.first, hop.last) for hop in sent]
+    links = [(hop.device, hop.event.envelope.destination, hop.first, hop.last) for hop in sent]
     if max(Counter(links).values(), default=0) <= COPIES:
         return None
     copies, changing = Counter(), changing_fields(sent)
     for hop, link in zip(sent, links, strict=True):
-        fields = hop.event.subject[5]
+        fields = hop.event.envelope.fields
         name = link, frozen({key: fields[key] for key in fields.keys() - changing})
         copies[name] += 1
         if copies[name] > COPIES:
@@ -159,7 +155,7 @@ def changing_fields(sent):
     """The fields that change on the way, as a count of hops does: they name no request."""
     given, changing = defaultdict(set), set()
     for hop in sent:
-        for name, value in hop.event.subject[5].items():
+        for name, value in hop.event.envelope.fields.items():
             if name not in changing:
                 known = given[hop.first, hop.last, name]
                 if hop.device == hop.first:
@@ -179,7 +175,7 @@ def the_run_ends(run):
     left = {*range(run.config.devices)} - {event.device for event in run.trace.of("end")}
     if not left:
         return None
-    if run.config.template == ORIGINAL and original.need_not_end(run, left):
+    if run.is_original and original.need_not_end(run, left):
         return None
     return f"{named(sorted(left))} had not ended when the run was over"
 
@@ -280,7 +276,7 @@ def test_every_device_sends_to_its_neighbors_only(submission):
 
     def note_replies_and_data(run):
         sent = [*hops(run, "send", "AodvRrepMessage"), *hops(run, "send", "DataMessage")]
-        beyond.extend(hop for hop in sent if hop.event.subject[3] != hop.device)
+        beyond.extend(hop for hop in sent if hop.event.envelope.destination != hop.device)
 
     runs(submission, devices=(5, 10, 20), seeds=4, **without_flood(submission)).satisfy(
         "neighbors_only", excuse_exceptions, note_replies_and_data
@@ -321,10 +317,10 @@ class Detour(Adversary):
         """Hold back data, the requests that take no detour, and the replies between the two."""
         sent = event.envelope
         is_between = {sent.sender, sent.destination} == {2, 3}
-        if is_a(sent, "AodvRrepMessage"):
+        if sent.is_a("AodvRrepMessage"):
             if is_between:
                 self.hold(event, 0.5)
-        elif is_a(sent, "DataMessage") or (field(sent, "first") == sent.sender and not is_between):
+        elif sent.is_a("DataMessage") or (sent.field("first") == sent.sender and not is_between):
             self.hold(event, 1.5)
 
 

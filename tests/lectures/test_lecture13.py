@@ -6,20 +6,20 @@ its messages, and everything else that is no `Transfer` is a token.
 
 import re
 
-from emulators.check.properties.deadlock_and_termination import Termination
-from emulators.grading import case
+from emulators.api.lectures import textbook
+from emulators.api.suites import case
 from lectures.lecture13_bank.properties import role_of
 
 BANK = "Bank"
 START = ("begin_snapshot",)
 TOKENS = ("begin_snapshot", "receive_token")
 LONG = {"max_rounds": 2000, "max_time": 200, "max_messages": 20_000}
-ALL = ("complete_records", "conservation", "channel_states", "consistent_cut", Termination)
+ALL = ("complete_records", "conservation", "channel_states", "consistent_cut", textbook.Termination)
 
 
 def role(event):
     """What a message is: a transfer, a token, or one of those that are given."""
-    return role_of(event.subject[4])
+    return role_of(event.envelope.cls)
 
 
 def who_begins_sends_tokens_first(run):
@@ -87,7 +87,7 @@ def test_who_begins_sends_tokens(submission):
 )
 def test_every_record_is_completed(submission):
     """Every node records for each snapshot, and closes all its channels."""
-    submission.stress(runs=20).satisfy("complete_records", Termination, each=True)
+    submission.stress(runs=20).satisfy("complete_records", textbook.Termination, each=True)
 
 
 @case(
@@ -100,7 +100,7 @@ def test_every_record_is_completed(submission):
 )
 def test_every_cut_is_consistent(submission):
     """No money is received before a cut that is sent after it."""
-    submission.stress(runs=32).satisfy("consistent_cut", Termination, each=True)
+    submission.stress(runs=32).satisfy("consistent_cut", textbook.Termination, each=True)
 
 
 @case(
@@ -113,7 +113,7 @@ def test_every_cut_is_consistent(submission):
 def test_channels_are_exactly_what_is_on_its_way(submission):
     """The state of a channel is the money that was on its way."""
     one = submission.stress(runs=40, settings={"SNAPSHOTS": 1})
-    one.satisfy("channel_states", Termination, each=True)
+    one.satisfy("channel_states", textbook.Termination, each=True)
 
 
 @case(

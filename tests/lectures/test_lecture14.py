@@ -8,13 +8,10 @@ an entry costs no more than it must.
 import re
 from collections import Counter, defaultdict
 
-from emulators.check.properties.deadlock_and_termination import Termination
-from emulators.check.properties.mutex import MutualExclusion
-from emulators.check.property import is_a, required
-from emulators.grading import case
-from emulators.grading.submission import BOTH
-from emulators.kernel.time_units import Limits
+from emulators.api.lectures import Limits, required, textbook
+from emulators.api.suites import case
 
+BOTH = ("sync", "async")
 ASK = ("MonitorDevice.request", "MonitorDevice.handle_request")
 HAND_ON = ("MonitorDevice.handle_token", "MonitorDevice.release")
 ALL = (*ASK, *HAND_ON)
@@ -37,9 +34,9 @@ def traffic(run):
     for name in ("MonitorRequest", "MonitorToken"):
         any(run.messages(of=name))  # without these classes nothing can be told
     for event in run.trace.of("receive", "send"):
-        if is_a(event.subject, "MonitorRequest"):
+        if event.envelope.is_a("MonitorRequest"):
             yield f"{event.kind} request", event, event.message
-        elif is_a(event.subject, "MonitorToken"):
+        elif event.envelope.is_a("MonitorToken"):
             yield f"{event.kind} token", event, event.message
 
 
@@ -133,7 +130,7 @@ def the_token_is_used(run):
 def test_never_two_are_inside(submission):
     """{algorithm}: there is one token, and at most one device is inside."""
     submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(
-        MutualExclusion, "one_token", the_token_is_used
+        textbook.MutualExclusion, "one_token", the_token_is_used
     )
     attacked(submission, runs=10).satisfy("mutual_exclusion", "one_token")
 
@@ -159,7 +156,9 @@ def test_everybody_gets_in(submission):
             return run.wrong(f"{executed} of {tasks} tasks are executed", at_end=True)
         return None
 
-    submission.runs(devices=(2, 3, 8), seeds=2, **LONG).satisfy(Termination, all_tasks_are_executed)
+    submission.runs(devices=(2, 3, 8), seeds=2, **LONG).satisfy(
+        textbook.Termination, all_tasks_are_executed
+    )
     attacked(submission, runs=16).satisfy("termination")
 
 
@@ -174,7 +173,7 @@ def test_everybody_gets_in(submission):
 def test_everybody_gets_in_when_all_want_to(submission):
     """Every device gets in and nobody starves, also when all want to all the time."""
     busy = submission.runs(devices=(2, 5, 12), seeds=2, settings=BUSY, **LONG)
-    busy.satisfy(Termination, "no_task_lost", "no_starvation")
+    busy.satisfy(textbook.Termination, "no_task_lost", "no_starvation")
     attacked(submission, runs=10, settings=BUSY).satisfy()
 
 
@@ -310,7 +309,7 @@ def test_late_requests_do_no_harm(submission):
         settings = {"FINISH_ROUNDS": 400, "THINKING": thinking, "ENTRIES": 8}
         options = {"types": ("async",), "devices": (3, 4), "settings": settings, **LONG}
         submission.runs(seeds=8, network=late, **options).satisfy(
-            who_gets_the_token_has_asked, nobody_is_forgotten, Termination, "no_task_lost"
+            who_gets_the_token_has_asked, nobody_is_forgotten, textbook.Termination, "no_task_lost"
         )
 
 
@@ -406,7 +405,7 @@ def the_counter_is_right(run):
     )
 
 
-REPAIRED = (MutualExclusion, those_that_live_are_done, the_counter_is_right)
+REPAIRED = (textbook.MutualExclusion, those_that_live_are_done, the_counter_is_right)
 
 
 @case(SAFE, bonus=True, points=1, task="6", hint="a request can be repeated: its number stays")

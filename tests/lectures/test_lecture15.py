@@ -7,11 +7,8 @@ those of adversaries.
 from collections import Counter
 from typing import NamedTuple
 
-from emulators.check.property import carried, field, is_a
-from emulators.grading import case
-from emulators.kernel.time_units import ROUND, Limits
-from emulators.network.scenario import Network
-from emulators.simulation.faults.adversary import Adversary
+from emulators.api.lectures import ROUND, Limits, Network
+from emulators.api.suites import Adversary, case
 
 GATEWAY = 0
 CLIENTS = 3
@@ -63,17 +60,17 @@ class KeepsAWriteSecret(Adversary):
 
     def on_send(self, event):
         """Lose a message, or crash its sender."""
-        message, sender, destination = event.subject, event.device, event.subject[3]
+        message, sender, destination = event.envelope, event.device, event.envelope.destination
         if self.is_over or sender == destination:
             return
-        if sender == GATEWAY and is_a(message, "ClientWriteRequest"):
+        if sender == GATEWAY and message.is_a("ClientWriteRequest"):
             if self.value is None:
-                self.value = field(message, "value")
+                self.value = message.field("value")
                 self.after(10, lambda: setattr(self, "is_over", True))
             else:
                 self.lose(event)
         elif sender >= FIRST and self.value is not None:
-            tells = self.value in carried(message) or is_a(message, "ClientWriteResponse")
+            tells = self.value in message.carried() or message.is_a("ClientWriteResponse")
             if tells and destination == GATEWAY:
                 self.crash(sender)
             elif tells:
@@ -197,10 +194,12 @@ def every_request_goes_to_a_node(run):
     kinds = ("ClientReadRequest", "ClientWriteRequest")
     came = Counter()
     for event in run.trace.of("receive", "send"):
-        if event.device == GATEWAY and is_a(event.subject, *kinds):
+        if event.device == GATEWAY and event.envelope.is_a(*kinds):
             came[event.kind] += 1
-            if event.kind == "send" and not event.subject[3] >= FIRST:
-                return run.wrong(f"the gateway sends a request to device {event.subject[3]}", event)
+            if event.kind == "send" and not event.envelope.destination >= FIRST:
+                return run.wrong(
+                    f"the gateway sends a request to device {event.envelope.destination}", event
+                )
     if not came["receive"]:
         return "no client sends a request"
     if came["send"] != came["receive"]:
@@ -330,9 +329,9 @@ def one_node_gets_all(run):
         return "no LeaderMessage reaches the gateway"
     kinds = ("ClientReadRequest", "ClientWriteRequest")
     sent = [
-        event.subject[3]
+        event.envelope.destination
         for event in run.trace.of("send")
-        if event.device == GATEWAY and is_a(event.subject, *kinds)
+        if event.device == GATEWAY and event.envelope.is_a(*kinds)
     ]
     if not sent:
         return "the gateway hands on no request"

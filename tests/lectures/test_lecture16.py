@@ -7,9 +7,7 @@ channel below: the algorithm goes on although messages are lost.
 from collections import Counter
 from dataclasses import replace
 
-from emulators.check.property import is_a
-from emulators.grading import case
-from emulators.grading.verdict import Failed, NotYetImplemented
+from emulators.api.suites import Failed, NotYetImplemented, case
 
 LONG = {"max_rounds": 400, "max_time": 40, "max_messages": 10_000}
 LOSSY = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}
@@ -54,7 +52,7 @@ def what_is_answered_stays_unsent(run):
         number = envelope.fields.get("number")
         if type(number) is not int:
             continue  # a channel of another kind: the number of its messages is judged
-        if is_a(envelope, "Received"):
+        if envelope.is_a("Received"):
             if event.kind == "receive":
                 answers.setdefault((event.device, envelope.sender, number), event)
         elif event.kind == "send":

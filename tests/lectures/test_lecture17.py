@@ -6,10 +6,8 @@ A client that retries, a server that executes once, one that forgets; a bonus: p
 from collections import Counter
 from itertools import pairwise
 
-from emulators.check.property import Property
-from emulators.grading import case
-from emulators.kernel.time_units import seconds
-from emulators.requests import LAST_REQUEST
+from emulators.api.lectures import Property, seconds
+from emulators.api.suites import case, uses_request
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
     SERVER,
@@ -42,7 +40,7 @@ def all_calls_are_made(run):
 
 def by_hand(run):
     """The client retries by itself."""
-    if any(LAST_REQUEST in vars(client) for client in clients_of(run.devices)):
+    if any(map(uses_request, clients_of(run.devices))):
         return "the client uses `request` of the framework, which it is to write"
     return None
 
@@ -340,19 +338,19 @@ def the_past_comes_again(story):
 class NoWordTwice(Property):
     """A word that is appended once is in a result only once."""
 
-    raw_events = True
+    events_only = True
 
     def __init__(self):
         super().__init__()
         self.appends = {}  # by word; in the stories no word is a part of another
 
     def on_invoke(self, event):
-        name, word, _ = event[3]
+        name, word, _ = event.subject
         if name == "append":
             self.appends[word] = event
 
     def on_respond(self, event):
-        _, _, client, result = event
+        client, result = event.device, event.subject
         for word, append in self.appends.items():
             if isinstance(result, str) and result.count(word) > 1:
                 self.violated(

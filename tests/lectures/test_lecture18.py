@@ -9,9 +9,8 @@ from collections import Counter
 from functools import partial
 from itertools import count, islice
 
-from emulators.check.linearizability import linearizable
-from emulators.grading import case
-from emulators.grading.verdict import Failed
+from emulators.api.lectures import textbook
+from emulators.api.suites import Failed, case
 from lectures.lecture18_raft import bounds
 from lectures.lecture18_raft.given import BaseClient, BaseServer
 from lectures.lecture18_raft.logs import logs_of, state_of
@@ -825,7 +824,7 @@ def test_snapshots(submission):
         submission.stress(runs=6, settings={"OPERATIONS": 8}).satisfy("all")
     except Failed as failure:  # the store was linearizable without snapshots
         failure.hint = failure.hint.replace(
-            linearizable.HINT,
+            textbook.Linearizable.hint,
             "is the snapshot a copy, when it is taken and when it is restored? Does it hold what "
             "is remembered of each client?",
         )

@@ -3,10 +3,8 @@
 from dataclasses import replace
 from functools import partial
 
-from emulators.check.property import required
-from emulators.grading import case
-from emulators.grading.verdict import NotYetImplemented
-from emulators.simulation.faults.adversary import Adversary
+from emulators.api.lectures import required
+from emulators.api.suites import Adversary, NotYetImplemented, case
 from lectures.lecture19_commit.given import ABORTED, COMMITTED, COORDINATOR, PREPARED, REFUSED
 from lectures.lecture19_commit.properties import entry_of
 

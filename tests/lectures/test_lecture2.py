@@ -4,14 +4,9 @@ from collections import Counter
 from dataclasses import replace
 from functools import partial
 
-from emulators.check.describe_violations import devices as named
-from emulators.check.properties.deadlock_and_termination import Termination
-from emulators.check.property import Missing, required, table
-from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading import case
-from emulators.grading.graded_run import graded_run
-from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
-from emulators.kernel.time_units import ticks
+from emulators.api.lectures import Missing, index_of, peek, required, table, textbook, ticks
+from emulators.api.lectures import words as named
+from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case, graded_run
 from lectures.lecture02_routing import original
 from lectures.lecture02_routing.properties import (
     AllRoutes,
@@ -55,7 +50,7 @@ class RingNeighbors:
             raise AttributeError(f"{kind.__name__!r} object has no attribute 'neighbors'")
         own = vars(device)["neighbors"]
         if own and isinstance(own, (list, tuple, set)):
-            return type(own)(sorted(ring(device._number_of_devices)[device._id]))
+            return type(own)(sorted(ring(peek.number_of_devices(device))[index_of(device)]))
         return own
 
 
@@ -64,7 +59,7 @@ def close_the_ring(devices):
     for device in devices:
         if not hasattr(type(device), "neighbors"):  # each run loads the class anew
             type(device).neighbors = RingNeighbors()
-        own, right = vars(device).get("neighbors"), ring(len(devices)).get(device._id)
+        own, right = vars(device).get("neighbors"), ring(len(devices)).get(index_of(device))
         if own and right and isinstance(own, (list, tuple, set)):
             device.neighbors = type(own)(sorted(right))
             rows = table(device, "routing_table")
@@ -143,7 +138,7 @@ def reader(run):
 
 
 def as_new(device, medium):
-    return type(device)(device._id, device._number_of_devices, medium)
+    return type(device)(index_of(device), peek.number_of_devices(device), medium)
 
 
 def answer(device, name):
@@ -181,7 +176,7 @@ def acts_as_rule(run, name):
 def rule_of(run):
     """A function that says what the rule of a device says."""
     kind, name = type(run.devices[0]), RULE[-1]
-    if run.config.template == ORIGINAL:
+    if run.is_original:
         name = original.rule_name(kind, partial(acts_as_rule, run))
     if not hasattr(kind, name):
         raise Missing(kind.__name__, name)
@@ -222,11 +217,11 @@ def complete_in_the_end(run):
     read, says_complete = reader(run), rule_of(run)
     for device in run.devices:
         rows = table(device, "routing_table")
-        if detour(run, device._id, read(rows)):  # no fault of the rule
-            set_table(device, rows | read(right_rows(run, device._id)))
+        if detour(run, index_of(device), read(rows)):  # no fault of the rule
+            set_table(device, rows | read(right_rows(run, index_of(device))))
         if not says_complete(device, first_flags(device, says_complete)):
             return run.wrong(
-                f"device {device._id}: its table is complete, "
+                f"device {index_of(device)}: its table is complete, "
                 "but routing_table_complete() returns False",
                 hint="a table has a row for every other device; it need have none for itself",
             )
@@ -258,7 +253,7 @@ def never_complete_too_early(run):
         device, rows = run.devices[event.device], required(message, "table")
         set_table(device, rows)
         spared = ()
-        if run.config.template == ORIGINAL:
+        if run.is_original:
             spared = original.spared_rows(event.device, rows, run.config.devices)
         wrong = detour(run, event.device, read(rows), spared)
         if wrong and says_complete(device, flags[event.device]):
@@ -480,7 +475,7 @@ def test_messages_reach_far_devices(submission):
 )
 def test_all_stop_and_no_message_is_stranded(submission):
     """TerminatingRip: every device stops, and every RoutableMessage has arrived before."""
-    stops = (AllRoutes, the_network_is_used, all_arrive, Termination)
+    stops = (AllRoutes, the_network_is_used, all_arrive, textbook.Termination)
     own = submission.or_improved("RipCommunication", *stops, devices=(4,), seeds=2, **BRIEF)
     seeds = 8 if own.is_original else 2
     runs(own, devices=(3, 4, 10), seeds=seeds, **LONG).satisfy(tables_go_around_the_ring, *stops)

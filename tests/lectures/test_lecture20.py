@@ -1,6 +1,6 @@
 """Lecture 20: three replicated data types, anti-entropy, and sloppy quorums."""
 
-from emulators.grading import case
+from emulators.api.suites import case
 from lectures.lecture20_eventual_consistency.given import BUSY_FOR, HOME, STAND_INS, snapshot
 from lectures.lecture20_eventual_consistency.properties import CATCH_UP
 from lectures.lecture20_eventual_consistency.quorum_properties import ANSWER_WITHIN

@@ -2,7 +2,7 @@
 
 from statistics import mean
 
-from emulators.grading import case
+from emulators.api.suites import case
 from lectures.lecture03_time import DRIFT
 from lectures.lecture03_time.chat import written
 from lectures.lecture03_time.clock_error import FIRST_READING

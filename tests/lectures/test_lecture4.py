@@ -9,18 +9,21 @@ from collections import Counter
 from dataclasses import replace
 from functools import partial, wraps
 
-from emulators.check.properties.mutex import EveryoneEnters, Fairness, MutualExclusion
-from emulators.check.property import Missing, attribute
-from emulators.Device import WorkerDevice
-from emulators.grading import case
-from emulators.grading.graded_run import graded_run
-from emulators.grading.submission import BOTH
-from emulators.grading.verdict import Failed, NotAsked, NotYetImplemented
-from emulators.kernel.time_units import ticks
-from emulators.simulation.timing.untimed import Bounds
+from emulators.api.lectures import Missing, attribute, textbook, ticks
+from emulators.api.students import WorkerDevice
+from emulators.api.suites import (
+    Bounds,
+    Failed,
+    NotAsked,
+    NotYetImplemented,
+    WorkBeside,
+    case,
+    graded_run,
+)
 from lectures.lecture04_mutual_exclusion import original
 from lectures.lecture04_mutual_exclusion.properties import REPAIR
 
+BOTH = ("sync", "async")
 LIVE = ("Centralised", "TokenRing", "RicartAgrawala", "SuzukiKasami")  # Maekawa can deadlock
 MUTEX = (*LIVE, "Maekawa")
 ELECTIONS = {"ChangRoberts": BOTH, "Bully": ("sync",)}  # the textbook counts rounds
@@ -84,8 +87,8 @@ def late_messages_undo_nothing(run):
 
 
 OF_WAITING = (
-    EveryoneEnters.sentence,
-    Fairness.sentence,
+    textbook.EveryoneEnters.sentence,
+    textbook.Fairness.sentence,
     everyone_works.__doc__,
     late_messages_undo_nothing.__doc__,
 )
@@ -139,7 +142,7 @@ def unless_it_depends_on_time(judge):
 @unless_it_depends_on_time
 def test_never_two_are_inside(submission):
     """{algorithm}: at most one device is in the critical section (ME1)."""
-    submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(MutualExclusion)
+    submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(textbook.MutualExclusion)
     submission.stress(runs=24, devices=(3, 4, 6)).satisfy("mutual_exclusion")
     submission.schedules(devices=2, states=2_000).satisfy("mutual_exclusion")
 
@@ -154,7 +157,7 @@ def test_never_two_are_inside(submission):
 def test_everyone_gets_in(submission):
     """{algorithm}: every device that wants to enter gets in, again and again (ME2)."""
     submission.runs(devices=(2, 3, 5), seeds=4, max_rounds=300, max_time=30).satisfy(
-        EveryoneEnters, Fairness, everyone_works
+        textbook.EveryoneEnters, textbook.Fairness, everyone_works
     )
     submission.schedules(devices=3, states=1_500, bounds=Bounds(work=1)).satisfy("can_finish")
 
@@ -170,7 +173,7 @@ def test_late_messages_do_no_harm(submission):
     """{algorithm}: everyone gets in, however late some of the messages are."""
     submission.runs(
         types=("async",), devices=(3,), seeds=8, network={"latency": VERY_LATE}, max_time=200
-    ).satisfy(MutualExclusion, late_messages_undo_nothing)
+    ).satisfy(textbook.MutualExclusion, late_messages_undo_nothing)
 
 
 def leader(run, device):
@@ -328,7 +331,11 @@ def speaks_unasked(submission):
 def test_the_ring_works_while_nobody_fails(submission):
     """While nobody fails, devices say that they live and work on, and never two at once."""
     ring_satisfies(
-        submission, MutualExclusion, those_that_live_go_on, devices_say_that_they_live, seeds=4
+        submission,
+        textbook.MutualExclusion,
+        those_that_live_go_on,
+        devices_say_that_they_live,
+        seeds=4,
     )
     if not speaks_unasked(ring_of(submission)):
         raise Failed(
@@ -362,7 +369,7 @@ def test_the_ring_survives_a_failure(submission):
 def test_a_lost_token_is_replaced_by_one_only(submission):
     """After failures there is one new token: never are two devices inside."""
     twice = {"devices": (4, 6), "seeds": 6 if submission.is_original else 2, "network": crash(1, 8)}
-    ring_satisfies(submission, MutualExclusion, those_that_live_go_on, **twice)
+    ring_satisfies(submission, textbook.MutualExclusion, those_that_live_go_on, **twice)
     if not submission.is_original:  # whose ring need work in one type of network only
         ring_of(submission).stress(runs=24, types=BOTH).satisfy("mutual_exclusion", "carries_on")
 
@@ -388,7 +395,7 @@ def test_a_new_device_joins_the_ring(submission):
         if original.brings_a_newcomer(runs):
             return  # and the runs of the case before were all right
     late = {"devices": (3, 5), "seeds": 4, "network": late_start}
-    ring_satisfies(submission, MutualExclusion, those_that_live_go_on, **late)
+    ring_satisfies(submission, textbook.MutualExclusion, those_that_live_go_on, **late)
 
 
 # -- extracurricular: work that goes on beside
@@ -417,7 +424,7 @@ def beside(submission):
 def test_work_beside_lets_never_two_in(submission):
     """{algorithm}: work goes on in a thread, and at most one device is inside."""
     submission = beside(submission)
-    submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(MutualExclusion)
+    submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(textbook.MutualExclusion)
     submission.stress(runs=16).satisfy("mutual_exclusion")
     if reason := why_not_beside(submission):
         raise Failed(reason, hint="do_work() starts a thread, and returns at once")
@@ -434,5 +441,7 @@ def test_work_beside_lets_never_two_in(submission):
 def test_work_beside_lets_everyone_in(submission):
     """{algorithm}: every device gets in, again and again."""
     submission = beside(submission)
-    submission.runs(devices=(2, 3, 5), seeds=3, **LONG).satisfy(EveryoneEnters, everyone_works)
+    submission.runs(devices=(2, 3, 5), seeds=3, **LONG).satisfy(
+        textbook.EveryoneEnters, everyone_works
+    )
     submission.stress(runs=12).satisfy("deadlock", "everyone_enters")

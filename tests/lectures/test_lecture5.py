@@ -8,13 +8,8 @@ from collections import defaultdict
 from functools import partial
 from itertools import combinations
 
-from emulators.check.properties.order import CONTENTS, Fifo, seen_among
-from emulators.check.properties.reliable_multicast import ADDRESSED, Delivered, Grouped, Multicast
-from emulators.check.property import Property, carried, frozen
-from emulators.course.property_registry import promised
-from emulators.grading import case
-from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
-from emulators.kernel.time_units import ROUND
+from emulators.api.lectures import ROUND, Property, frozen, multicast, textbook
+from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case
 
 GIVEN = (
     "BasicMulticast",
@@ -30,7 +25,7 @@ LATE = {"latency": (0, 1), "types": ("async",), "max_time": 12}  # so that order
 PATIENT = {"types": ("async",), "max_time": 60, "max_messages": 1_000}  # who sends once in a while
 
 
-class NothingHeldBack(Multicast):
+class NothingHeldBack(multicast.Multicast):
     """Property that senders deliver their contents before it is quiet.
 
     Applications send again and again, so that the end alone does not show who waits for a later
@@ -41,6 +36,7 @@ class NothingHeldBack(Multicast):
     sentence = "When no message is on its way, every sender has delivered its contents."
     vacuous = ("has_content", "no application sends anything")
     QUIET = 5 * ROUND
+    clock_optional = True
 
     def __init__(self):
         super().__init__()
@@ -50,28 +46,28 @@ class NothingHeldBack(Multicast):
 
     def on_send(self, event):
         """Look for a content that was held back while nothing has happened."""
-        kind, now, device, _ = event
+        kind, now, device = event.kind, event.time, event.device
         if self.on_way == 0 and self.waiting and now - self.latest >= self.QUIET:
             content, sent = next(iter(self.waiting.items()))
             self.violated(
-                f"device {sent[2]} has sent {content!r}, no message is on its way any more, and "
-                f"device {sent[2]} has not delivered it",
+                f"device {sent.device} has sent {content!r}, no message is on its way any more, "
+                f"and device {sent.device} has not delivered it",
                 sent,
                 event,
                 hint="what is held back must not wait for another content: one may be the last",
             )
         self.latest = now
         self.on_way += {"send": 1, "receive": -1}.get(kind, 0)
-        seen = seen_among(CONTENTS, event, self.waiting)
+        seen = multicast.seen_among(multicast.CONTENTS, event, self.waiting)
         if seen and seen[0] == "send":
             self.waiting[seen[2]], self.has_content = event, True
-        elif seen and self.waiting.get(seen[2], event)[2] == device:
+        elif seen and self.waiting.get(seen[2], event).device == device:
             self.waiting.pop(seen[2], None)
 
     on_receive = on_call = on_send
 
 
-class MostIsDelivered(Multicast):
+class MostIsDelivered(multicast.Multicast):
     """Property that there is an order to judge: at least half of the contents are delivered."""
 
     name = "most_is_delivered"
@@ -91,7 +87,7 @@ class OrderOfArrival(Property):
 
     name = "order_of_arrival"
     sentence = "Contents are delivered as they arrive at device 0."
-    calls = CONTENTS.calls
+    calls = multicast.CONTENTS.calls
     vacuous = ("sent", "no application sends anything")
 
     def __init__(self):
@@ -100,20 +96,20 @@ class OrderOfArrival(Property):
 
     def on_receive(self, event):
         """Note a content that arrives."""
-        for part in map(frozen, carried(event[3]) if event[2] == 0 else ()):
+        for part in map(frozen, event.envelope.carried() if event.device == 0 else ()):
             if part in self.sent and part not in self.arrived:
                 self.arrived.append(part)
 
     def on_call(self, event):
         """Compare a content that is delivered with the first that has arrived."""
-        kind, device, content = seen_among(CONTENTS, event, self.sent)
+        kind, device, content = multicast.seen_among(multicast.CONTENTS, event, self.sent)
         if kind == "send":
             self.sent.add(content)
         elif device == 0 and content in self.arrived and self.arrived.pop(0) != content:
             self.violated(f"{content!r} has waited for another one, or has overtaken it", event)
 
 
-class GroupsOverlap(Multicast):
+class GroupsOverlap(multicast.Multicast):
     """Property that there is an order between groups to keep: some device sends to two."""
 
     name = "groups_overlap"
@@ -134,7 +130,7 @@ class GroupsOverlap(Multicast):
             )
 
 
-class AllHaveAVote(Multicast):
+class AllHaveAVote(multicast.Multicast):
     """Property of a vote of all devices: none can have voted for what it has not received."""
 
     name = "all_have_a_vote"
@@ -147,9 +143,9 @@ class AllHaveAVote(Multicast):
 
     def on_receive(self, event):
         """Note who has received a content."""
-        for part in map(frozen, carried(event[3])):
+        for part in map(frozen, event.envelope.carried()):
             if part in self.senders:
-                self.voters[part].add(event[2])
+                self.voters[part].add(event.device)
 
     def delivered(self, device, content, event):
         """Report a content that some device has not seen yet."""
@@ -175,7 +171,7 @@ def all_is_delivered(submission, devices=(2, 4), its_kind=None):
 
     `its_kind` tests early that the class is the kind of multicast that its task asks for.
     """
-    submission.runs(devices=devices[:1], seeds=1, **PATIENT).satisfy(*ONCE, Delivered)
+    submission.runs(devices=devices[:1], seeds=1, **PATIENT).satisfy(*ONCE, multicast.Delivered)
     if its_kind is not None:
         its_kind()
     submission.runs(devices=devices, seeds=3, **SHORT).satisfy(*ONCE)
@@ -188,7 +184,9 @@ def all_is_delivered(submission, devices=(2, 4), its_kind=None):
 def order_is_kept(submission, name, devices=(3, 5)):
     """An order holds for quick and slow messages, and for applications that seldom send."""
     try:
-        submission.runs(devices=(3,), seeds=2, **LATE).satisfy(MostIsDelivered(members=ADDRESSED))
+        submission.runs(devices=(3,), seeds=2, **LATE).satisfy(
+            MostIsDelivered(members=multicast.ADDRESSED)
+        )
     except Failed as missing:
         raise CouldNotRun(f"there is no order to judge: {missing.happened}") from None
     submission.runs(devices=(2, 4), seeds=3, **SHORT).satisfy(name)
@@ -200,7 +198,7 @@ def order_is_kept(submission, name, devices=(3, 5)):
 @case(GIVEN, given=True, hint="the rules stand in the docstring of the class")
 def test_a_given_multicast_keeps_its_promise(submission):
     """{algorithm}: it keeps what it promises, as long as nobody fails."""
-    names = promised(5, submission.algorithm)
+    names = submission.promises
     submission.runs(devices=(2, 4), seeds=2, **SHORT).satisfy(*names)
     submission.stress(runs=24, faults=("delay",)).satisfy()
 
@@ -223,7 +221,7 @@ def beyond_the_given(submission):
     except CouldNotRun:  # the case itself says what is missing
         return submission
     except Failed as found:
-        if found.expected != Fifo.sentence:
+        if found.expected != textbook.Fifo.sentence:
             return submission
         raise NotYetImplemented(
             f"{submission.name_of('FifoTOSEQMulticast')} gives contents their places as they "
@@ -278,7 +276,9 @@ def test_the_total_order_is_fifo(submission):
 def test_nobody_waits_for_another_group(submission):
     """FifoOverlapMulticast: groups overlap, and all to whom a content is sent deliver it, once."""
     runs = submission.runs(devices=(6,), seeds=2, **PATIENT)
-    has_groups = partial(runs.satisfy, Grouped, GroupsOverlap(members=ADDRESSED))
+    has_groups = partial(
+        runs.satisfy, multicast.Grouped, GroupsOverlap(members=multicast.ADDRESSED)
+    )
     all_is_delivered(submission, devices=(3, 6), its_kind=has_groups)
 
 

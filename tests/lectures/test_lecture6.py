@@ -4,12 +4,8 @@ from dataclasses import replace
 from functools import partial
 from random import Random
 
-from emulators.check.properties import consensus
-from emulators.check.property import Missing, frozen
-from emulators.grading import case
-from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotYetImplemented
-from emulators.kernel.time_units import Limits
-from emulators.network.byzantine import Divider, Pretender, Stubborn, TwoFaced
+from emulators.api.lectures import Limits, Missing, consensus, frozen
+from emulators.api.suites import CouldNotRun, Failed, NotAsked, NotYetImplemented, byzantine, case
 from lectures.lecture06_consensus import original_properties as original
 
 APART = {"judged_apart": "consensus_reached"}  # it raises where two decide differently
@@ -157,7 +153,7 @@ def everybody_listens(run):
     """Every device hears what most of the others propose."""
     heard = {device: {device} for device in range(run.config.devices)}
     for event in run.trace.of("receive"):
-        heard[event.device].add(event.subject[2])
+        heard[event.device].add(event.envelope.sender)
     deaf = [device for device, others in heard.items() if 2 * len(others) <= len(heard)]
     if not deaf:
         return None
@@ -196,9 +192,10 @@ def test_king_keeps_what_all_propose(submission):
     values = lies(submission)
     alike = {"devices": (5, 9), "seeds": 4, "decisions": all_propose_alike}
     judged = [
-        kept(faulty=[king], network=liars(Divider, values, king), **alike) for king in (0, 1, 4)
+        kept(faulty=[king], network=liars(byzantine.Divider, values, king), **alike)
+        for king in (0, 1, 4)
     ]
-    two = {"faulty": (0, 1), "network": liars(Stubborn, values, 0, 1)}
+    two = {"faulty": (0, 1), "network": liars(byzantine.Stubborn, values, 0, 1)}
     judged.append(kept(devices=(10,), seeds=2, **two, **few_values(submission, 1)))
     if not any(judged):
         raise NotAsked(
@@ -220,7 +217,7 @@ def test_king_agrees_though_a_device_lies(submission):
     options = {"devices": (5, 6, 9), "seeds": 40, **few_values(submission)}
     agree = partial(among_the_honest, submission, *AGREE, **options)
     judged = [
-        agree(faulty=[king], network=liars(TwoFaced, values, king, probability=0.7))
+        agree(faulty=[king], network=liars(byzantine.TwoFaced, values, king, probability=0.7))
         for king in (0, 1, 3)
     ]
     if not any(judged):
@@ -239,7 +236,10 @@ def test_only_the_king_is_heard_in_its_round(submission):
         attacked(submission, runs=80).satisfy(*AGREE)
         return
     liar = min(original.seen_to_lie(trial(submission, 5, 1)), default=4)
-    options = {"network": liars(Pretender, lies(submission), liar), **few_values(submission)}
+    options = {
+        "network": liars(byzantine.Pretender, lies(submission), liar),
+        **few_values(submission),
+    }
     try:
         if not among_the_honest(
             submission, *AGREE, faulty=[liar], devices=(5, 6), seeds=20, **options

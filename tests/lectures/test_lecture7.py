@@ -2,11 +2,8 @@
 
 from dataclasses import replace
 
-from emulators.check.property import Missing, attribute, required_field
-from emulators.course import Limits
-from emulators.grading import case
-from emulators.grading.verdict import Failed, NotAsked
-from emulators.kernel.time_units import ROUND
+from emulators.api.lectures import ROUND, Limits, Missing, attribute
+from emulators.api.suites import Failed, NotAsked, case
 from lectures.lecture07_bully import original
 
 # The textbook counts on a bound for delays. An election among 9 devices takes 80 messages.
@@ -52,9 +49,9 @@ def announcements(run):
     if run.config.template == "original":
         return original.announcements(run)
     return [
-        (event, required_field(event.subject, "vote"))
+        (event, event.envelope.required("vote"))
         for event, _ in run.messages(of="Vote")
-        if required_field(event.subject, "decided")
+        if event.envelope.required("decided")
     ]
 
 
@@ -125,9 +122,9 @@ def somebody_else_starts(run):
 def who_is_asked_asks_on(run):
     """A device that answers an election holds one of its own, and need not wait for that."""
     sends, told = list(run.trace.of("send")), announcements(run)
-    for answer in (event for event in sends if event.subject[3] < event.device):
+    for answer in (event for event in sends if event.envelope.destination < event.device):
         device, soon = answer.device, answer.time + 10 * ROUND
-        asks = (event for event in sends if event.device == device < event.subject[3])
+        asks = (event for event in sends if event.device == device < event.envelope.destination)
         is_on = any(event.time <= soon for event in (*asks, *(event for event, _ in told)))
         if not is_on and device < run.config.devices - 1:
             return run.wrong(f"device {device} answers, and asks no larger device", answer)

@@ -9,14 +9,9 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 from itertools import combinations, islice, pairwise
 
-from emulators.check.describe_violations import devices as named
-from emulators.check.property import attribute, carried, field, is_a, required, table
-from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading import case
-from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
-from emulators.kernel.time_units import seconds
-from emulators.network.byzantine import Liar
-from emulators.simulation.faults.adversary import Adversary
+from emulators.api.lectures import Liar, attribute, index_of, required, seconds, table
+from emulators.api.lectures import words as named
+from emulators.api.suites import Adversary, CouldNotRun, Failed, NotYetImplemented, case
 from lectures.lecture08_gfs import original
 from lectures.lecture08_gfs.properties import as_text, content, in_one_line
 
@@ -37,7 +32,7 @@ def servers(run):
     """All chunk servers, with and without a chunk."""
     asked = {message.destination for _, message in run.messages(of="AllocateChunkReqMessage")}
     return asked | {
-        device._id for device in run.devices if attribute(device, "localchunks") is not None
+        index_of(device) for device in run.devices if attribute(device, "localchunks") is not None
     }
 
 
@@ -66,7 +61,7 @@ def way_of(run, record, server=None):
 
 def texts(event):
     """All texts in a message."""
-    return (part for part in carried(event.subject) if isinstance(part, str))
+    return (part for part in event.envelope.carried() if isinstance(part, str))
 
 
 def brings(event, record):
@@ -95,7 +90,7 @@ def answered(run):
 def failed(run):
     """The devices that have failed. Chunk servers among them are not judged."""
     found = {}
-    if run.config.template == ORIGINAL:
+    if run.is_original:
         found = original.Failures(run.trace.of("send", "receive", "end")).reasons()
     found |= {event.device: "it has crashed" for event in run.trace.of("crash")}
     for server in found.keys() & servers(run) if found else ():
@@ -105,7 +100,7 @@ def failed(run):
 
 def chunks(run, server):
     """The chunks of a server by their handles."""
-    if run.config.template == ORIGINAL:
+    if run.is_original:
         return original.chunks_of(run.devices[server])
     return table(run.devices[server], "localchunks")
 
@@ -261,13 +256,13 @@ def records_are_appended(run):
     before, waiting, answers, stored = {}, defaultdict(list), Counter(), set()
     for event in run.trace:
         client = event.device
-        if event.kind == "send" and is_a(event.subject, "RecordAppendReqMessage"):
-            record = str(field(event.subject, "data")).strip()
+        if event.kind == "send" and event.envelope.is_a("RecordAppendReqMessage"):
+            record = str(event.envelope.field("data")).strip()
             if record in before:
                 return run.nothing_to_judge("a record is asked for twice: either place is right")
             before[record] = set(stored)
             waiting[client].append(record)
-        elif event.kind == "receive" and is_a(event.subject, "RecordAppendRspMessage"):
+        elif event.kind == "receive" and event.envelope.is_a("RecordAppendRspMessage"):
             answers[client] += 1
             if answers[client] == len(waiting[client]):
                 stored.update(waiting[client])
@@ -335,14 +330,14 @@ class LosesARecord(Adversary):
 
     def on_send(self, event):
         """Choose replica and record, or lose a message that brings the one to the other."""
-        message = event.subject
-        if is_a(message, "AllocateChunkReqMessage"):
+        message = event.envelope
+        if message.is_a("AllocateChunkReqMessage"):
             self.replica = event.envelope.destination
-        elif is_a(message, "RecordAppendRspMessage"):
+        elif message.is_a("RecordAppendRspMessage"):
             self.has_answered = True
-        elif is_a(message, "RecordAppendReqMessage") and self.has_answered and not self.record:
-            self.record = str(field(message, "data")).strip()
-        if self.record and message[3] == self.replica and brings(event, self.record):
+        elif message.is_a("RecordAppendReqMessage") and self.has_answered and not self.record:
+            self.record = str(message.field("data")).strip()
+        if self.record and message.destination == self.replica and brings(event, self.record):
             self.lose(event)
 
 
@@ -355,9 +350,9 @@ class LosesConfirmations(Adversary):
 
     def on_send(self, event):
         """Note the replicas, or lose a message."""
-        if is_a(event.subject, "AllocateChunkReqMessage"):
-            self.places = list(field(event.subject, "chunkservers") or ())
-        elif event.device in self.places[1:] and event.subject[3] == self.places[0]:
+        if event.envelope.is_a("AllocateChunkReqMessage"):
+            self.places = list(event.envelope.field("chunkservers") or ())
+        elif event.device in self.places[1:] and event.envelope.destination == self.places[0]:
             copy = repr(attribute(self.run.device_at(event.device), "localchunks"))
             if self.copies.get(event.device) != copy:
                 self.copies[event.device] = copy

@@ -12,12 +12,8 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.check.property import Missing, attribute, carried, is_a, required
-from emulators.course import Limits
-from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading import case
-from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
-from emulators.runs.program import constant_of
+from emulators.api.lectures import Limits, Missing, attribute, required
+from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case
 from ex9data.files import books_folder
 from lectures.lecture09_mapreduce import original
 from lectures.lecture09_mapreduce.properties import (
@@ -68,7 +64,7 @@ def require_constants(submission, names):
     """Raise `Missing` for a constant that is not there, in a file that can be loaded."""
     start = submission.runs(types=("sync",), devices=(9,), seeds=1, max_rounds=1)
     for name in names:
-        if constant_of(start.configs[0], name) is None:
+        if not submission.has_constant(name):
             next(iter(start))  # says why a file cannot be loaded
             raise Missing(submission.file.name, name, f"constant {name}")
 
@@ -99,7 +95,7 @@ def is_busy(run):
     """Whether a run is stopped while a device has not read its mail, or a mapper has not spoken."""
     if not run.ended.startswith("limit") or run.ended.endswith("messages") or run.failures:
         return False
-    unread = Counter(event.subject[3] for event in run.trace.of("send"))
+    unread = Counter(event.envelope.destination for event in run.trace.of("send"))
     unread.subtract(event.device for event in run.trace.of("receive"))
     silent = told(run, "MapTaskMessage").keys() - {event.device for event in run.trace.of("send")}
     excused = {event.device for event in run.trace.of("pause", "end")}
@@ -155,7 +151,7 @@ def the_books_are_dealt_out(run):
     if not books:
         return "the client asks for no book to be counted"
     dealt = Counter(files(run, "MapTaskMessage"))
-    if run.config.template == ORIGINAL:
+    if run.is_original:
         books = original.first_books(books, dealt)
     wrong = [book for book in books if not dealt[book]]  # twice where a mapper is slow
     if wrong:
@@ -238,7 +234,7 @@ def results_are_partitions(run):
     except (OSError, ValueError):
         return False
     total = sum(parts, Counter())
-    is_split = run.config.template == ORIGINAL or sum(map(len, parts)) == len(total)
+    is_split = run.is_original or sum(map(len, parts)) == len(total)
     return bool(total) and is_split and total == job_of(run)
 
 
@@ -299,7 +295,9 @@ def every_reducer_visits_every_mapper(run):
 def between(run, sender, receiver):
     """The events in which one device receives a message of another."""
     arrivals = run.trace.of("receive")
-    return [event for event in arrivals if (event.subject[2], event.device) == (sender, receiver)]
+    return [
+        event for event in arrivals if (event.envelope.sender, event.device) == (sender, receiver)
+    ]
 
 
 def why_not(sent, reducer, mapper):
@@ -355,7 +353,7 @@ def words_come_by_visits(run):
 
 def texts(event):
     """All texts in a message, in small letters; bytes as if they were texts."""
-    for part in carried(event.subject):
+    for part in event.envelope.carried():
         text = part.decode("utf-8", "replace") if isinstance(part, bytes) else part
         if isinstance(text, str):
             yield AS_IN_JSON.sub(lambda code: chr(int(code[1], 16)), text).lower()
@@ -424,7 +422,7 @@ def steps_of_reducers(run):
             continue
         if event.envelope.sender in mappers:
             steps[event.device].append(event.envelope.sender)
-        elif is_a(event.subject, "ReducingDoneMessage"):
+        elif event.envelope.is_a("ReducingDoneMessage"):
             steps[event.device].append(MASTER)
     return steps
 
@@ -438,7 +436,7 @@ def no_further_harm(kind, settings):
     def judgement(run):
         """A reducer reports once, after one answer to each visit, with all the words it got."""
         mappers = told(run, "MapTaskMessage").keys()
-        links = {(event.device, event.subject[3]) for event in run.trace.of("send")}
+        links = {(event.device, event.envelope.destination) for event in run.trace.of("send")}
         for reducer, partners in steps_of_reducers(run).items():
             visited = sorted(
                 other for other in mappers if {(reducer, other), (other, reducer)} & links

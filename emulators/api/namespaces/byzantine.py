@@ -9,4 +9,4 @@ if TYPE_CHECKING:
 else:
     __getattr__, __dir__ = lazy_exports()
 
-__all__ = ['Divider', 'DoubleVoter', 'Pretender', 'Stubborn', 'TwoFaced']
+__all__ = ["Divider", "DoubleVoter", "Pretender", "Stubborn", "TwoFaced"]

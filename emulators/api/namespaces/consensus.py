@@ -5,8 +5,24 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.check.properties.consensus import Agreement, ByzantineIntegrity, Consensus, Decision, OneChosen, OwnNumbers, Validity
+    from emulators.check.properties.consensus import (
+        Agreement,
+        ByzantineIntegrity,
+        Consensus,
+        Decision,
+        OneChosen,
+        OwnNumbers,
+        Validity,
+    )
 else:
     __getattr__, __dir__ = lazy_exports()
 
-__all__ = ['Agreement', 'ByzantineIntegrity', 'Consensus', 'Decision', 'OneChosen', 'OwnNumbers', 'Validity']
+__all__ = [
+    "Agreement",
+    "ByzantineIntegrity",
+    "Consensus",
+    "Decision",
+    "OneChosen",
+    "OwnNumbers",
+    "Validity",
+]

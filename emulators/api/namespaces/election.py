@@ -5,8 +5,14 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.check.properties.election import Election, EveryoneKnows, OneLeader, RightLeader, leader_of
+    from emulators.check.properties.election import (
+        Election,
+        EveryoneKnows,
+        OneLeader,
+        RightLeader,
+        leader_of,
+    )
 else:
     __getattr__, __dir__ = lazy_exports()
 
-__all__ = ['Election', 'EveryoneKnows', 'OneLeader', 'RightLeader', 'leader_of']
+__all__ = ["Election", "EveryoneKnows", "OneLeader", "RightLeader", "leader_of"]

@@ -10,4 +10,4 @@ if TYPE_CHECKING:
 else:
     __getattr__, __dir__ = lazy_exports()
 
-__all__ = ['circle', 'column', 'matrix', 'row']
+__all__ = ["circle", "column", "matrix", "row"]

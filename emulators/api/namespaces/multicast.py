@@ -6,8 +6,27 @@ from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
     from emulators.check.properties.order import CONTENTS, Contents, seen_among
-    from emulators.check.properties.reliable_multicast import ADDRESSED, Agreement, Delivered, Grouped, Integrity, Multicast, Validity
+    from emulators.check.properties.reliable_multicast import (
+        ADDRESSED,
+        Agreement,
+        Delivered,
+        Grouped,
+        Integrity,
+        Multicast,
+        Validity,
+    )
 else:
     __getattr__, __dir__ = lazy_exports()
 
-__all__ = ['ADDRESSED', 'CONTENTS', 'Agreement', 'Contents', 'Delivered', 'Grouped', 'Integrity', 'Multicast', 'Validity', 'seen_among']
+__all__ = [
+    "ADDRESSED",
+    "CONTENTS",
+    "Agreement",
+    "Contents",
+    "Delivered",
+    "Grouped",
+    "Integrity",
+    "Multicast",
+    "Validity",
+    "seen_among",
+]

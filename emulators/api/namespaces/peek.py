@@ -6,7 +6,18 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
-__all__ = ['COLLECTIONS', 'attribute', 'attributes', 'constant', 'has', 'index', 'is_of_student', 'number_of_devices', 'ring_neighbors', 'whole']
+__all__ = [
+    "COLLECTIONS",
+    "attribute",
+    "attributes",
+    "constant",
+    "has",
+    "index",
+    "is_of_student",
+    "number_of_devices",
+    "ring_neighbors",
+    "whole",
+]
 
 COLLECTIONS = (list, tuple, set, frozenset, dict)
 """The usual kinds of collections."""

@@ -10,4 +10,4 @@ if TYPE_CHECKING:
 else:
     __getattr__, __dir__ = lazy_exports()
 
-__all__ = ['closest_match', 'describe', 'devices', 'listed']
+__all__ = ["closest_match", "describe", "devices", "listed"]

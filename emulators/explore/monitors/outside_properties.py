@@ -9,7 +9,7 @@ from typing import Any, NoReturn
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import describe
-from emulators.check.guard import ask, follows_devices, takes_raw_events
+from emulators.check.guard import ask, follows_devices
 from emulators.check.mistakes import codes_of, is_outside, mistake_in
 from emulators.check.property import Property, frozen
 from emulators.check.snapshots.value_snapshot import Snapshot, private_subject
@@ -66,7 +66,6 @@ class Caller:
         self.looks = abstraction.looks or any(map(follows_devices, properties))
         self.calls, self.at_work = 0, False
         self._doubts: dict[str, None] = {}
-        self._events_only = {type(judge) for judge in properties if takes_raw_events(judge)}
         sealed = filter(self.is_sealed, properties)
         self._elsewhere = [(judge, _kept_elsewhere(judge)) for judge in sealed]
 
@@ -86,7 +85,7 @@ class Caller:
             kind, time, device, subject = event
             subject = private_subject(subject) if self.is_sealed(judge) else subject
             device = None if kind in _OF_ALL else device
-            if type(judge) in self._events_only:
+            if judge.clock_optional:
                 event = named((kind, time, device, subject))
             else:
                 subject = named_envelope(subject) if kind in MESSAGE_KINDS else subject
