@@ -19,7 +19,7 @@ from emulators.check.violation import Violation
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.trace.copies import IMMUTABLE, all_immutable
-from emulators.trace.events import CHANGE, QUIET, RawEvent, named
+from emulators.trace.events import AnyEvent, CHANGE, QUIET, RawEvent, named
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -92,7 +92,7 @@ class Property(PropertyInterface):
         """
         return hasattr(self, f"on_{kind}") or hasattr(self, "on_event")
 
-    def on_round(self, event: RawEvent) -> None:
+    def on_round(self, event: AnyEvent) -> None:
         """Store the number of the round, to name it in a report."""
         self._round = event[3]
 

@@ -126,6 +126,8 @@ def open_envelope(envelope: RawEnvelope) -> MessageStub:
 
 RawEvent = tuple[str, int, Any, Any]
 """An `Event` as a plain tuple: kind, time, device, subject (for a message, a `RawEnvelope`)."""
+AnyEvent = Any
+"""What a method gets that lectures may replace: a `RawEvent`, but in their classes an `Event`."""
 
 KINDS = (
     "send",  # a message leaves a device; subject: its envelope
@@ -224,7 +226,7 @@ class Observer:
     method of its kind. `on_call` gets method calls that a property wants to see.
     """
 
-    on_event: Callable[[Any], Any]
+    on_event: Callable[[AnyEvent], Any]
 
 
 Listeners = dict[str, list[Callable[[RawEvent], Any]]]

@@ -27,7 +27,7 @@ from emulators.check.linearizability.sequential_objects import (
 )
 from emulators.check.property import Property
 from emulators.start.file_locations import LENIENCY
-from emulators.trace.events import RawEvent
+from emulators.trace.events import AnyEvent, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
@@ -234,12 +234,12 @@ class Linearizable(Property):
             return super().attach_to(run)
         return SafeProperty(self, raises=True).attach_to(run)
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: AnyEvent) -> None:
         """Note that a client begins an operation."""
         self._history.on_invoke(event)
         self._events.append(event)
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: AnyEvent) -> None:
         """Note the result of an operation, and check the history if it is short."""
         answered = self._history.respond(event[2], event[3], event[1])
         if answered:

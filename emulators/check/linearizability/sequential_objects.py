@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.check.mistakes import mistake_in, mistakes_of
-from emulators.trace.events import Observer, RawEvent, is_of_framework
+from emulators.trace.events import AnyEvent, Observer, RawEvent, is_of_framework
 
 
 class Operation(NamedTuple):
@@ -286,12 +286,12 @@ class History(Observer):
         """All operations so far, in the order of their invocations."""
         return list(self._operations.values())
 
-    def on_invoke(self, event: RawEvent) -> None:
+    def on_invoke(self, event: AnyEvent) -> None:
         """Note that a client begins an operation."""
         _, time, client, (name, argument, key) = event
         self.invoke(client, name, argument, key, time)
 
-    def on_respond(self, event: RawEvent) -> None:
+    def on_respond(self, event: AnyEvent) -> None:
         """Note the result of a client's operation."""
         _, time, client, result = event
         self.respond(client, result, time)

@@ -16,7 +16,7 @@ from emulators.check.describe_violations import devices, listed
 from emulators.check.property import Property, frozen
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import CALL, RawEvent, named_envelope
+from emulators.trace.events import AnyEvent, CALL, RawEvent, named_envelope
 from emulators.trace.readers import class_names
 
 if TYPE_CHECKING:
@@ -61,18 +61,18 @@ class Consensus(Property):
         """Return whether events of a kind are of no use: messages, where nobody lies."""
         return kind == "send" and not self.hears(kind) and not self.faulty
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Keep what a liar sends."""
         if event[2] in self.faulty and event[2] not in self._reasons:
             self._lies.append(event)
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: AnyEvent) -> None:
         """Keep the end of a device, so that what is shown with lies leads up to its decision."""
         self._ends[event[2]] = event
         if self._lies and self.violation:
             self._judge()
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: AnyEvent) -> None:
         """Leave a crashed device out of the check."""
         self.leave_out(event[2], "crashed")
 
@@ -103,7 +103,7 @@ class Consensus(Property):
         """The devices that are judged."""
         return set(range(self.number_of_devices)) - self.faulty
 
-    def on_call(self, event: RawEvent) -> None:
+    def on_call(self, event: AnyEvent) -> None:
         """Note that a device proposes or decides a value."""
         _, _, device, (name, value) = event
         if name == "initial_value" and device not in self.proposals:
@@ -342,7 +342,7 @@ class OneChosen(Property):
         self.chosen: list[tuple[Hashable, Hashable]] = []
         self._events: dict[tuple[Hashable, Hashable], list[RawEvent]] = {}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Note which acceptor accepts which proposal; a majority chooses the value."""
         if "AcceptMessage" not in class_names(event[3][4]):
             return
@@ -395,7 +395,7 @@ class OwnNumbers(Property):
         self.owners: dict[Hashable, int] = {}
         self._events: dict[Hashable, RawEvent] = {}
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Report a violation if two devices use the same proposal number."""
         if "PrepareMessage" not in class_names(event[3][4]):
             return

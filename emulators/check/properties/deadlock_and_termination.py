@@ -9,7 +9,7 @@ from emulators.check.describe_violations import devices, wait
 from emulators.check.property import Property
 from emulators.Device import serves
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import RawEvent
+from emulators.trace.events import AnyEvent, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
@@ -39,38 +39,38 @@ class Deadlock(Property):
         self._last = 0
         self._seen = ""
 
-    def on_ask(self, event: RawEvent) -> None:
+    def on_ask(self, event: AnyEvent) -> None:
         """Note that a device waits for the critical section."""
         self.waiting.add(event[2])
         self._asked[event[2]] = event
         self._last = event[1]
 
-    def on_enter(self, event: RawEvent) -> None:
+    def on_enter(self, event: AnyEvent) -> None:
         """Note that a device is in the critical section."""
         self.waiting.discard(event[2])
         self.inside.add(event[2])
         self._last = event[1]
 
-    def on_leave(self, event: RawEvent) -> None:
+    def on_leave(self, event: AnyEvent) -> None:
         """Note that a device has left the critical section."""
         self.inside.discard(event[2])
         self._last = event[1]
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: AnyEvent) -> None:
         """Forget a device that has ended or crashed."""
         self.waiting.discard(event[2])
         self.on_leave(event)
 
     on_crash = on_end
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Count a message in transit."""
         self.in_flight += 1
         self._last = event[1]
 
     on_duplicate = on_send
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: AnyEvent) -> None:
         """Remove a message from the count of those in transit."""
         self.in_flight -= 1
         self._last = event[1]
@@ -132,16 +132,16 @@ class Termination(Property):
         self._is_silent = False
         self._servers: set[int] = set()
 
-    def on_fail(self, event: RawEvent) -> None:
+    def on_fail(self, event: AnyEvent) -> None:
         """Note that a device ended by a failure."""
         if event[2] is not None and event[3].fatal:
             self.failed.add(event[2])
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: AnyEvent) -> None:
         """Leave a crashed device out: it need not end."""
         self.crashed.add(event[2])
 
-    def on_restart(self, event: RawEvent) -> None:
+    def on_restart(self, event: AnyEvent) -> None:
         """Include a restarted device again: it has to end."""
         self.crashed.discard(event[2])
 
@@ -200,7 +200,7 @@ class MessageBudget(Property):
         """Return how much of the budget was used."""
         return f"{self.sent:,} of at most {self.allowed:,} messages"
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Count a message, and report a violation above the limit."""
         self.sent += 1
         if self.sent > self.allowed:

@@ -13,7 +13,7 @@ from emulators.base.cannot_tell import Missing
 from emulators.check.describe_violations import devices
 from emulators.check.property import Property
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import RawEvent
+from emulators.trace.events import AnyEvent, RawEvent
 from emulators.trace.readers import attribute, required
 
 if TYPE_CHECKING:
@@ -59,17 +59,17 @@ class Election(Property):
         failed = (device for device in self._failed or () if device in range(number_of_devices))
         self.gone = dict.fromkeys(failed, "it is named as failed")
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Note that a device takes part in the election, because it sends."""
         self.active.add(event[2])
 
     on_receive = on_send
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: AnyEvent) -> None:
         """Note that a crashed device takes part no more."""
         self.gone[event[2]] = "it has crashed"
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: AnyEvent) -> None:
         """Note that a device has ended without sending anything."""
         if self._failed is None and event[2] not in self.active:
             self.gone.setdefault(event[2], "it ends without a word")

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from emulators.check.property import Property
 from emulators.check.slowest_message import longest_way
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import RawEvent
+from emulators.trace.events import AnyEvent, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
@@ -37,7 +37,7 @@ class MutualExclusion(Property):
         self._entries = 0
         self._entered: dict[int, RawEvent] = {}
 
-    def on_enter(self, event: RawEvent) -> None:
+    def on_enter(self, event: AnyEvent) -> None:
         """Report a violation if another device is in the critical section."""
         device = event[2]
         for other in sorted(self.inside - {device}):
@@ -52,7 +52,7 @@ class MutualExclusion(Property):
         self.inside.add(device)
         self._entered[device] = event
 
-    def on_leave(self, event: RawEvent) -> None:
+    def on_leave(self, event: AnyEvent) -> None:
         """Note that a device has left the critical section."""
         self.inside.discard(event[2])
 
@@ -75,20 +75,20 @@ class Waiting(Property):
         self._asked: dict[int, RawEvent] = {}
         self._requests = self._granted = 0
 
-    def on_ask(self, event: RawEvent) -> None:
+    def on_ask(self, event: AnyEvent) -> None:
         """Note that a device waits for the critical section, and since when."""
         self._requests += event[2] not in self._asked
         self._asked.setdefault(event[2], event)
 
-    def on_enter(self, event: RawEvent) -> None:
+    def on_enter(self, event: AnyEvent) -> None:
         """Note that a device waits no more, because it enters."""
         self._granted += self._asked.pop(event[2], None) is not None
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: AnyEvent) -> None:
         """Forget a device that waits no more, because it has ended or crashed."""
         self._asked.pop(event[2], None)
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: AnyEvent) -> None:
         """Forget a device that has crashed."""
         self.on_end(event)
 
@@ -128,17 +128,17 @@ class EveryoneEnters(Waiting):
         """Return whether events of a kind can matter in a search."""
         return kind not in _OF_TIME and super().hears(kind)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: AnyEvent) -> None:
         """Note how slow the network is."""
         way = event[3][0] - event[3][7]
         if way > self._slowest:
             self._slowest = way
 
-    def on_lose(self, event: RawEvent) -> None:
+    def on_lose(self, event: AnyEvent) -> None:
         """Note when a message was lost: it takes time to notice that, and to send it again."""
         self._lost_at = event[1]
 
-    def on_enter(self, event: RawEvent) -> None:
+    def on_enter(self, event: AnyEvent) -> None:
         """Report a violation if the device has waited too long."""
         asked = self._asked.get(event[2])
         if asked is not None:
@@ -197,25 +197,25 @@ class Fairness(Waiting):
         """Return whether events of a kind can matter in a search."""
         return kind not in _OF_TIME and super().hears(kind)
 
-    def on_ask(self, event: RawEvent) -> None:
+    def on_ask(self, event: AnyEvent) -> None:
         """Begin to count how often the others enter while this device waits."""
         super().on_ask(event)
         self.overtaken.setdefault(event[2], {})
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Note that a message is on its way."""
         self._on_their_way[event[2]].add(event[3][1])
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: AnyEvent) -> None:
         """Note that a message is on its way no more."""
         self._on_their_way[event[3][2]].discard(event[3][1])
 
-    def on_lose(self, event: RawEvent) -> None:
+    def on_lose(self, event: AnyEvent) -> None:
         """Note a device whose request may have been lost."""
         self.on_receive(event)
         self._unheard.add(event[3][2])
 
-    def on_enter(self, event: RawEvent) -> None:
+    def on_enter(self, event: AnyEvent) -> None:
         """Count this entry for all devices that wait; report a violation above the limit."""
         super().on_enter(event)
         device = event[2]
@@ -235,7 +235,7 @@ class Fairness(Waiting):
                     notes=["asks", f"enters {entered[device]} times"],
                 )
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: AnyEvent) -> None:
         """Forget a device that waits no more, because it has ended or crashed."""
         super().on_end(event)
         self.overtaken.pop(event[2], None)
@@ -263,7 +263,7 @@ class EntryOrder(Waiting):
         self.histories: dict[int, int] = {}
         self.stamps: dict[int, int] = {}  # number of a message -> its history
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Attach the history of the sender to the message.
 
         Where a search gives equal messages one number, what is known is what all of them carry.
@@ -272,23 +272,23 @@ class EntryOrder(Waiting):
         other = self.stamps.get(serial)
         self.stamps[serial] = history if other is None else history & other
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: AnyEvent) -> None:
         """Attach the history of the message to its duplicate."""
         copy = event[3]
         stamp = self.stamps.get(getattr(copy, "original", copy[1]))
         if stamp is not None:
             self.stamps[copy[1]] = stamp
 
-    def on_lose(self, event: RawEvent) -> None:
+    def on_lose(self, event: AnyEvent) -> None:
         """Forget the history of a lost message."""
         self.stamps.pop(event[3][1], None)
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: AnyEvent) -> None:
         """Merge the history of the message into that of its receiver."""
         if stamp := self.stamps.pop(event[3][1], 0):
             self.histories[event[2]] = self.histories.get(event[2], 0) | stamp
 
-    def on_ask(self, event: RawEvent) -> None:
+    def on_ask(self, event: AnyEvent) -> None:
         """Note what a device knows when it asks for the critical section."""
         super().on_ask(event)
         device = event[2]
@@ -300,7 +300,7 @@ class EntryOrder(Waiting):
         """Return the place of a device's latest request in a history."""
         return (self.counts[device] - 1) * self.number_of_devices + device
 
-    def on_enter(self, event: RawEvent) -> None:
+    def on_enter(self, event: AnyEvent) -> None:
         """Report a violation if a device that asked before this one still waits."""
         device = event[2]
         known = self.asked.pop(device, 0)
@@ -317,7 +317,7 @@ class EntryOrder(Waiting):
                 )
         super().on_enter(event)
 
-    def on_end(self, event: RawEvent) -> None:
+    def on_end(self, event: AnyEvent) -> None:
         """Forget a device that waits no more, because it has ended or crashed."""
         super().on_end(event)
         self.asked.pop(event[2], None)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.cannot_tell import Missing
 from emulators.check.property import Property, frozen
-from emulators.trace.events import CALL, RawEvent
+from emulators.trace.events import AnyEvent, CALL, RawEvent
 from emulators.trace.readers import parts
 
 if TYPE_CHECKING:
@@ -179,7 +179,7 @@ class Ordered(Property):
     def _judged(self) -> list[tuple[int, Hashable]]:
         return [pair for pair in self._gets if pair[1] not in self.repeated]
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Note a content that is sent, or check the order of one that is delivered."""
         seen = seen_among(self._view, event, self.offered)
         if seen is None:
@@ -201,7 +201,7 @@ class Ordered(Property):
 
     on_receive = on_call = on_send
 
-    def on_duplicate(self, event: RawEvent) -> None:
+    def on_duplicate(self, event: AnyEvent) -> None:
         """Note a duplicate: the copy that arrives first counts as the message."""
         copy = event[3]
         original = getattr(copy, "original", copy[1])
@@ -348,7 +348,7 @@ class TotalOrder(Ordered):
         self.latest: dict[tuple[int, int], int] = {}
         self.common: list[Delivery] | None = []  # while all deliver the beginning of one sequence
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Note a send, or compare a delivery with the order on other devices."""
         seen = seen_among(self._view, event, self.times)
         if seen is None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from emulators.check.property import Property
-from emulators.trace.events import RawEvent
+from emulators.trace.events import AnyEvent, RawEvent
 from emulators.trace.readers import class_names
 
 if TYPE_CHECKING:
@@ -26,7 +26,7 @@ class AllReceived(Property):
         self._latest: dict[tuple[int, int], RawEvent] = {}
         self._sent = self._received = 0
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Note a message that its destination has to receive."""
         if self._of in class_names(event[3][4]):
             way = (event[3][3], event[3][2])
@@ -34,7 +34,7 @@ class AllReceived(Property):
             self._latest[way] = event
             self._sent += 1
 
-    def on_receive(self, event: RawEvent) -> None:
+    def on_receive(self, event: AnyEvent) -> None:
         """Note that a message is read. A second copy stands for none."""
         way = (event[3][3], event[3][2])
         if way in self.unread and self._of in class_names(event[3][4]):
@@ -43,7 +43,7 @@ class AllReceived(Property):
             if not self.unread[way]:
                 del self.unread[way]
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: AnyEvent) -> None:
         """Leave a crashed device out: it need not receive."""
         self.crashed.add(event[2])
 

@@ -18,7 +18,7 @@ from emulators.check.properties.order import CONTENTS, SENDING, View, require_ca
 from emulators.check.property import Property, frozen
 from emulators.check.slowest_message import longest_way
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import CALL, RawEvent, named_envelope
+from emulators.trace.events import AnyEvent, CALL, RawEvent, named_envelope
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
@@ -63,7 +63,7 @@ class Multicast(Property):
         super().begin(number_of_devices)
         require_calls(self)
 
-    def on_send(self, event: RawEvent) -> None:
+    def on_send(self, event: AnyEvent) -> None:
         """Note that a device sends or delivers a content."""
         kind, time, device, subject = event
         if kind in self._view.kinds:
@@ -112,7 +112,7 @@ class Multicast(Property):
             return self.addressed.get(content, set())
         return run.ids
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: AnyEvent) -> None:
         """Leave a crashed device out: it need not deliver, nor need its contents be delivered."""
         self.crashed.add(event[2])
 
