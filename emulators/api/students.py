@@ -9,7 +9,6 @@ if TYPE_CHECKING:
     from emulators.honesty import is_byzantine
     from emulators.Medium import Medium
     from emulators.MessageStub import MessageStub
-    from emulators.monitor import DistributedMonitor
     from emulators.operations import invoke, respond
     from emulators.requests import reply, request
     from emulators.System import System
@@ -19,7 +18,6 @@ else:
 
 __all__ = [
     "Device",
-    "DistributedMonitor",
     "Medium",
     "MessageStub",
     "System",

@@ -19,7 +19,7 @@ from emulators.check.violation import Violation
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.trace.copies import IMMUTABLE, all_immutable
-from emulators.trace.events import AnyEvent, CHANGE, QUIET, RawEvent, named
+from emulators.trace.events import CHANGE, QUIET, AnyEvent, RawEvent, named
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

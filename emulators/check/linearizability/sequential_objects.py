@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.check.mistakes import mistake_in, mistakes_of
-from emulators.trace.events import AnyEvent, Observer, RawEvent, is_of_framework
+from emulators.trace.events import AnyEvent, Observer, is_of_framework
 
 
 class Operation(NamedTuple):

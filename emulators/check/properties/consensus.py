@@ -16,7 +16,7 @@ from emulators.check.describe_violations import devices, listed
 from emulators.check.property import Property, frozen
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import AnyEvent, CALL, RawEvent, named_envelope
+from emulators.trace.events import CALL, AnyEvent, RawEvent, named_envelope
 from emulators.trace.readers import class_names
 
 if TYPE_CHECKING:

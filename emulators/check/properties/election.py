@@ -13,7 +13,7 @@ from emulators.base.cannot_tell import Missing
 from emulators.check.describe_violations import devices
 from emulators.check.property import Property
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import AnyEvent, RawEvent
+from emulators.trace.events import AnyEvent
 from emulators.trace.readers import attribute, required
 
 if TYPE_CHECKING:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.cannot_tell import Missing
 from emulators.check.property import Property, frozen
-from emulators.trace.events import AnyEvent, CALL, RawEvent
+from emulators.trace.events import CALL, AnyEvent, RawEvent
 from emulators.trace.readers import parts
 
 if TYPE_CHECKING:

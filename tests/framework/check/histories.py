@@ -12,7 +12,7 @@ from emulators.check.property import Property
 from emulators.course.property_registry import choose_properties
 from emulators.kernel.time_units import ROUND
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import RawEvent
+from emulators.trace.events import RawEvent, named, named_envelope
 
 Step = tuple[Any, ...]
 
@@ -92,7 +92,7 @@ def told(one: Property, steps: Iterable[Step], devices: int = 3) -> Property:
         made = event(number * ROUND, *step)
         hear = getattr(one, f"on_{made[0]}", None)
         if hear is not None:
-            hear(made)
+            hear(named(made))
     return one
 
 
@@ -105,7 +105,7 @@ def reason(one: Property, steps: Iterable[Step], devices: int = 3) -> str:
 def guilty(one: Property) -> list[str]:
     """Return the kinds and devices of the guilty events."""
     assert one.violation is not None
-    return [f"{event[0]} {event[2]}" for event in one.violation.events]
+    return [f"{event.kind} {event.device}" for event in one.violation.events]
 
 
 @dataclass
@@ -117,6 +117,7 @@ class Over:
     standing: dict[int, Any] = field(default_factory=dict)
     deadlocked: bool = False
     standstill: bool = False
+    stopped_by: str = ""
     waiting: list[Any] = field(default_factory=list)
     failures: list[Any] = field(default_factory=list)
 
@@ -127,12 +128,12 @@ class Over:
 
     def in_transit(self) -> list[Any]:
         """Return what was sent and not received."""
-        return self.waiting
+        return [*map(named_envelope, self.waiting)]
 
     @property
-    def scheduler(self) -> Any:
-        """What knows the time."""
-        return SimpleNamespace(now=self.now)
+    def time(self) -> int:
+        """The time of its end."""
+        return self.now
 
 
 def device(index: int, **attributes: Any) -> Any:

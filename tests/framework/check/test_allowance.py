@@ -19,7 +19,7 @@ def clocks(monkeypatch):
 class Working(Property):
     """Each event has the real seconds and the processor's that it takes."""
 
-    raw_events = True
+    events_only = True
 
     def __init__(self, clocks):
         super().__init__()

@@ -405,7 +405,7 @@ def test_so_it_does_in_a_script(tmp_path):
         violation(Listed())
 
 
-def test_properties_with_raw_events_see_changes_and_share_a_summary():
+def test_properties_with_events_only_see_changes_and_share_a_summary():
     summed_up, seen = [], []
 
     def has_ended(device):
@@ -413,7 +413,7 @@ def test_properties_with_raw_events_see_changes_and_share_a_summary():
         return device._finished
 
     class Ending(Property):
-        raw_events = True
+        events_only = True
 
         def on_change(self, event):
             seen.append(self.summary(event[2], has_ended))

@@ -2,9 +2,8 @@
 
 import pytest
 
-from emulators.check.guard import SafeProperty
+from emulators.check.guard import takes_raw_events
 from emulators.check.property import Property
-from emulators.trace.events import Event
 from tests.framework.check.histories import event, told
 
 
@@ -56,17 +55,8 @@ def test_states_are_equal_where_the_future_is_judged_alike():
     assert one.state() != third.state()
 
 
-class Raw(Property):
-    """Keeps the last event."""
-
-    raw_events = True
-
-    def on_log(self, event):
-        self.last = event
-
-
-@pytest.mark.parametrize(("module", "seen"), [(__name__, tuple), ("elsewhere", Event)])
-def test_raw_events_are_inherited_only_in_the_same_file(module, seen):
-    judge = type("Heir", (Raw,), {"__module__": module})()
-    SafeProperty(judge).on_log(("log", 0, 0, "text"))
-    assert type(judge.last) is seen
+@pytest.mark.parametrize("flag", ["events_only", "raw_events"])
+def test_events_only_is_inherited_only_in_the_same_file(flag):
+    base = type("Base", (Property,), {flag: True, "__module__": "here"})
+    heirs = (type("Heir", (base,), {"__module__": module}) for module in ("here", "elsewhere"))
+    assert [takes_raw_events(heir()) for heir in heirs] == [True, False]

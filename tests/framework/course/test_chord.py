@@ -7,7 +7,7 @@ import pytest
 
 from emulators.base.cannot_tell import Missing
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import copied_envelope
+from emulators.trace.events import copied_envelope, named
 from lectures.lecture11_chord import original
 from tests.framework.check.histories import asked, device, event, guilty, reason, verdict
 
@@ -160,7 +160,7 @@ def test_a_duplicate_that_arrives_alone_is_a_hop_of_its_request():
     one = asked("few_hops", 11, address_size=1)
     sent = event(0, *put(0, 1)[0])
     copy = copied_envelope(sent[3], 9)
-    one.on_send(sent)
-    one.on_duplicate(("duplicate", 0, 1, copy))
-    one.on_receive(("receive", 1, 1, copy))
+    one.on_send(named(sent))
+    one.on_duplicate(named(("duplicate", 0, 1, copy)))
+    one.on_receive(named(("receive", 1, 1, copy)))
     assert one.hops == {(1, ("PutMessage", 4)): 1}

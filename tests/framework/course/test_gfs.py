@@ -5,6 +5,7 @@ import pytest
 from emulators.base.cannot_tell import Missing
 from emulators.course.property_registry import properties_of
 from emulators.MessageStub import MessageStub
+from emulators.trace.events import named
 from tests.framework.check.histories import asked, device, event, guilty, reason, verdict
 
 
@@ -141,7 +142,7 @@ def test_silence_excuses_a_replica_on_the_original_template_only(template):
     judge.begin(4)
     for time, step in enumerate(history):
         for name in ("on_event", f"on_{step[0]}"):
-            getattr(judge, name, lambda event: None)(event(time, *step))
+            getattr(judge, name, lambda event: None)(named(event(time, *step)))
     is_excused = template == "original"
     assert (judge.violation is None, REPLICA in judge.exempt()) == (is_excused, is_excused)
 
