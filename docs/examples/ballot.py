@@ -1,7 +1,6 @@
 """A ballot: devices 0 and 1 ask device 2 for its one vote. Whoever gets it leads."""
 
-from emulators.Device import Device
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, MessageStub
 
 VOTER = 2
 

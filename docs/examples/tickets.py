@@ -2,10 +2,7 @@
 
 from dataclasses import dataclass
 
-from emulators.Device import Device
-from emulators.MessageStub import MessageStub
-from emulators.requests import reply, request
-from emulators.System import System
+from emulators.api.students import Device, MessageStub, System, reply, request
 
 
 class Draw(MessageStub):

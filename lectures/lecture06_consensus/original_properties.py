@@ -65,7 +65,8 @@ class Observed(consensus.Consensus):
 
     def on_call(self, event: Event) -> None:
         """Note a proposal or a decision."""
-        self._has_told |= event.envelope.arrives == "consensus_reached"
+        method, _ = event.subject
+        self._has_told |= method == "consensus_reached"
         super().on_call(event)
 
     def on_send(self, event: Event) -> None:

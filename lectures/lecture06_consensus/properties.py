@@ -36,8 +36,9 @@ class OwnVote(consensus.Consensus):
 
     def on_call(self, event: Event) -> None:
         """Note a proposal."""
-        if event.envelope.arrives == "initial_value":
-            self.proposals.setdefault(event.device, frozen(event.envelope.serial))
+        method, value = event.subject
+        if method == "initial_value":
+            self.proposals.setdefault(event.device, frozen(value))
 
     def on_crash(self, event: Event) -> None:
         """Do nothing: a device votes before it crashes, as all others do."""

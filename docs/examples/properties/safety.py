@@ -1,6 +1,6 @@
 """Properties of an election: ``--check docs/examples/properties/safety.py:one_leader``."""
 
-from emulators.check.property import Property, when_quiet
+from emulators.api.lectures import Property, when_quiet
 
 
 def one_leader(devices):
