@@ -14,8 +14,8 @@ from emulators.check.guard import SafeProperty
 from emulators.check.mistakes import given_code, is_outside
 from emulators.check.property_interface import PropertyInterface
 from emulators.check.snapshots.device_copies import DeviceCopies, shown_devices
-from emulators.inspection.attributes import variables_of
 from emulators.check.violation import Violation
+from emulators.inspection.attributes import variables_of
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.trace.copies import IMMUTABLE, all_immutable

@@ -149,6 +149,8 @@ def _devices_of(module: str, files: tuple[str, ...]) -> Iterable[str]:
     """
     if module == "emulators.Device":
         return _ROOTS
+    if module == "emulators.api.students":
+        return (*_ROOTS, _SYSTEM)
     if module in ("emulators.System", "emulators"):
         return (_SYSTEM,)
     for path in (*files_of_module(module, files[0]), *_files_of_lecture(module)):

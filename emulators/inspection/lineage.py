@@ -13,6 +13,7 @@ from emulators.inspection.source import source_of_file, syntax_tree
 if TYPE_CHECKING:
     from pathlib import Path
 
+_WITH_DEVICES = ("emulators.Device", "emulators.api.students")
 _OF_FRAMEWORK = {"WorkerDevice": ["WorkerDevice", "Device"]}
 
 
@@ -81,5 +82,5 @@ class _Search:
         for path in files_of_module(module, file):
             if os.path.abspath(path) != os.path.abspath(file):
                 return self.names(path, inner)
-        is_certain = own != "*" or (module == "emulators.Device" and inner.endswith("Device"))
+        is_certain = own != "*" or (module in _WITH_DEVICES and inner.endswith("Device"))
         return _OF_FRAMEWORK.get(inner, [inner]) if is_certain else []

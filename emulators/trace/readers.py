@@ -13,8 +13,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from emulators.inspection.attributes import variables_of
 from emulators.base.cannot_tell import Missing
+from emulators.inspection.attributes import variables_of
 from emulators.trace.copies import IMMUTABLE
 
 DEEPEST = 6

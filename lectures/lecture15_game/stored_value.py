@@ -24,7 +24,7 @@ _NUMBERING = ("number", "answers")
 
 def stored_value(node: object, written: Sequence[object], left_out: Collection[str]) -> str:
     """Return in words what a node stores. The template's own place for it, `value`, comes first."""
-    attributes = peek.attributes(node)
+    attributes = peek.own_attributes(node)
     given = attributes.get("value")
     if type(given) in _PLAIN:
         return str(given)
@@ -56,7 +56,7 @@ def _new_opener(kind: type) -> Callable[[Any], Iterable[object]]:
             return collection.__iter__
     if issubclass(kind, Device) or not (kind is SimpleNamespace or peek.is_of_student(kind)):
         return lambda other: ()
-    read, left_out = peek.attributes, _NUMBERING if issubclass(kind, MessageStub) else ()
+    read, left_out = peek.own_attributes, _NUMBERING if issubclass(kind, MessageStub) else ()
     return lambda holder: [part for name, part in read(holder).items() if name not in left_out]
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Event, Property
+from emulators.api.lectures import Event, Property, peek
 from emulators.api.students import Device, Medium
 from lectures.lecture17_rpc.given import KEYS, SERVER, StoreServer
 
@@ -24,7 +24,7 @@ def remembered(server: StoreServer) -> dict[str, list[Any]]:
     """Return the values in each attribute of a server and its classes, but for the stored texts."""
     classes = [kind for kind in reversed(type(server).__mro__) if kind not in StoreServer.__mro__]
     attributes = {name: held for kind in classes for name, held in vars(kind).items()}
-    attributes |= variables_of(server)
+    attributes |= peek.variables_of(server)
     attributes["store"] = {key: held for key, held in server.store.items() if key not in KEYS}
     return {name: [*_values(held)] for name, held in attributes.items() if name[:2] != "__"}
 
@@ -49,7 +49,7 @@ def _parts(value: Any) -> list[Any]:
         return [*value]
     if callable(value) or isinstance(value, (Device, Medium, ModuleType)):
         return []
-    return [*attributes_of(value).values()]
+    return [*peek.attributes_of(value).values()]
 
 
 def _size(values: list[Any]) -> int:

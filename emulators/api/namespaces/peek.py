@@ -6,16 +6,20 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
+from emulators.inspection.attributes import PROGRAM, attributes_of, author_of, variables_of
+
 __all__ = [
     "COLLECTIONS",
     "attribute",
-    "attributes",
+    "attributes_of",
+    "own_attributes",
     "constant",
     "has",
     "index",
     "is_of_student",
     "number_of_devices",
     "ring_neighbors",
+    "variables_of",
     "whole",
 ]
 
@@ -25,18 +29,18 @@ COLLECTIONS = (list, tuple, set, frozenset, dict)
 
 def attribute(owner: object, name: str, kind: type | tuple[type, ...] = object) -> Any:
     """Return the attribute `_name` or `name` of an object if it is of this kind; else None."""
-    own = getattr(owner, "__dict__", {})
+    own = variables_of(owner)
     found = own.get(f"_{name}", own.get(name))
     return found if isinstance(found, kind) else None
 
 
 def has(owner: object, name: str) -> bool:
     """Return whether an object has the attribute `_name` or `name`, even if it is None."""
-    own = getattr(owner, "__dict__", {})
+    own = variables_of(owner)
     return f"_{name}" in own or name in own
 
 
-def attributes(owner: object) -> Mapping[str, Any]:
+def own_attributes(owner: object) -> Mapping[str, Any]:
     """Return all attributes of an object by name, but for those that the framework keeps in it."""
     return _reader(type(owner))(owner)  # type: ignore[arg-type]
 
@@ -50,8 +54,6 @@ def _reader(kind: type) -> Callable[[object], Mapping[str, Any]]:
 
 def is_of_student(kind: type) -> bool:
     """Return whether a class is the program's own, and not of a lecture or a library."""
-    from emulators.inspection.own_attributes import PROGRAM, author_of
-
     return author_of(kind) == PROGRAM
 
 

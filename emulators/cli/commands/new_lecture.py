@@ -84,7 +84,7 @@ def _files(number: int, title: str) -> dict[str, tuple[str, str]]:
         run = filled(f"run_of_{kind}.py")
         return filled("exercise.py", title=escaped, imports=imports, run=run)
 
-    template = exercise("template", "from emulators.todo import todo\n")
+    template = exercise("template", ", todo")
     return {
         f"exercises/exercise{number}.py": ("the template that students complete", template),
         f"docs/lectures/{number:02}.md": ("the text", filled("text.md", title=title)),
