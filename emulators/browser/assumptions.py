@@ -11,19 +11,16 @@ from collections.abc import Iterator, Sequence
 from emulators.base.errors import devices
 from emulators.course.declaration import NO_LECTURE
 from emulators.kernel.time_units import seconds, ticks
+from emulators.network.actions import LINK, Action, sides_of
 from emulators.picture.description import EventRow
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result
-from emulators.simulation.stepping_emulator import LINK
 from emulators.stress.model import Model, models_of
-
-_FAULTS = {"drop": "loss", "crash": "crash", "restart": "restart", "cut": "partition"}
-"""The fault that each action is."""
 
 
 def is_unforeseen(config: RunConfig) -> bool:
     """Return whether an action in a run is a fault that its algorithm is not meant to survive."""
-    faults = {_FAULTS[action.kind] for action in config.actions if action.kind in _FAULTS}
+    faults = {action.fault for action in config.actions} - {""}
     return config.lecture != NO_LECTURE and not faults <= {*(config.declared.survives or ())}
 
 
@@ -34,13 +31,13 @@ def broken_assumptions(result: Result, rows: Sequence[EventRow]) -> Iterator[str
     kinds = {action.kind for action in config.actions}
     if channel := _overtaken(result, rows):
         yield "messages from device {} to device {} keep their order".format(*channel)
-    if "pick" in kinds or config.plan is not None:
+    if kinds & {"pick", "hold"} or config.plan is not None:
         bound = model.longest_delay
         if config.declared.in_rounds or bound == 0:
             yield "no message is held back for another"
         elif bound is not None and _longest_delay(rows) > ticks(bound):
             yield f"no message takes longer than {bound:g} s"
-    survived = {kind for kind in kinds if _FAULTS.get(kind) in model.faults}
+    survived = {action.fault for action in config.actions} & model.faults - {"delay"}
     if survived:
         yield from _of_faults(model, survived, result, rows)
 
@@ -74,31 +71,37 @@ def _overtaken(result: Result, rows: Sequence[EventRow]) -> tuple[int, int] | No
 def _of_faults(
     model: Model, kinds: set[str], result: Result, rows: Sequence[EventRow]
 ) -> Iterator[str]:
-    """Return the bounds that actions of some `kinds`, which the algorithm survives, go beyond."""
-    actions = [action for action in result.config.actions if action.kind in kinds]
-    hit = [
-        divmod(action.subject, LINK) if action.kind == "cut" else (action.subject,)
-        for action in actions
-        if action.kind != "drop"
-    ]
-    if any({*ends}.isdisjoint(model.victims) for ends in hit):
+    """Return the bounds that actions go beyond, whose `kinds` of fault the algorithm survives."""
+    actions = [action for action in result.config.actions if action.fault in kinds]
+    if any(_hits_others(action, {*model.victims}, result.config.devices) for action in actions):
         who = f"only {devices(model.victims)}" if model.victims else "no device"
         yield f"{who} can crash or be cut off"
     if kinds & {"crash", "restart"} and _most_down(rows) > model.most_crashes:
         yield f"at most {model.most_crashes} of the devices can be down at a time"
-    losses = sum(action.kind == "drop" for action in actions)
+    by_hand = sum(action.kind == "drop" for action in actions)
+    has_rule = any(action.kind == "lose" for action in actions)
+    losses = sum(row.kind == "lose" for row in rows) if has_rule else by_hand
     if model.most_losses is not None and losses > model.most_losses:
         yield f"at most {model.most_losses} of the messages can be lost"
     outages = [*_outages(rows, result.emulator.scheduler.now)]
     changes = [row.kind for row in rows if row.kind in ("partition", "heal")]
     if model.longest_outage is not None and max(outages, default=0) > ticks(model.longest_outage):
         yield f"a cut link, or a device that restarts, is back within {model.longest_outage:g} s"
-    elif "cut" in kinds and changes.count("partition") > changes.count("heal"):
+    elif "partition" in kinds and changes.count("partition") > changes.count("heal"):
         yield "a cut link is mended at some time"
     last = max(action.step for action in actions)
     time = max((row.time for row in rows if row.step <= last), default=0)
     if model.faults_until is not None and seconds(time) > model.faults_until:
         yield f"no fault begins after {model.faults_until:g} s"
+
+
+def _hits_others(action: Action, victims: set[int], devices: int) -> bool:
+    """Return whether an action crashes or cuts off a device that is none of the `victims`."""
+    if action.fault != "partition":
+        return action.fault in ("crash", "restart") and action.subject not in victims
+    ends = [[end] for end in divmod(action.subject, LINK)]
+    sides = sides_of(action.groups or ends, range(devices))
+    return sum(not victims.issuperset(side) for side in sides) > 1
 
 
 def _most_down(rows: Sequence[EventRow]) -> int:

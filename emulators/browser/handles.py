@@ -10,11 +10,11 @@ from pathlib import Path
 import msgspec
 
 from emulators.kernel.decisions import Decision
+from emulators.network.actions import Action
 from emulators.runs.config import REAL, RunConfig
 from emulators.runs.default_checks import with_promises
 from emulators.runs.recording_header import config_of
 from emulators.runs.recording_reader import following
-from emulators.simulation.stepping_emulator import Action
 from emulators.trace.recording import Header, Recorded
 
 MOST_SHOWN = 20_000

@@ -36,10 +36,14 @@ class Run(Struct):
 
 
 class Action(Struct):
-    """What somebody does to a message, a device, or the link between two devices."""
+    """What somebody does to a run: a command of the stepping terminal, in three parts."""
 
-    kind: Literal["pick", "drop", "crash", "restart", "cut"]
-    subjects: tuple[int, ...]
+    kind: str
+    subjects: tuple[int, ...] = ()
+    text: str = ""
+
+    def __str__(self) -> str:
+        return " ".join([self.kind, *map(str, self.subjects), self.text])
 
 
 class Row(Struct):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 from collections.abc import Sequence
+from dataclasses import replace
 
 import msgspec
 
@@ -19,15 +20,27 @@ from emulators.check.judgement import BAD
 from emulators.cli.caller import Caller, Ending
 from emulators.cli.commands.run_summary import print_all
 from emulators.cli.options.options_to_config import prepare_data
+from emulators.network.actions import LINK, Action
 from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder, about_run
 from emulators.picture.description import EventRow
+from emulators.runs.action_syntax import describe_action, parse_action
 from emulators.runs.config import exercise_file
 from emulators.runs.prepared_run import Result, prepared
-from emulators.simulation.stepping_emulator import LINK, Action, SteppingEmulator
+from emulators.runs.stepper import check_message_class
+from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.start.progress import Progress
 
 _OVER = "the run is over; go back before you act"
+_TO_MESSAGE = {
+    **dict.fromkeys(("pick", "deliver"), "picked"),
+    "drop": "lost",
+    "hold": "held back",
+    "delay": "delayed",
+    "duplicate": "duplicated",
+    "repeat": "repeated",
+}
+"""The actions whose first event is of their message, and how they are told."""
 
 
 def act(request: Act) -> Outcome:
@@ -52,21 +65,19 @@ class _Turn:
             self._handle = handle = msgspec.json.decode(request.handle, type=Handle)
         except msgspec.DecodeError:
             raise UsageError("this run can only be watched") from None
-        self._step, self._asked = request.step, request.action
-        self._deed = Deed(self._action(), self._step)
+        self._step = request.step
+        self._deed = Deed(self._action(str(request.action)), self._step)
         handle.deeds = [*(deed for deed in handle.deeds if deed.shown <= self._step), self._deed]
         self._recorder = RunRecorder(most=MOST_SHOWN, explains=True)
         self._first_row = 0
         self._continuation: Continuation | None = None
 
-    def _action(self) -> Action:
-        kind, subjects = self._asked.kind, self._asked.subjects
-        if len(subjects) != (2 if kind == "cut" else 1) or self._step < 0:
-            raise UsageError("there is no such step, message, device or link")
-        if kind == "cut":
-            return Action(self._step, kind, subjects[0] * LINK + subjects[1])
+    def _action(self, line: str) -> Action:
+        if self._step < 0:
+            raise UsageError("there is no such step")
+        action = parse_action(line, self._step)
         is_scheduled = self._handle.original().plan is not None
-        return Action(self._step, "deliver" if kind == "pick" and is_scheduled else kind, *subjects)
+        return replace(action, kind="deliver") if action.kind == "pick" and is_scheduled else action
 
     def played(self) -> Outcome:
         """Do the run; return it with what was done, and how it ends now."""
@@ -102,29 +113,33 @@ class _Turn:
         if emulator.ended:
             raise UsageError(_OVER)
         if action.kind == "cut":
-            first, second = self._asked.subjects
+            first, second = divmod(action.subject, LINK)
             if first not in emulator.ports or second not in emulator.neighbors(first):
                 raise UsageError(f"there is no link between devices {first} and {second}")
+        check_message_class(action.message, emulator)
         self._first_row, self._continuation = len(self._recorder.rows), Continuation(emulator)
 
     def _effect(self, rows: Sequence[EventRow]) -> tuple[str, int]:
         """Return in words what was done, and the step that shows it; `rows` begin with it."""
-        kind, subjects, first = self._asked.kind, self._asked.subjects, rows[0]
+        action, first = self._deed.action, rows[0]
+        kind = action.kind
         self._deed.shown = first.step
         if kind == "cut":
             verb = "mended" if first.kind == "heal" else "cut"
-            low, high = sorted(subjects)
+            low, high = sorted(divmod(action.subject, LINK))
             return f"You {verb} the link between devices {low} and {high}", first.step
-        if kind in ("crash", "restart"):
-            return f"You {kind}ed device {subjects[0]}", first.step
+        if kind in ("crash", "restart") and not action.details:
+            return f"You {kind}ed device {action.subject}", first.step
+        if kind not in _TO_MESSAGE or not action.subject or action.details:
+            return f"You chose “{describe_action(action)}”", first.step
         message = f"“{first.text}” from device {first.source} to device {first.destination}"
-        if kind == "drop":
-            return f"You lost {message}", first.step
+        if kind not in ("pick", "deliver"):
+            return f"You {_TO_MESSAGE[kind]} {message}", first.step
         self._deed.shown = max(first.step, self._step + 1)  # another pick here takes its place
         for row in rows:
             if (row.kind, row.message) == ("receive", first.message):
-                return f"You picked {message}", row.step
-        return f"You picked {message}, which never takes it", first.step
+                return f"You {_TO_MESSAGE[kind]} {message}", row.step
+        return f"You {_TO_MESSAGE[kind]} {message}, which never takes it", first.step
 
 
 def _excused(ending: Ending, result: Result, rows: Sequence[EventRow]) -> Ending:

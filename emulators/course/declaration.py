@@ -23,8 +23,6 @@ if TYPE_CHECKING:
 Constant = Callable[[str, Any], Any]
 """Returns a constant of the exercise by its name, or else the second argument."""
 
-FAULTS = ("loss", "duplicate", "delay", "partition", "crash", "restart", "byzantine")
-"""What an algorithm can be asked to survive."""
 USUAL_LIMITS = Limits(rounds=1000, time=100.0, messages=100_000)
 USUAL_DEVICES = 3
 NO_LECTURE = -1

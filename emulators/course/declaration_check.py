@@ -6,16 +6,9 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from emulators.course.declaration import (
-    FAULTS,
-    Algorithm,
-    Assumptions,
-    Command,
-    Lecture,
-    Measure,
-    Picture,
-)
+from emulators.course.declaration import Algorithm, Assumptions, Command, Lecture, Measure, Picture
 from emulators.kernel.time_units import Limits
+from emulators.network.fault_kinds import FAULTS
 
 Rule = tuple[Callable[[Any], bool], str]
 """What a value must satisfy, and that in words."""

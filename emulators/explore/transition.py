@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable
 from typing import Any, NamedTuple, TypeVar
 
+from emulators.network.fault_kinds import MOVES
 from emulators.simulation.timing.untimed import STOPS
 
-FAULTS = ("lose", "duplicate", "crash", "restart")
+FAULTS = MOVES
 SENDS = ("send", "undeliverable")
 """Kinds of steps that are faults, and kinds of outputs of a call of ``send``."""
 

@@ -6,9 +6,11 @@ from typing import Annotated, Any, Literal, NamedTuple
 
 import msgspec
 
+from emulators.network.actions import Word
+from emulators.network.fault_kinds import OF_ATTACK
+
 _Count = Annotated[int, msgspec.Meta(ge=0)]
-Word = bool | int | float | str | None
-"""A value that an adversary can put into a message."""
+_Kind = Annotated[str, msgspec.Meta(pattern=rf"\A(?:{'|'.join(OF_ATTACK)})\Z")]
 Path = tuple[str | int, ...]
 """The way to a part of a message: a field, then attributes, keys or places in lists."""
 
@@ -29,7 +31,7 @@ class Fault(NamedTuple):
     ``change`` puts a `value` into the part at `path`; ``shorten`` drops the last item of that part.
     """
 
-    kind: Literal["lose", "hold", "repeat", "change", "shorten", "crash", "restart", "cut"]
+    kind: _Kind
     at: _Count | None = None
     lasts: _Count | None = None
     message: MessageName | None = None
@@ -96,10 +98,9 @@ class Attack(NamedTuple):
         named = [step.device for step in self.steps or ()] + [cue.device for cue in self.cues]
         for fault in self.faults:
             named += [fault.device, *(device for group in fault.groups for device in group)]
-            if fault.message is None and (fault.at is None or fault.kind not in _OF_DEVICES):
+            if fault.message is None and (fault.at is None or OF_ATTACK[fault.kind].hits_message):
                 return False
         return max(named, default=0) < number_of_devices
 
 
-_OF_DEVICES = ("crash", "restart", "cut")
 _ONLY_IF_SET = ("cues", "alarms", "stays_open")

@@ -19,6 +19,7 @@ from emulators.inspection.device_classes import title_of
 from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenRandom
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ROUND, Limits, seconds
+from emulators.network.actions import Action
 from emulators.network.scenario import Network
 from emulators.options.declaration import options_of
 from emulators.options.run_options import PROCESSES, ConfigOptions
@@ -31,7 +32,6 @@ from emulators.runs.schedule import (
     Timed,
     Untimed,
 )
-from emulators.simulation.stepping_emulator import Action
 from emulators.simulation.timing.untimed import ScheduleOptions
 from emulators.stdlib.loader import PROJECT
 

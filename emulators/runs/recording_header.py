@@ -11,12 +11,12 @@ from emulators.base.errors import legible
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE, Lecture
+from emulators.network.actions import Action
 from emulators.network.scenario import Network
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions
 from emulators.runs.config import NO_CHECKS, RunConfig, digest
 from emulators.runs.schedule import RealRunRecord
-from emulators.simulation.stepping_emulator import Action
 from emulators.simulation.timing.untimed import ScheduleOptions
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
@@ -63,7 +63,7 @@ def header_of(config: RunConfig) -> Header:
             **({"finding": config.finding} if config.finding else {}),
         },
         settings=config.settings,
-        actions=[(action.step, action.kind, action.subject) for action in config.actions],
+        actions=[action.plain() for action in config.actions],
     )
 
 
@@ -167,7 +167,7 @@ def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
         seed=header.seed,
         exercises=exercises or find_program(header),
         settings=header.settings,
-        actions=tuple(Action(*action) for action in header.actions),
+        actions=tuple(Action.parse(action) for action in header.actions),
         synchronous=options.get("synchronous", True),
         steps=options.get("steps"),
         first_release=options.get("first_release", False),

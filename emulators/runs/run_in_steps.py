@@ -9,13 +9,14 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import UsageError, shown_path
 from emulators.kernel.decisions import Seeded
+from emulators.network.actions import Action
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.loaded_run import LoadedRun, with_seed
 from emulators.runs.prepared_run import prepared
 from emulators.runs.program import check
 from emulators.runs.recording_header import config_of, with_finding
 from emulators.runs.recording_reader import check_damage, following, read_recording
-from emulators.simulation.stepping_emulator import Action, SteppingEmulator
+from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import capture_output
 

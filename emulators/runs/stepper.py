@@ -22,9 +22,10 @@ from emulators.Device import Device
 from emulators.inspection.attributes import variables_of
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
+from emulators.network.actions import Action
+from emulators.runs.action_syntax import describe_action, parse_action
+from emulators.runs.breakpoints import parse_condition
 from emulators.simulation.stepping_emulator import (
-    LINK,
-    Action,
     PendingMessage,
     SteppingEmulator,
 )
@@ -72,13 +73,10 @@ def without_output() -> Iterator[None]:
         yield
 
 
-def describe_action(action: Action) -> str:
-    """Return an action of the user in words."""
-    if action.kind == "cut":
-        return "link {} – {}".format(*divmod(action.subject, LINK))
-    of_device = action.kind in ("crash", "restart")
-    what = "device" if of_device else "message"
-    return action.kind if action.kind == "swap" else f"{action.kind} {what} {action.subject}"
+def check_message_class(name: str | None, emulator: SteppingEmulator) -> None:
+    """Raise `UsageError` if a class of messages is named that the program does not have."""
+    if name:
+        parse_condition(f"message.type == {name!r}").check(emulator)
 
 
 class Stepper:
@@ -204,19 +202,27 @@ class Stepper:
 
     # -- acting
 
-    def act(self, kind: str, subject: int = 0) -> None:
-        """Carry out an action, such as a crash, at this position; create a new branch if
-        necessary.
+    def do(self, line: str) -> Action:
+        """Carry out an action as it is typed in the terminal, such as ``cut 0 1 | 2``."""
+        action = parse_action(line)
+        return self.act(action.kind, action.subject, **action.details)
+
+    def act(self, kind: str, subject: int = 0, **details: Any) -> Action:
+        """Carry out an action at this position, as `SteppingEmulator.act` does, and return it.
+
+        It opens a new branch if the present one goes on from here.
         """
         if self.ended:
             raise UsageError("the run is over; go back before you act")
-        action = self.emulator.act(kind, subject)
+        check_message_class(details.get("message"), self.emulator)
+        action = self.emulator.act(kind, subject, **details)
         position = self.position
         if self.branch.steps > position:
             kept = [one for one in self.branch.actions if one.step <= position]
             self.branch = self._new_branch(self.branch, position, self.branch.seed, kept)
             self.emulator.forget_plans()
         self.branch.actions.append(action)
+        return action
 
     def waiting(self) -> list[PendingMessage]:
         """Return the messages in transit; those that can be received first come first."""

@@ -6,28 +6,11 @@ from collections.abc import Collection, Iterable, Iterator
 
 from emulators.base.errors import listed
 from emulators.course.declaration import NO_LECTURE
+from emulators.network.fault_kinds import FAULT_KINDS, OF_ATTACK, OF_EVENT
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
 from emulators.simulation.timing.untimed import ScheduleOptions
 from emulators.trace.statistics import Statistics
-
-_FAULT_WORDS = {
-    "loss": "lost messages",
-    "duplicate": "duplicates",
-    "delay": "delays",
-    "partition": "partitions",
-    "crash": "crashes",
-    "restart": "restarts",
-    "byzantine": "liars",
-}
-_OF_ATTACK = {
-    "lose": "loss",
-    "repeat": "duplicate",
-    "hold": "delay",
-    "cut": "partition",
-    "restart": "restart",
-}
-_OF_EVENT = {"lose": "loss"}
 
 
 def unpromised(
@@ -40,10 +23,12 @@ def unpromised(
     if config.lecture == NO_LECTURE:
         return ""
     declared, actions = config.declared, {action.kind for action in config.actions}
-    happened = {*_faults(config, actions, statistics), *(["byzantine"] if liars else [])}
+    happened = {*_faults(config, statistics), *(["byzantine"] if liars else [])}
     happened |= {*_faults_of_attack(config, statistics, liars)}
-    happened -= {*(declared.survives or ()), *(_OF_EVENT.get(kind, kind) for kind in too_late)}
-    words = [plural for fault, plural in _FAULT_WORDS.items() if fault in happened]
+    late = {OF_EVENT[kind].name for kind in too_late if kind in OF_EVENT}
+    late.discard("byzantine")  # a liar may have lied before without changing a message
+    happened -= {*(declared.survives or ()), *late}
+    words = [kind.cause for name, kind in FAULT_KINDS.items() if name in happened]
     parts = [f"is not meant to survive {listed(words)}"] if words else []
     in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)
     if declared.in_rounds and (not in_rounds or "swap" in actions):
@@ -51,14 +36,14 @@ def unpromised(
     return f"{config.algorithm} {', and '.join(parts)}" if parts else ""
 
 
-def _faults(config: RunConfig, actions: set[str], counted: Statistics) -> Iterator[str]:
+def _faults(config: RunConfig, counted: Statistics) -> Iterator[str]:
     """Return the faults that were asked for, and have happened.
 
     Those of a lecture's own network are what its algorithms are made for.
     """
     network, plan = config.network or Network(), config.plan or ScheduleOptions()
-    links = network.links
-    loses = network.loss or plan.losses or "drop" in actions or any(link.loss for link in links)
+    links, actions = network.links, {action.fault for action in config.actions}
+    loses = network.loss or plan.losses or "loss" in actions or any(link.loss for link in links)
     doubles = network.duplicate or plan.duplicates or "duplicate" in actions
     crashes = network.crashes or plan.crashes or "crash" in actions
     is_slow = network.latency or "delay" in actions or any(link.latency for link in links)
@@ -66,7 +51,7 @@ def _faults(config: RunConfig, actions: set[str], counted: Statistics) -> Iterat
         "loss": counted.lost and loses,
         "duplicate": counted.duplicated and (doubles or any(link.duplicate for link in links)),
         "delay": counted.rounds and (is_slow or network.pauses),
-        "partition": "cut" in actions or (counted.partitions and network.partitions),
+        "partition": "partition" in actions or (counted.partitions and network.partitions),
         "crash": counted.crashes and crashes,
         "restart": counted.restarts and (crashes or plan.restarts or "restart" in actions),
         "byzantine": counted.corrupted,
@@ -85,7 +70,7 @@ def _faults_of_attack(
             back = (later.device for later in faults[place:] if later.kind == "restart")
             yield "crash" if fault.lasts is None and fault.device not in back else "restart"
         elif fault.message is None or fault.message.sender not in liars:
-            yield _OF_ATTACK.get(fault.kind, "byzantine")
+            yield OF_ATTACK[fault.kind].name
     if config.has_own_clocks:  # such a run may end before a device is back
         may_return = "restart" in (config.declared.survives or ())
         found = {

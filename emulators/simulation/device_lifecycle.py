@@ -233,6 +233,11 @@ class DeviceLifecycle:
         simulation.critical_section.inside.discard(port.index)
         simulation.observers.emit("crash", port.index)
 
+    def crash_and_go_on(self, port: Port) -> None:
+        """Crash a device and leave its messages in transit; the run goes on if others do."""
+        self.crash(port)
+        self.stop_when_all_ended()
+
     def after_this_send(self, crash: Callable[[], object]) -> None:
         """Suspend the device that has just sent a message, and call `crash` before it goes on."""
         scheduler = self._simulation.scheduler

@@ -1,60 +1,60 @@
 """Simulation in single steps, between which a person acts.
 
-A person can pick, delay or drop messages, crash devices, cut links, and exchange the timing: a
+A person can pick the next message, cause every fault that a story can, and exchange the timing: a
 synchronous run goes on as an asynchronous one, and back.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import cached_property
 from heapq import heapify
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import LATENCY, ROUND, ticks
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
-from emulators.network.scenario import Network
-from emulators.simulation.faults.fault_injector import FaultInjector
+from emulators.network.actions import Action
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import EventTiming
 from emulators.simulation.timing.interface import Timing
 from emulators.simulation.timing.round_timing import RoundTiming
-from emulators.trace.events import Envelope, RawEnvelope
+from emulators.trace.events import Envelope, RawEvent
+
+if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.simulation.faults.interventions import Interventions
 
 _MOST_HELD = 10_000
 _LONGEST_HELD = 20 * ROUND
 """How often, and for how long, others are held back for a device that was sent a picked message."""
-ACTIONS = ("pick", "drop", "duplicate", "delay", "crash", "restart", "swap", "cut")
-_REORDERINGS = ("pick", "delay", "swap")
-"""Actions that are no fault. After any other, a program is not blamed for polling for ever."""
-LINK = 1_000_000
-"""The link between devices 2 and 5 is the subject 2 * LINK + 5 of an action."""
-
-
-@dataclass(frozen=True)
-class Action:
-    """An action of the user after `step` steps, to a message, device or link: one of `ACTIONS`."""
-
-    step: int
-    kind: str
-    subject: int = 0
+_HARMLESS = ("pick", "delay", "swap", "cue")
+"""After any other action, a program is not blamed for polling for ever."""
 
 
 @dataclass(frozen=True)
 class PendingMessage:
-    """A message in transit. `ready` tells whether its device could receive it now."""
+    """A message in transit. Its device could receive it now if it is `ready`."""
 
     envelope: Envelope
     ready: bool
+    is_held: bool = False
 
     @property
     def serial(self) -> int:
         """The number of the message in this run."""
         return self.envelope.serial
+
+
+class _SentMessages:
+    """Observer that keeps each message in its last form, so that a person can repeat it."""
+
+    def __init__(self) -> None:
+        self.events: list[RawEvent] = []
+        self.on_send = self.on_duplicate = self.on_corrupt = self.events.append
 
 
 class SteppingEmulator(Simulation):
@@ -92,6 +92,8 @@ class SteppingEmulator(Simulation):
         self._held_until = 0
         self._planned = sorted(actions, key=lambda action: action.step)
         self._started = False
+        self._sent = _SentMessages()
+        options["observers"] = [*options.get("observers", ()), self._sent]
 
         def at_first(run: Simulation) -> Timing:
             self._events = EventTiming(run, latency) if timing is None else timing(run)
@@ -182,56 +184,52 @@ class SteppingEmulator(Simulation):
             for envelope in port.inbox
         ]
         late = [envelope for port in self.ports.values() for envelope in port.arriving]
-        late += [] if self.fault_injector is None else self.fault_injector.held()
+        held = [] if self.fault_injector is None else self.fault_injector.held()
         found += [PendingMessage(Envelope(*envelope), False) for envelope in late]
+        found += [PendingMessage(Envelope(*envelope), False, True) for envelope in held]
         return sorted(found, key=lambda one: (not one.ready, one.envelope.arrives, one.serial))
-
-    def _find(self, serial: int) -> tuple[Port, list[RawEnvelope], int]:
-        for port in self.ports.values():
-            for place in (port.inbox, port.arriving):
-                for number, envelope in enumerate(place):
-                    if envelope[1] == serial:
-                        return port, place, number
-        raise UsageError(f"message {serial} is not in transit")
-
-    def _take(self, serial: int) -> tuple[Port, RawEnvelope]:
-        self.due_rounds.pop(serial, None)
-        held = None if self.fault_injector is None else self.fault_injector.release(serial)
-        if held is not None:
-            return held
-        port, place, number = self._find(serial)
-        envelope = place.pop(number)
-        if not self.synchronous:
-            heapify(port.inbox)
-        return port, envelope
 
     # -- what a person does
 
-    def act(self, kind: str, subject: int = 0) -> Action:
-        """Carry out an action of the user and return it. Raises `UsageError` if it is
-        impossible.
+    def act(self, kind: str, subject: int = 0, **details: Any) -> Action:
+        """Carry out one of `ACTIONS`, with the details that an `Action` can have, and return it.
+
+        Raises `UsageError` if it is impossible.
         """
-        if kind not in ACTIONS:
-            raise UsageError(f"there is no action {kind!r}; there are {', '.join(ACTIONS)}")
-        if self.timing.is_scheduled and kind == "swap":
-            raise UsageError("a run that a search has found has no clock, and cannot get rounds")
-        if self.timing.has_own_clocks and kind == "swap":
-            raise UsageError("each device has its own clock in this run: it cannot get rounds")
+        action = Action.asked_for(self.steps, kind, subject, **details)
         if self.timing.is_scheduled and kind == "pick":
-            kind = "deliver"
+            action = replace(action, kind="deliver")
         with self.active_run():
             self.scheduler.attach_to_current_greenlet()
             self._start()
-            self.carry_out(kind, subject)
+            self._do(action)
             self._events.person_acted(self.steps)
         self.is_altered = True
-        return Action(self.steps, kind, subject)
+        return action
 
     def carry_out(self, kind: str, subject: int) -> None:
-        """Carry out one of `ACTIONS`, whether a person or a schedule has decided it."""
-        getattr(self, f"_do_{kind}")(subject)
-        if kind not in _REORDERINGS:
+        """Carry out one of `ACTIONS` that a schedule has decided on."""
+        self._do(Action(self.steps, kind, subject))
+
+    def _do(self, action: Action) -> None:
+        if action.kind in ("pick", "deliver", "swap"):
+            getattr(self, f"_do_{action.kind}")(action.subject)
+        else:
+            getattr(self._interventions, action.kind)(action)
+        if action.kind in ("drop", "delay", "hold"):
+            self._unpick(action.subject)
+        if action.kind not in _HARMLESS:
             self.looks_for_deadlock = False
+
+    @cached_property
+    def _interventions(self) -> Interventions:
+        from emulators.simulation.faults.interventions import Interventions
+
+        return Interventions(self, self._sent.events, self._reopen)
+
+    def _reopen(self) -> None:
+        if self.scheduler.stopped == "ended":
+            self.scheduler.stopped, self.ended = "", False
 
     def forget_plans(self) -> None:
         """Cancel the recorded actions that were still to come."""
@@ -241,12 +239,12 @@ class SteppingEmulator(Simulation):
         while self._planned and self._planned[0].step <= self.steps:
             action = self._planned.pop(0)
             self.before_planned(action)
-            self.carry_out(action.kind, action.subject)
+            self._do(action)
             self._events.person_acted(self.steps)
 
     def _do_pick(self, serial: int) -> None:
         """Choose the message that is received next."""
-        port, envelope = self._take(serial)
+        port, envelope = self._interventions.take(serial)
         self.observers.emit("pick", envelope[3], envelope)
         self.picked, self._picked_for, self._held = serial, port, 0
         self._held_until = self.scheduler.now + _LONGEST_HELD
@@ -265,7 +263,7 @@ class SteppingEmulator(Simulation):
 
     def _do_deliver(self, serial: int) -> None:
         """Choose the message that is received next, where a schedule decides."""
-        port, place, number = self._find(serial)
+        port, place, number = self.locate(serial)
         self.observers.emit("pick", port.index, place[number])
         self.picked, self._picked_for = serial, port
         self._held_until = self.scheduler.now + _LONGEST_HELD
@@ -336,43 +334,9 @@ class SteppingEmulator(Simulation):
         if serial == self.picked:
             self.picked, self._picked_for = 0, None
 
-    def _do_drop(self, serial: int) -> None:
-        _, envelope = self._take(serial)
-        self._unpick(serial)
-        self.lose(envelope[3], envelope)
-
-    def _do_duplicate(self, serial: int) -> None:
-        port, place, number = self._find(serial)
-        envelope = place[number]
-        place.append(self.duplicate(envelope[3], envelope))
-        if not self.synchronous:
-            heapify(port.inbox)
-
-    def _do_delay(self, serial: int) -> None:
-        """Delay a message by a round, or until after all others in transit."""
-        port, envelope = self._take(serial)
-        self._unpick(serial)
-        self.observers.emit("delay", envelope[3], envelope)
-        if self.synchronous:
-            self.timing.put(port, envelope)
-        else:
-            latest = max((one.envelope.arrives for one in self.waiting()), default=0)
-            self.timing.put(port, (max(latest, self.scheduler.now) + ROUND, *envelope[1:]))
-
-    def _do_crash(self, index: int) -> None:
-        """Crash a device. It loses its inbox, and all that is sent to it until it restarts."""
-        port = self._port(index)
-        if port.ended:
-            raise UsageError(f"device {index} is not running")
-        if self.third_release:
-            self.stop_device(port)
-        else:
-            self._network().crash(port, None)
-
     def stop_device(self, port: Port) -> None:
         """Crash a device, and leave its messages in transit, as a schedule does."""
-        self.lifecycle.crash(port)
-        self.lifecycle.stop_when_all_ended()
+        self.lifecycle.crash_and_go_on(port)
         self.looks_for_deadlock = False
 
     def leave_round(self, port: Port) -> None:
@@ -381,37 +345,12 @@ class SteppingEmulator(Simulation):
             self._unpick(self.picked)
         super().leave_round(port)
 
-    def _do_restart(self, index: int) -> None:
-        """Restart a device from its beginning. A running one crashes, and loses no message."""
-        port = self._port(index)
-        if not port.ended:
-            self.stop_device(port)
-        if self.scheduler.stopped == "ended":
-            self.scheduler.stopped, self.ended = "", False
-        self.lifecycle.restart(port)
-
-    def _port(self, index: int) -> Port:
-        port = self.ports.get(index)
-        if port is None:
-            raise UsageError(f"there is no device {index}; there are 0 to {len(self._ids) - 1}")
-        return port
-
-    def _do_cut(self, link: int) -> None:
-        """Cut the link between two devices, or mend it."""
-        one, other = (self._port(index).index for index in divmod(link, LINK))
-        if one == other:
-            raise UsageError(f"device {one} has no link to itself")
-        self._network().switch_link(one, other)
-
-    def _network(self) -> FaultInjector:
-        """Return the fault injector. A run on a reliable network gets one when it is needed."""
-        if self.fault_injector is None:
-            self.fault_injector = FaultInjector(self, Network(), len(self._ids))
-            self.connect_ports()
-        return self.fault_injector
-
     def _do_swap(self, subject: int = 0) -> None:
         """Exchange the timing: messages in transit, and devices that wait, go over into it."""
+        if self.timing.is_scheduled:
+            raise UsageError("a run that a search has found has no clock, and cannot get rounds")
+        if self.timing.has_own_clocks:
+            raise UsageError("each device has its own clock in this run: it cannot get rounds")
         self.observers.emit("swap", None, "async" if self.synchronous else "sync")
         before = self.timing
         self.timing = self._events if self.synchronous else self._rounds

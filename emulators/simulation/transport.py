@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from heapq import heapify
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import (
     StudentError,
+    UsageError,
 )
 from emulators.Device import Device
 from emulators.inspection.attributes import has_slots
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
+from emulators.network.scenario import Network
 from emulators.network.topology import Graph
 from emulators.simulation.critical_section import CriticalSection, failing_after_entry
 from emulators.simulation.device_lifecycle import DeviceLifecycle
@@ -117,13 +120,22 @@ class Transport(PortHost):
 
     def connect_ports(self) -> None:
         """Lay the path of messages: the serializer and the channels, if any, then the timing."""
-        injector = self.attack_injector or self.fault_injector
-        self.transmit = self.timing.put if injector is None else injector.transmit
+        network, attack = self.fault_injector, self.attack_injector
+        self.transmit: Transmit = self.timing.put if network is None else network.entrance
+        if attack is not None:
+            self.transmit = attack.transmit
         first: Transmit = self.transmit if self.serializer is None else self.serializer.transmit
         if self.second_release:
             first = failing_after_entry(self.critical_section, first)
         for port in self.ports.values():
             port.connect(self.timing, first)
+
+    def faulty_network(self) -> FaultInjector:
+        """Return the fault injector. A run on a reliable network gets one when it is needed."""
+        if self.fault_injector is None:
+            self.fault_injector = FaultInjector(self, Network(), len(self._ids))
+            self.connect_ports()
+        return self.fault_injector
 
     def neighbors(self, index: int) -> list[int]:
         """Return the devices to which device `index` has a channel."""
@@ -158,6 +170,28 @@ class Transport(PortHost):
         ports = self.ports.values()
         held = [] if self.fault_injector is None else self.fault_injector.held()
         return [envelope for port in ports for envelope in (*port.inbox, *port.arriving)] + held
+
+    def locate(self, serial: int) -> tuple[Port, list[RawEnvelope], int]:
+        """Return the port to which a message goes, its list there, and its place in that."""
+        for port in self.ports.values():
+            for place in (port.inbox, port.arriving):
+                for number, envelope in enumerate(place):
+                    if envelope[1] == serial:
+                        return port, place, number
+        is_held = any(envelope[1] == serial for envelope in self.in_transit())
+        raise UsageError(f"message {serial} is {'held back' if is_held else 'not in transit'}")
+
+    def take_out(self, serial: int) -> tuple[Port, RawEnvelope]:
+        """Remove a message in transit, and return it with its port. Raises `UsageError`."""
+        self.due_rounds.pop(serial, None)
+        held = None if self.fault_injector is None else self.fault_injector.release(serial)
+        if held is not None:
+            return held
+        port, place, number = self.locate(serial)
+        envelope = place.pop(number)
+        if not self.in_rounds:
+            heapify(port.inbox)
+        return port, envelope
 
     def check_thread(self) -> None:
         """Raise an error if a thread outside the simulation uses a medium."""

@@ -7,7 +7,8 @@ from random import Random
 from typing import Any, NamedTuple
 
 from emulators.kernel.time_units import ROUND
-from emulators.network.attack import Fault, MessageName, Path, Word
+from emulators.network.actions import Word
+from emulators.network.attack import Fault, MessageName, Path
 from emulators.network.message_parts import WORDS, parts_of
 from emulators.trace.events import RawEnvelope
 

@@ -8,10 +8,11 @@ from itertools import product
 from typing import Any
 
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.course.declaration import FAULTS, Assumptions, Count
+from emulators.course.declaration import Assumptions, Count
 from emulators.course.roles import devices_with_roles
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
+from emulators.network.fault_kinds import FAULTS
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.program import check, constant_of, load, usual_devices
 from emulators.stdlib.loader import Program

@@ -6,20 +6,11 @@ from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.errors import listed
+from emulators.network.fault_kinds import FAULT_KINDS
 from emulators.trace.events import Observer, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
-_WORDS = {
-    "loss": ("a lost message", "lost messages"),
-    "duplicate": ("a duplicate", "duplicates"),
-    "delay": ("a late message", "late messages"),
-    "partition": ("a partition", "partitions"),
-    "crash": ("a crash", "crashes"),
-    "restart": ("a restart", "restarts"),
-    "byzantine": ("a lie", "lies"),
-}
 
 
 class Size(NamedTuple):
@@ -58,8 +49,8 @@ class Size(NamedTuple):
 
 def faults_in_words(faults: Counter[str]) -> list[str]:
     """Return how many faults of each kind there are."""
-    counted = ((faults[kind], *words) for kind, words in _WORDS.items() if faults[kind])
-    return [single if count == 1 else f"{count:,} {many}" for count, single, many in counted]
+    counted = ((faults[name], kind) for name, kind in FAULT_KINDS.items() if faults[name])
+    return [kind.one if count == 1 else f"{count:,} {kind.many}" for count, kind in counted]
 
 
 class Measure(Observer):

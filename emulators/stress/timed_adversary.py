@@ -15,6 +15,7 @@ from random import Random
 
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.network.byzantine import Byzantine
+from emulators.network.fault_kinds import FAULT_KINDS, FAULTS
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
 from emulators.simulation.faults.adversary import Adversary
@@ -24,8 +25,8 @@ from emulators.stress.novelty import Shape, changes, kind_of, shape_of
 from emulators.stress.survey import Survey, length_of
 from emulators.trace.events import RawEvent
 
-_OF_MESSAGES = ("loss", "duplicate", "delay")
-_STRIKES = ("partition", "crash", "restart")
+_OF_MESSAGES = [name for name in FAULTS if FAULT_KINDS[name].hits_message and name != "byzantine"]
+_STRIKES = [name for name in FAULTS if not FAULT_KINDS[name].hits_message]
 _MOST_MESSAGES = 600
 """Messages after which the faults end at the latest, unless a calm run has more."""
 

@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 from emulators.kernel.this_thread import in_this_thread
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
+from emulators.network.fault_kinds import OF_EVENT
 from emulators.trace.copies import copy_fields, restore
 from emulators.trace.readers import DEEPEST, class_names, parts, required, value_of
 
@@ -145,18 +146,18 @@ KINDS = (
     "end",  # `run` of a device has returned
     "fail",  # a device failed; subject: the Failure
     "pick",  # a person chooses the next message; subject: its envelope
-    "lose",  # a message is lost; subject: its envelope, perhaps with a `reason`
-    "duplicate",  # a second copy of a message is on its way; subject: the envelope of the copy
-    "delay",  # a message arrives later; subject: its envelope
-    "crash",  # a device stops working
-    "restart",  # a device begins anew
-    "corrupt",  # a field of a message is replaced on its way; subject: its envelope from then on
-    "pause",  # a device stands still, or is slow; subject: how slow, or None
-    "resume",  # it goes on as usual
-    "partition",  # no message goes between groups any more; subject: the groups
-    "heal",  # messages go between these groups again; subject: the groups
+    *OF_EVENT,  # a fault begins or ends: see below
     "swap",  # the timing model changes; subject: sync or async
 )
+"""The kinds of events. Those of faults come from the table of fault kinds, and have these subjects:
+
+lose               the envelope, perhaps with a `reason`
+duplicate          the envelope of the copy
+delay              the envelope
+corrupt            the envelope, with the field that was replaced
+partition, heal    the groups of devices
+pause              how slow the device is, or None if it stands still
+"""
 CALL = "call"
 """Kind of a method call of a device that a property wants to see, as `Observer.on_call` gets it.
 The subject is the name of the method with its argument or result. No trace keeps such calls."""
@@ -167,7 +168,8 @@ CHANGE, QUIET = "change", "quiet"
 """Kinds that only a property is told of: attributes of a device have other values than before;
 nothing is in transit, and no device can act without a timeout."""
 MESSAGE_KINDS = frozenset(
-    {"send", "receive", "undeliverable", "pick", "lose", "duplicate", "delay", "corrupt"}
+    {"send", "receive", "undeliverable", "pick"}
+    | {event for event, fault in OF_EVENT.items() if fault.hits_message}
 )
 """The kinds of events whose subject is an envelope."""
 

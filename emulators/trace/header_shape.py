@@ -7,6 +7,8 @@ from typing import Annotated, Any, Literal
 import msgspec
 
 from emulators.base.input_limits import DEVICES, LONGEST_TIME, has_large_number
+from emulators.base.usage_error import UsageError
+from emulators.network.actions import Action
 from emulators.network.attack import Attack
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions
@@ -16,9 +18,6 @@ _Count = Annotated[int, msgspec.Meta(ge=0)]
 _Limit = Annotated[float, msgspec.Meta(ge=0)]
 _Time = Annotated[float, msgspec.Meta(ge=0, le=LONGEST_TIME)]
 _Channels = list[tuple[_Count, _Count]] | None
-_Action = Literal[
-    "pick", "deliver", "drop", "duplicate", "delay", "crash", "restart", "swap", "cut"
-]
 
 
 class _Plan(msgspec.Struct, forbid_unknown_fields=True):
@@ -29,6 +28,13 @@ class _Plan(msgspec.Struct, forbid_unknown_fields=True):
     moves: _Count | None = None
     where: tuple[_Channels, _Channels, list[_Count] | None] = (None, None, None)
     restarts: _Count = 0
+
+
+class _Action(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
+    step: _Count
+    kind: str
+    subject: _Count
+    details: dict[str, Any] = {}
 
 
 class _Life(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
@@ -83,7 +89,7 @@ class _Header(msgspec.Struct):
     type: Literal["sync", "async", "stepping", "process", "zeromq"]
     devices: Annotated[int, msgspec.Meta(ge=2, le=DEVICES)]
     options: _Options
-    actions: list[tuple[_Count, _Action, _Count]]
+    actions: list[_Action]
 
 
 OWN_SHAPES = frozenset(_Options.__struct_fields__)
@@ -106,7 +112,9 @@ def is_intact(fields: dict[str, Any]) -> bool:
     try:
         header = msgspec.convert(fields, _Header)
         recorded_options(fields["options"])
-    except (msgspec.ValidationError, BadValue):
+        for action in fields["actions"]:
+            Action.parse(action)
+    except (msgspec.ValidationError, BadValue, UsageError):
         return False
     options, lives = header.options, header.options.lives
     if has_large_number([fields["options"], fields["actions"]]):

@@ -51,7 +51,7 @@ class Header(msgspec.Struct, omit_defaults=True):
     program: str
     options: dict[str, Any] = {}
     settings: dict[str, Any] = {}
-    actions: list[tuple[int, str, int]] = []
+    actions: list[tuple[Any, ...]] = []
     format: str = ""
     version: int = 0
 

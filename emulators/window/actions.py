@@ -8,12 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from html import escape
 from typing import TYPE_CHECKING, Any
 
 from PyQt6.QtCore import QObject, Qt
 from PyQt6.QtGui import QAction, QKeySequence
-from PyQt6.QtWidgets import QMenu, QWidget
+from PyQt6.QtWidgets import QInputDialog, QMenu, QWidget
 
+from emulators.runs.action_syntax import SYNTAX
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.theme import Theme, short
 
@@ -135,12 +137,27 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("delay", "Delay the selected message", ("Ctrl+L",),
           "Let the selected message arrive later", "act_on_message", "Network",
           arguments=("delay",)),
+    ActionEntry("hold", "Hold the selected message back", ("Ctrl+J",),
+          "Keep the selected message from arriving until it is released", "act_on_message",
+          "Network", arguments=("hold",)),
+    ActionEntry("release", "Release the held messages", ("Ctrl+Shift+J",),
+          "Let all messages go on that you hold back", "session.request", "Network",
+          arguments=("act_as_typed", "release")),
     ActionEntry("crash", "Crash the selected device", ("Ctrl+K",),
           "Let the selected device stop working", "act_on_device", "Network",
           arguments=("crash",)),
     ActionEntry("revive", "Restart the selected device", ("Ctrl+Shift+K",),
           "Let the selected device begin anew", "act_on_device", "Network",
           arguments=("restart",)),
+    ActionEntry("isolate", "Isolate the selected device", ("Ctrl+I",),
+          "Cut the selected device off from all others", "act_on_device", "Network",
+          arguments=("isolate",)),
+    ActionEntry("heal", "Heal the network", ("Ctrl+Shift+I",),
+          "End all partitions and rules, and let the held messages go on", "session.request",
+          "Network", arguments=("act_as_typed", "heal")),
+    ActionEntry("type", "Partition, or another action …", ("Ctrl+T",),
+          "Type an action as in the terminal: a partition into groups, a one-way cut, a cue",
+          "ask_action", "Network"),
     ActionEntry("messages", "All events", ("M",),
           "Show the table of all events of this run", "show_panel", "View",
           arguments=("Events",)),
@@ -257,6 +274,8 @@ _ON_MESSAGES = (
     ("drop", "Lose"),
     ("duplicate", "Duplicate"),
     ("delay", "Delay"),
+    ("hold", "Hold back"),
+    ("release", "Release"),
 )
 _MOST = 12
 """So many messages have a menu each where several are at one place."""
@@ -277,6 +296,8 @@ def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
     assert crash is not None
     crash.setEnabled(not {"ended", "crashed", "failed"} & {*view.flags})
     menu.addAction("&Restart", lambda: session.request("act", "restart", index))
+    menu.addAction("&Isolate", lambda: session.request("act_as_typed", f"isolate {index}"))
+    menu.addAction("&Heal the network", lambda: session.request("act_as_typed", "heal"))
     return menu
 
 
@@ -298,6 +319,20 @@ def message_menu(session: Session, messages: Sequence[MessageInTransit], parent:
         assert rest is not None
         rest.setEnabled(False)
     return menu
+
+
+def action_dialog(session: Session, parent: QWidget) -> QInputDialog:
+    """Return the dialog in which any action can be typed, with an example of each."""
+    dialog = QInputDialog(parent)
+    rows = "".join(
+        f"<tr><td><b>{escape(syntax.example)}</b>&nbsp;&nbsp;</td><td>{escape(syntax.does)}</td></tr>"
+        for syntax in SYNTAX.values()
+    )
+    dialog.setWindowTitle("Type an action")
+    dialog.setLabelText(f"<table>{rows}</table>")
+    dialog.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+    dialog.textValueSelected.connect(lambda line: session.request("act_as_typed", line))
+    return dialog
 
 
 def _fill(menu: QMenu, session: Session, serial: int) -> None:

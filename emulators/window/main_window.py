@@ -30,7 +30,7 @@ from emulators.picture.network.layout import LAYOUTS
 from emulators.picture.sentences import named
 from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
-from emulators.window.actions import ActionEntry, Actions
+from emulators.window.actions import ActionEntry, Actions, action_dialog
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.footer import Footer
@@ -199,7 +199,7 @@ class MainWindow(QMainWindow):
         self.panels.transit.take_focus()
 
     def act_on_message(self, kind: str) -> None:
-        """Pick, drop, duplicate or delay the selected message."""
+        """Carry out an action on the selected message."""
         session = self.session
         selected = [
             message for message in session.waiting if message.serial == session.selected_message
@@ -213,14 +213,18 @@ class MainWindow(QMainWindow):
             session.noted.emit(f"Next to be received: {short(selected[0].text)}, by {receiver}")
 
     def act_on_device(self, kind: str) -> None:
-        """Crash or restart the selected device."""
+        """Crash, restart or isolate the selected device."""
         device = self.session.device(self.session.selected_device)
         if device is None:
             self.session.noted.emit("Select a device first: click it, or press ← or →")
         elif kind == "crash" and {"ended", "crashed", "failed"} & {*device.flags}:
             self.session.noted.emit(f"Device {device.index} has {device.condition} already")
         else:
-            self.session.request("act", kind, device.index)
+            self.session.request("act_as_typed", f"{kind} {device.index}")
+
+    def ask_action(self) -> None:
+        """Ask for an action in words, and carry it out."""
+        action_dialog(self.session, self).open()
 
     def present(self, on: bool) -> None:
         """Switch the presentation on or off: full screen, large type, only the diagrams."""

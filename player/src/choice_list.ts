@@ -8,6 +8,7 @@ import { nameOf } from "./run";
 import type { Action } from "./site_messages";
 
 const HEADINGS = ["Messages on their way", "Devices", "Links"];
+const EXAMPLES = ["lose from 0 to 1", "hold all for 0.5", "release", "heal", "crash 2 for 1", "cue 0 submit 7"];
 /** So many rows has a part of the list, until somebody asks for more. */
 const ROWS = 30;
 /** From so many devices on, the list can be narrowed to one. */
@@ -47,7 +48,18 @@ export class ChoiceList {
       player.show();
     };
     this.card.append(make("p", "soft", "Choose here, or click in the picture."),
-      ...devices.length >= CROWD ? [this.filter] : [], this.parts);
+      ...devices.length >= CROWD ? [this.filter] : [], this.parts, this.typing());
+  }
+
+  /** Return the field for all actions that have no button. */
+  private typing(): HTMLElement {
+    const [field, label] = [make("input"), make("label", "", "Or type an action, and press Enter")];
+    field.placeholder = "partition 0 1 | 2";
+    field.onkeydown = ({ key }) => {
+      if (key === "Enter" && field.value.trim()) this.act({ kind: field.value, subjects: [] });
+    };
+    label.append(field);
+    return make("div", "typing", label, make("p", "soft", `For example: ${EXAMPLES.join(" · ")}`));
   }
 
   get spot(): Spot | null {

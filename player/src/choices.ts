@@ -1,4 +1,4 @@
-/** What a person can do to the network at a step, as `emulators/simulation/stepping_emulator.py` allows it. No DOM here. */
+/** What a person can do to the network at a step, as `emulators/simulation/faults/interventions.py` allows it. No DOM here. */
 
 import { type Arrow, type DeviceView, NOBODY, type Part, type Sentence, type Step } from "./description";
 import type { Thing } from "./network";
@@ -63,21 +63,23 @@ export class Choices {
     const [remark, subjects] = [this.obstacleOf(arrow), [message]];
     const name = [{ text: this.run.story.rows[start]!.text, device: source, is_message: true }, plain(" "), from!, plain(" → "), to!];
     const offers: Choice["offers"] = [["Deliver next", { kind: "pick", subjects }], ["Lose", { kind: "drop", subjects }]];
-    return { name, remark, offers: offers.slice(remark ? 1 : 0) };
+    const isHeld = this.run.story.rows.some((row) => row.kind === "delay" && row.message === message && row.step <= this.step.number);
+    offers.push(["Repeat", { kind: "repeat", subjects }], isHeld ? ["Release", { kind: "release", subjects }] : ["Hold", { kind: "hold", subjects }]);
+    return { name, remark: remark || (isHeld ? "held back" : ""), offers: offers.slice(remark ? 1 : 0) };
   }
 
   private ofDevice(device: number): Choice {
     const [view, subjects] = [this.step.devices[device]!, [device]];
-    const offers: Choice["offers"] = [["Crash", { kind: "crash", subjects }], ["Restart", { kind: "restart", subjects }]];
+    const offers: Choice["offers"] = [["Crash", { kind: "crash", subjects }], ["Restart", { kind: "restart", subjects }], ["Isolate", { kind: "isolate", subjects }]];
     return { name: [named(view)], remark: view.condition, offers: offers.slice(isRunning(view) ? 0 : 1) };
   }
 
-  /** Only a link that was cut by itself can be mended, and not one of those across a partition. */
+  /** Only a link that was cut by itself can be mended; those across a partition heal together. */
   private ofLink(subjects: [number, number]): Choice {
     const [first, second] = subjects.map((end) => named(this.step.devices[end]!));
     const [name, splits, action] = [[first!, plain(" – "), second!], splitsBetween(this.step, subjects), { kind: "cut", subjects } as const];
     if (splits.some((groups) => groups.flat().length === 2)) return { name, remark: "cut", offers: [["Mend", action]] };
-    return splits.length ? { name, remark: "cut by a partition", offers: [] } : { name, remark: "", offers: [["Cut", action]] };
+    return splits.length ? { name, remark: "cut by a partition", offers: [["Heal", { kind: "heal", subjects: [] }]] } : { name, remark: "", offers: [["Cut", action]] };
   }
 }
 

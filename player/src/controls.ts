@@ -138,7 +138,7 @@ function connectKeys(player: Player): void {
     const { key, ctrlKey, metaKey, altKey } = press;
     const within = (selector: string) => press.target instanceof Element && press.target.closest(selector);
     const action = actions[key.length === 1 ? key.toLowerCase() : key];
-    if (!action || ctrlKey || metaKey || altKey || within("#search")) return;
+    if (!action || ctrlKey || metaKey || altKey || within("#search, .typing")) return;
     if (key === "Enter" ? within("a, button, select") : key !== " " && within("select")) return;
     press.preventDefault();
     action(press.shiftKey);

@@ -3,8 +3,8 @@
 /** The name of a frame of the site is this, and then its `Opening` as JSON: so the first picture is the right one. */
 export const SITE = "site:";
 
-export const ACTIONS = ["pick", "drop", "crash", "restart", "cut"] as const;
-export interface Action { kind: (typeof ACTIONS)[number]; subjects: number[] }
+/** A command of the stepping terminal, in three parts. `emulators/runs/action_syntax.py` reads it, and refuses what is none. */
+export interface Action { kind: string; subjects: number[]; text?: string }
 
 /** The line of the program that a step is about, and a few words on what happens there. */
 export interface LineMark { place: { file: string; line: number }; note: string; isFailure: boolean }

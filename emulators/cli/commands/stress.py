@@ -26,8 +26,8 @@ from emulators.cli.options.stress_options import (
 from emulators.cli.options.suggestions import used_up
 from emulators.cli.terminal.last_line import print_last
 from emulators.cli.terminal.stuck_run import OutputOfOneThread
-from emulators.course.declaration import FAULTS
 from emulators.explore.answer import commands
+from emulators.network.fault_kinds import FAULTS
 from emulators.processes.child_process import cores
 from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import following, read_recording

@@ -13,7 +13,7 @@ from emulators.cli.caller import caller
 from emulators.cli.options.options_to_config import config_from, prepare_data
 from emulators.cli.options.parser import Parser, add_budget, warn_of_ignored
 from emulators.cli.options.run_options import OF_ONE_RUN, add_options_of_run, check_options_of_many
-from emulators.course.declaration import FAULTS
+from emulators.network.fault_kinds import FAULTS
 from emulators.options import values as types
 from emulators.runs.prepared_run import open_for_writing
 from emulators.stress.model import Model, models_of

@@ -19,10 +19,11 @@ from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.kernel.time_units import seconds
 from emulators.picture.description import NOBODY
 from emulators.picture.step_filter import StepFilter
+from emulators.runs.action_syntax import SYNTAX, Syntax, describe_action
 from emulators.runs.breakpoints import parse_condition
 from emulators.runs.run import RunConfig, save_recording
-from emulators.runs.stepper import Stepper, without_output
-from emulators.simulation.stepping_emulator import LINK, PendingMessage
+from emulators.runs.stepper import Stepper, check_message_class, without_output
+from emulators.simulation.stepping_emulator import PendingMessage
 from emulators.start.progress import Progress
 from emulators.trace.console_and_log_files import from_liar
 
@@ -193,7 +194,7 @@ class Walk:
         for device in devices:
             self._check_device(device)
         for name in classes:
-            parse_condition(f"message.type == {name!r}").check(self.stepper.emulator)
+            check_message_class(name, self.stepper.emulator)
         self.teller.filter = self.teller.filter._replace(
             device=devices[0] if devices else NOBODY, type="".join(classes)
         )
@@ -225,6 +226,8 @@ class Walk:
         emulator = self.stepper.emulator
         if emulator.ports[one.envelope.destination].ended:
             return "its device has ended"
+        if one.is_held:
+            return "is held back"
         if one.ready:
             return "has arrived"
         if emulator.synchronous:
@@ -260,6 +263,13 @@ class Walk:
     def act(self, kind: str, subject: int = 0) -> None:
         """Carry out an action, such as to drop a message or crash a device."""
         self.stepper.act(kind, subject)
+
+    def act_as_typed(self, line: str) -> None:
+        """Carry out a typed action. The run prints its events; without any, it is confirmed."""
+        events = len(self.stepper.trace)
+        action = self.stepper.do(line)
+        if len(self.stepper.trace) == events:
+            print(f"Done: {describe_action(action)}")
 
     # -- devices
 
@@ -315,19 +325,17 @@ def _pick(walk: Walk, text: str) -> None:
         walk.pick(_number(text) if text else None)
 
 
-def _act(kind: str) -> Callable[[Walk, str], object]:
-    return lambda walk, text: walk.act(kind, _number(text))
+def _action(syntax: Syntax) -> Command:
+    def act(walk: Walk, text: str) -> None:
+        walk.act_as_typed(f"{syntax.word} {text}")
 
-
-def _cut(walk: Walk, text: str) -> None:
-    one, _, other = text.partition(" ")
-    walk.act("cut", _number(one) * LINK + _number(other))
+    return Command(syntax.word, syntax.takes, syntax.does, act, syntax.example)
 
 
 def _help(walk: Walk, text: str) -> None:
     print("An empty line makes one step. Commands:")
     for command in COMMANDS.values():
-        print(f"  {f'{command.word} {command.takes}':20}{command.does}")
+        print(f"  {f'{command.word} {command.takes}':23}{command.does}")
 
 
 COMMANDS = {
@@ -377,13 +385,7 @@ COMMANDS = {
             _pick,
             "pick 5",
         ),
-        Command("drop", "N", "lose message N", _act("drop"), "drop 5"),
-        Command("duplicate", "N", "a second copy of message N", _act("duplicate"), "duplicate 5"),
-        Command("delay", "N", "message N arrives later", _act("delay"), "delay 5"),
-        Command("crash", "D", "device D stops", _act("crash"), "crash 2"),
-        Command("restart", "D", "device D begins anew", _act("restart"), "restart 2"),
-        Command("cut", "A B", "the link of devices A and B is cut, or mended", _cut, "cut 0 2"),
-        Command("swap", "", "from sync to async, or back", lambda walk, text: walk.act("swap")),
+        *(_action(syntax) for syntax in SYNTAX.values() if syntax.word != "pick"),
         Command(
             "state",
             "[D]",

@@ -196,7 +196,7 @@ from emulators.kernel.coroutines import GreenletCoroutine  # noqa: E402
 
 GreenletCoroutine.frames = greenlet.greenlet.frames
 adapt_library()
-importlib.import_module("emulators.cli.run")
+importlib.import_module("emulators.cli.commands.run")
 gc.enable()
 
 _LATER = [

@@ -6,8 +6,9 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
 from emulators.kernel.time_units import ticks
-from emulators.network.attack import Cue, Fault, MessageName, Path, Word
-from emulators.simulation.faults.cues import cued_method, is_plain
+from emulators.network.actions import Word, is_plain, sides_of
+from emulators.network.attack import Cue, Fault, MessageName, Path
+from emulators.simulation.faults.cues import cued_method
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
 
 if TYPE_CHECKING:
@@ -65,11 +66,9 @@ class Adversary(Observer):
         """Lose all messages between groups of devices; one group is cut off from all others."""
         if not groups or not all(isinstance(group, Iterable) for group in groups):
             raise TypeError("cut takes groups of devices, as in cut([0], [1, 2])")
-        sides = [tuple(sorted(map(self._device, group))) for group in groups]
-        if len(sides) == 1:
-            sides.append(tuple(device for device in self.run.ids if device not in sides[0]))
+        sides = sides_of((map(self._device, group) for group in groups), self.run.ids)
         lasts = None if heal_after is None else duration_in_ticks(heal_after)
-        self._injector.plan(Fault("cut", self._soon, lasts, groups=tuple(sides)))
+        self._injector.plan(Fault("cut", self._soon, lasts, groups=tuple(map(tuple, sides))))
 
     def heal(self) -> None:
         """End all partitions of this adversary."""

@@ -6,20 +6,19 @@ the same faults, in the same order, give the same run.
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict, deque
+from collections import Counter, defaultdict
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from emulators.kernel.time_units import NEVER, ROUND, ticks
 from emulators.network.attack import Attack, Cue, Fault, MessageName
 from emulators.network.message_parts import with_part
 from emulators.simulation.faults import cues
-from emulators.simulation.port import Port, Transmit
+from emulators.simulation.faults.fault_injector import FaultInjector
+from emulators.simulation.faults.held_messages import HeldMessages
+from emulators.simulation.port import Port
 from emulators.trace.events import RawEnvelope
-
-if TYPE_CHECKING:
-    from emulators.simulation.faults.fault_injector import FaultInjector
 
 _HARMLESS = ("hold", "repeat")
 """After any other fault, devices may need their timeouts before a quiet network means anything."""
@@ -38,7 +37,7 @@ class AttackInjector:
         self._network, self._simulation = network, network.simulation
         self._scheduler = self._simulation.scheduler
         self._attack = attack._replace(faults=(), cues=(), alarms=(), stays_open=False)
-        self._onward: Transmit = network.transmit
+        self._held = HeldMessages(network, self._enter)
         self.sending: MessageName | None = None
         self.names: dict[int, MessageName] = {}
         self.faults: list[Fault] = []
@@ -50,8 +49,6 @@ class AttackInjector:
         self.has_begun = False
         self._began: dict[int, int] = {}
         self._ends: dict[int, Callable[[], object]] = {}
-        self._queues: dict[tuple[int, int], deque[RawEnvelope]] = {}
-        self._holds: Counter[int] = Counter()
         self._settled = 0
         self._cues: list[Cue] = []
         self._alarms: list[int] = []
@@ -223,11 +220,14 @@ class AttackInjector:
         name = self.sending
         if name in self._at_send and not self._is_over:
             self._attacked(name, envelope)
-        elif self._queues:
-            self._pass(envelope)
+        elif self._held.queues:
+            self._held.pass_on(envelope)
         else:
-            self._onward(target, envelope)
+            self._network.entrance(target, envelope)
         self.sending = None
+
+    def _enter(self, target: Port, envelope: RawEnvelope) -> None:
+        self._network.entrance(target, envelope)  # which a person's rules may replace at any time
 
     def _attacked(self, name: MessageName, envelope: RawEnvelope) -> None:
         planned = defaultdict(list)
@@ -241,9 +241,9 @@ class AttackInjector:
             for number in (*planned["change"], *planned["shorten"]):
                 envelope = self._sent[name] = self._changed(number, envelope)
             for number in planned["hold"]:
-                self._holds[envelope[1]] += 1
-                self._begin(number, partial(self._release, envelope))
-            self._pass(envelope)
+                self._held.hold(envelope)
+                self._begin(number, partial(self._held.release, envelope))
+            self._held.pass_on(envelope)
             for number in planned["repeat"]:
                 self._begin(number)
                 self._repeat(envelope)
@@ -267,33 +267,4 @@ class AttackInjector:
         return envelope
 
     def _repeat(self, envelope: RawEnvelope) -> None:
-        self._pass(self._simulation.duplicate(int(envelope[3]), envelope))
-
-    def _pass(self, envelope: RawEnvelope) -> None:
-        """Send a message on, unless it is held, or an earlier one on its FIFO channel is."""
-        channel = envelope[2], int(envelope[3])
-        if not self._holds[envelope[1]] and channel not in self._queues:
-            self._send_on(envelope)
-            return
-        self._network.detained[envelope[1]] = envelope
-        if self._simulation.keeps_order(*channel):
-            self._queues.setdefault(channel, deque()).append(envelope)
-
-    def _release(self, envelope: RawEnvelope) -> None:
-        self._holds[envelope[1]] -= 1
-        channel = envelope[2], int(envelope[3])
-        queue = self._queues.get(channel) or deque([envelope])
-        while queue and not self._holds[queue[0][1]]:
-            first = queue.popleft()
-            if self._network.detained.pop(first[1], None):  # unless a person has taken it
-                self._send_on(first)
-        if not queue:
-            self._queues.pop(channel, None)
-
-    def _send_on(self, envelope: RawEnvelope) -> None:
-        """Put a message into its channel; a late one needs as long from here as it would have."""
-        simulation, now = self._simulation, self._scheduler.now
-        if envelope[7] < now:
-            way = simulation.timing.latency() if simulation.in_rounds else envelope[0] - envelope[7]
-            envelope = (now + way, *envelope[1:])
-        self._onward(simulation.ports[envelope[3]], envelope)
+        self._held.pass_on(self._simulation.duplicate(int(envelope[3]), envelope))

@@ -7,7 +7,6 @@ method that the class of the device adds to `Device`, and only with plain values
 from __future__ import annotations
 
 from collections.abc import Callable
-from math import isfinite
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, Protocol
 
@@ -35,15 +34,6 @@ def cued_method(device: object, name: str) -> FunctionType | None:
         return None
     method = class_attribute(type(device), name)
     return method if isinstance(method, FunctionType) else None
-
-
-def is_plain(value: object) -> bool:
-    """Return whether an argument comes out of a recording as it went in."""
-    return all(map(_is_word, value)) if type(value) is tuple else _is_word(value)
-
-
-def _is_word(value: object) -> bool:
-    return isfinite(value) if type(value) is float else type(value) in (bool, int, str, type(None))
 
 
 def in_words(method: str, arguments: tuple[object, ...]) -> str:

@@ -21,7 +21,7 @@ from emulators.network.scenario import Network
 from emulators.network.topology import Graph
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.observers import Observers
-from emulators.simulation.port import Port
+from emulators.simulation.port import Port, Transmit
 from emulators.simulation.timing.interface import Timing
 from emulators.trace.events import RawEnvelope
 
@@ -156,7 +156,8 @@ class FaultInjector:
     """The network of one run: applies the topology and the faults of its scenario.
 
     `barriers` tells whether anything but the channels themselves stops messages just now.
-    `detained` are the messages that an adversary holds back, by their numbers.
+    `detained` are the messages that an adversary or a person holds back, by their numbers.
+    `entrance` takes the messages that are sent; it is `transmit`, unless a person has set rules.
     """
 
     def __init__(self, simulation: _FaultyRun, network: Network, number_of_devices: int) -> None:
@@ -169,6 +170,7 @@ class FaultInjector:
         if network.topology is not None:
             self.graph = network.topology.graph(number_of_devices, self.choices)
         self.barriers = False
+        self.entrance: Transmit = self.transmit
         self.detained: dict[int, RawEnvelope] = {}
         self.frozen: dict[int, int] = {}
         self.slow: dict[int, float] = {}
@@ -276,7 +278,7 @@ class FaultInjector:
         elif in_ticks(when, simulation.in_rounds) <= simulation.scheduler.now:
             action()
         else:
-            self._at_time(in_ticks(when, simulation.in_rounds), action)
+            self.at_time(in_ticks(when, simulation.in_rounds), action)
 
     def _after(self, duration: Time, action: Action) -> int:
         """Schedule a function after a duration; return the expected time in ticks."""
@@ -286,10 +288,11 @@ class FaultInjector:
             rounds = max(1, round(length / ROUND))
             self._in_round(simulation.number_of_rounds + rounds, action)
         else:
-            self._at_time(simulation.scheduler.now + length, action)
+            self.at_time(simulation.scheduler.now + length, action)
         return simulation.scheduler.now + length
 
-    def _at_time(self, time: int, action: Action) -> None:
+    def at_time(self, time: int, action: Action) -> None:
+        """Schedule the beginning or the end of a fault for a time in ticks."""
         self._last_planned = max(self._last_planned, time)
         self.simulation.scheduler.call_at(time, action)
 
@@ -316,7 +319,7 @@ class FaultInjector:
         simulation = self.simulation
         for number, _, action in sorted(self._plan, key=lambda one: one[:2]):
             left = (number - simulation.number_of_rounds) * ROUND
-            self._at_time(simulation.scheduler.now + left, action)
+            self.at_time(simulation.scheduler.now + left, action)
         self._plan.clear()
 
     # -- partitions
@@ -356,6 +359,11 @@ class FaultInjector:
         for envelope, port in held:
             arrives = max(envelope[0], self.simulation.scheduler.now)
             self.cross((arrives, *envelope[1:]), port)
+
+    def heal_all(self) -> None:
+        """End all partitions."""
+        for split in [*self._splits]:
+            self.heal(split)
 
     @property
     def splits(self) -> list[list[list[int]]]:

@@ -17,6 +17,7 @@ from emulators.picture.description import Step
 from emulators.picture.lookahead import result_so_far
 from emulators.picture.sentences import names_of
 from emulators.picture.step_filter import StepFilter
+from emulators.runs.action_syntax import describe_action
 from emulators.runs.breakpoints import BreakCondition, parse_condition
 from emulators.runs.default_checks import with_promises
 from emulators.runs.program import UnknownAlgorithm
@@ -312,6 +313,13 @@ class Walk:
         self.rebuild_if_closed()
         self.stepper.act(kind, subject)
         self.use_filter(self.stops)  # the next stop may be another one now
+
+    def act_as_typed(self, line: str) -> None:
+        """Carry out an action as it is typed in the terminal, and say what was done."""
+        self.rebuild_if_closed()
+        action = self.stepper.do(line)
+        self.use_filter(self.stops)
+        self.report("noted", f"Done: {describe_action(action)}")
 
     def inspect(self, index: int) -> None:
         """Choose the device whose attributes are updated at each step."""

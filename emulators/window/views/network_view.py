@@ -23,6 +23,7 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QApplication, QStyle, QToolTip, QWidget
 
+from emulators.network.actions import LINK
 from emulators.picture.drawing import Shape
 from emulators.picture.network.board import Boards
 from emulators.picture.network.cards import in_words
@@ -31,7 +32,6 @@ from emulators.picture.network.link_layout import Flight
 from emulators.picture.network.links import ends_of, pill_of
 from emulators.picture.network.sheet import Piece
 from emulators.picture.shapes import Point
-from emulators.simulation.stepping_emulator import LINK
 from emulators.window.actions import device_menu, message_menu
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import MessageInTransit, Snapshot

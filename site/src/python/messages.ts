@@ -13,7 +13,7 @@ export interface Verdict { text: string; tone: Tone; hint: string; place: Place 
 export interface Run { page: string; step: number | null; handle: string }
 
 /** What somebody does to the network. `subjects` are the number of a message, a device, or the two ends of a link. */
-export interface Action { kind: "pick" | "drop" | "crash" | "restart" | "cut"; subjects: number[] }
+export interface Action { kind: string; subjects: number[]; text?: string }
 
 /** Figures that a command has found. A click on a row does its `command`, if it has one. */
 export interface Table { columns: string[]; rows: { cells: string[]; tone: Tone; command: string[] }[] }

@@ -1,6 +1,6 @@
 /** The stage: the frame in which the player shows a run, and what the two say to each other. */
 
-import { ACTIONS, type FromPlayer, type LineMark, type Opening, SITE, type ToPlayer } from "../../../player/src/site_messages.js";
+import { type FromPlayer, type LineMark, type Opening, SITE, type ToPlayer } from "../../../player/src/site_messages.js";
 import { make } from "../elements.js";
 import { fetchText } from "../offline/files.js";
 import type { Action, Run } from "../python/messages.js";
@@ -100,7 +100,7 @@ export class Stage {
       dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", ctrlKey: true, shiftKey: message.shiftKey === true, cancelable: true }));
     else if (message?.kind === "act" && this.canAct && !this.isBusy && isCount(message.step) && isAction(message.action)) {
       this.view = typeof message.view === "string" ? message.view : "";
-      this.listener.act(message.step, { kind: message.action.kind, subjects: message.action.subjects });
+      this.listener.act(message.step, { kind: message.action.kind, subjects: message.action.subjects, text: message.action.text ?? "" });
     }
   }
 }
@@ -112,6 +112,6 @@ function isMark(mark: LineMark | undefined): boolean {
 }
 
 function isAction(action: Action | undefined): boolean {
-  return !!action && ACTIONS.includes(action.kind) && Array.isArray(action.subjects) &&
-    action.subjects.length === (action.kind === "cut" ? 2 : 1) && action.subjects.every(isCount);
+  return typeof action?.kind === "string" && typeof (action.text ?? "") === "string" &&
+    Array.isArray(action.subjects) && action.subjects.every(isCount);
 }

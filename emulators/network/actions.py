@@ -1,0 +1,129 @@
+"""Actions: what a person has done to a run in steps, as plain data from which it is repeated."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from math import isfinite
+from typing import Any
+
+from emulators.base.input_limits import LONGEST_TIME, has_large_number
+from emulators.base.usage_error import UsageError
+from emulators.network.fault_kinds import OF_ACTION
+
+Word = bool | int | float | str | None
+"""A value that can be put into a message, or given to a device."""
+LINK = 1_000_000
+"""The link between devices 2 and 5 is the subject 2 * LINK + 5 of an action."""
+ACTIONS = ("pick", "swap", *OF_ACTION, "isolate", "release", "heal", "cue")
+"""The faults, what ends them, and the actions that are no fault."""
+_STORED = {*ACTIONS, "deliver"} - {"isolate"}
+"""``deliver`` is the ``pick`` of a run that a search has found; ``isolate`` is a ``partition``."""
+_RULE = ("sender", "destination", "message", "seconds")
+_DETAILS = {
+    "lose": _RULE,
+    "hold": _RULE,
+    "change": ("field", "value"),
+    "crash": ("seconds",),
+    "partition": ("groups", "seconds"),
+    "cue": ("method", "arguments"),
+}
+
+
+@dataclass(frozen=True)
+class Action:
+    """An action of a person after `step` steps. Its `subject` is a message, a device or a link.
+
+    ``lose`` and ``hold`` without a subject are rules for what is sent from then on: by a `sender`,
+    to a `destination`, of the class `message`. After `seconds` a fault ends by itself. A `field`
+    may be the way to a part of one, as ``entries.0.term``.
+    """
+
+    step: int
+    kind: str
+    subject: int = 0
+    groups: tuple[tuple[int, ...], ...] = ()
+    seconds: float | None = None
+    sender: int | None = None
+    destination: int | None = None
+    message: str = ""
+    field: str = ""
+    value: Word = None
+    method: str = ""
+    arguments: tuple[Word | tuple[Word, ...], ...] = ()
+
+    @classmethod
+    def asked_for(cls, step: int, kind: str, subject: int = 0, **details: Any) -> Action:
+        """Create an action in the spelling in which it is stored. Raises `UsageError`."""
+        if kind not in ACTIONS:
+            raise UsageError(f"there is no action {kind!r}; there are {', '.join(ACTIONS)}")
+        if kind == "lose" and subject:
+            kind = "drop"
+        elif kind == "isolate":
+            kind, subject, details = "partition", 0, {"groups": [[subject]]} | details
+        elif kind == "cut" and details:
+            kind = "partition"
+        return cls.parse((step, kind, subject, details))
+
+    @classmethod
+    def parse(cls, stored: Sequence[Any]) -> Action:
+        """Create an action from its entry in a recording. Raises `UsageError`."""
+        step, kind, subject, details = (*stored, {})[:4]
+        if kind not in _STORED:
+            raise UsageError(f"there is no action {kind!r}")
+        known = ("seconds",) if kind == "hold" and subject else _DETAILS.get(kind, ())
+        if unknown := [name for name in details if name not in known]:
+            raise UsageError(f"{kind} takes no {unknown[0]} here")
+        return cls(step, kind, subject, **(_checked(kind, details) if details else {}))
+
+    @property
+    def details(self) -> dict[str, Any]:
+        """What the action has besides its subject, by name."""
+        given = ((name, getattr(self, name)) for name in _DETAILS.get(self.kind, ()))
+        return {name: value for name, value in given if value != getattr(Action, name)}
+
+    def plain(self) -> tuple[Any, ...]:
+        """Return the entry for a recording: step, kind, subject, and the details if it has any."""
+        details = self.details
+        return (self.step, self.kind, self.subject, *([details] if details else []))
+
+    @property
+    def fault(self) -> str:
+        """The name of the kind of fault that the action causes, or an empty text."""
+        if self.kind == "crash" and self.seconds is not None:
+            return "restart"
+        return OF_ACTION[self.kind].name if self.kind in OF_ACTION else ""
+
+
+def _checked(kind: str, details: dict[str, Any]) -> dict[str, Any]:
+    """Return the details of an action with the types that they have when they are read again."""
+    import msgspec
+
+    try:
+        if "groups" in details:
+            details = details | {"groups": [[*group] for group in details["groups"]]}
+        action = msgspec.convert({"step": 0, "kind": kind, **details}, Action)
+    except (msgspec.ValidationError, TypeError) as error:
+        raise UsageError(f"{kind} cannot take that: {error}") from None
+    if not 0 <= (action.seconds or 0) <= LONGEST_TIME:
+        raise UsageError(f"{kind} lasts from 0 to {LONGEST_TIME:,} seconds, not {action.seconds:g}")
+    if not all(map(is_plain, (action.value, *action.arguments))) or has_large_number(details):
+        raise UsageError(f"{kind} cannot take so large a number")
+    return action.details
+
+
+def is_plain(value: object) -> bool:
+    """Return whether a value comes out of a recording as it went in."""
+    return all(map(_is_word, value)) if type(value) is tuple else _is_word(value)
+
+
+def _is_word(value: object) -> bool:
+    return isfinite(value) if type(value) is float else type(value) in (bool, int, str, type(None))
+
+
+def sides_of(groups: Iterable[Iterable[int]], devices: Iterable[int]) -> list[list[int]]:
+    """Return the sides of a partition into groups; a single group is cut off from all others."""
+    sides = [sorted(group) for group in groups]
+    if len(sides) == 1:
+        sides.append([device for device in devices if device not in sides[0]])
+    return sides

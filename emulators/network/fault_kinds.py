@@ -1,0 +1,58 @@
+"""The table of fault kinds: their names, their wording, and how each engine spells them.
+
+Declarations, `stress` and verdicts use the name. Events, attacks, the actions of a person and the
+moves of a search are stored, so each keeps its own spelling. An engine without a spelling for a
+kind cannot cause it. A scenario can cause them all.
+"""
+
+from typing import NamedTuple
+
+
+class FaultKind(NamedTuple):
+    """One kind of fault."""
+
+    name: str
+    one: str
+    many: str
+    """With `one`: how such faults are counted in a report."""
+    cause: str
+    """What an algorithm is said to survive, or not."""
+    events: tuple[str, ...]
+    """The event with which it begins, and the one with which it ends, if any."""
+    attacks: tuple[str, ...] = ()
+    """The faults of an adversary: a story, or `stress`. The first is also the story's method."""
+    actions: tuple[str, ...] = ()
+    """The actions by which a person causes it while stepping."""
+    move: str = ""
+    """The move of a search."""
+    hits_message: bool = False
+    """Whether it happens to single messages, and not to devices."""
+
+
+# fmt: off
+FAULT_KINDS = {kind.name: kind for kind in (
+    FaultKind("loss", "a lost message", "lost messages", "lost messages",
+              ("lose",), ("lose",), ("lose", "drop"), "lose", hits_message=True),
+    FaultKind("duplicate", "a duplicate", "duplicates", "duplicates",
+              ("duplicate",), ("repeat",), ("repeat", "duplicate"), "duplicate", hits_message=True),
+    FaultKind("delay", "a late message", "late messages", "delays",
+              ("delay",), ("hold",), ("hold", "delay"), hits_message=True),
+    FaultKind("partition", "a partition", "partitions", "partitions",
+              ("partition", "heal"), ("cut",), ("cut", "partition")),
+    FaultKind("crash", "a crash", "crashes", "crashes",
+              ("crash",), ("crash",), ("crash",), "crash"),
+    FaultKind("restart", "a restart", "restarts", "restarts",
+              ("restart",), ("restart",), ("restart",), "restart"),
+    FaultKind("byzantine", "a lie", "lies", "liars",
+              ("corrupt",), ("change", "shorten"), ("change",), hits_message=True),
+    FaultKind("pause", "a pause", "pauses", "pauses", ("pause", "resume")),
+)}
+# fmt: on
+
+FAULTS = tuple(kind.name for kind in FAULT_KINDS.values() if kind.attacks)
+"""What an algorithm can be asked to survive: all that an adversary can cause."""
+MOVES = tuple(kind.move for kind in FAULT_KINDS.values() if kind.move)
+"""The faults of a search."""
+OF_EVENT = {event: kind for kind in FAULT_KINDS.values() for event in kind.events}
+OF_ATTACK = {attack: kind for kind in FAULT_KINDS.values() for attack in kind.attacks}
+OF_ACTION = {action: kind for kind in FAULT_KINDS.values() for action in kind.actions}

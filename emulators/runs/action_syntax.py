@@ -1,0 +1,190 @@
+"""Actions as a person types them, in the terminal, the window and the site: ``cut 0 1 | 2``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any, NamedTuple
+
+from emulators.base.input_limits import check_digits, literal
+from emulators.base.usage_error import UsageError, closest_match
+from emulators.network.actions import LINK, Action
+from emulators.trace.console_and_log_files import groups_as_text
+
+_Parts = dict[str, Any]
+"""The subject and the details of an action."""
+_WORD = re.compile(r"""'[^']*'|"[^"]*"|\([^()]*\)|\||[^\s|]+""")
+_ENDS = {"from": "sender", "to": "destination"}
+
+
+class Syntax(NamedTuple):
+    """How an action is typed: its `word`, and what it `takes`, in brackets what may be left out.
+
+    `read` gets the further words, and raises `ValueError` if they do not fit.
+    """
+
+    word: str
+    takes: str
+    does: str
+    example: str
+    read: Callable[[list[str]], _Parts]
+
+
+def _number(word: str) -> int:
+    if not word.isdecimal():
+        raise ValueError(word)
+    return int(word)
+
+
+def _subject(words: list[str]) -> _Parts:
+    (word,) = words
+    return {"subject": _number(word)}
+
+
+def _message(words: list[str]) -> _Parts:
+    """Read the number of a message, for an action that would take 0 for all messages."""
+    parts = _subject(words)
+    if not parts["subject"]:
+        raise UsageError("message 0 is not in transit")
+    return parts
+
+
+def _nothing(words: list[str]) -> _Parts:
+    if words:
+        raise ValueError(words)
+    return {}
+
+
+def _messages(words: list[str]) -> _Parts:
+    """Read the number of a message, or a rule: ``all``, or as ``Vote from 0 to 1``."""
+    if not words or words[0].isdecimal():
+        return _message(words)
+    parts: _Parts = {}
+    if words[0].isidentifier() and words[0] not in _ENDS:
+        name, *words = words
+        parts["message"] = "" if name == "all" else name
+    for end, device in zip(words[::2], words[1::2], strict=True):
+        if end not in _ENDS or _ENDS[end] in parts:
+            raise ValueError(end)
+        parts[_ENDS[end]] = _number(device)
+    return parts
+
+
+def _groups(words: list[str]) -> _Parts:
+    groups = " ".join(words).split("|")
+    return {"groups": [[*map(_number, group.split())] for group in groups]}
+
+
+def _group(words: list[str]) -> _Parts:
+    return {"groups": [[*map(_number, words)]]}
+
+
+def _lasting(read: Callable[[list[str]], _Parts]) -> Callable[[list[str]], _Parts]:
+    """Return a reader that also takes ``for SECONDS`` at the end."""
+
+    def with_duration(words: list[str]) -> _Parts:
+        if words[-2:-1] != ["for"]:
+            return read(words)
+        return read(words[:-2]) | {"seconds": float(words[-1].removesuffix("s"))}
+
+    return with_duration
+
+
+def _cut(words: list[str]) -> _Parts:
+    """Read a link, which the same words mend again, or else groups."""
+    parts = _lasting(_groups)(words)
+    group, *others = parts["groups"]
+    if others or len(group) == 1:
+        return parts
+    one, other = group
+    if "seconds" in parts or other >= LINK:
+        return parts | {"groups": [[one], [other]]}
+    return {"subject": one * LINK + other}
+
+
+def _value(word: str) -> Any:
+    """Read a value of Python; any other word is a text."""
+    return literal(word, word, "the action")
+
+
+def _change(words: list[str]) -> _Parts:
+    number, field, value = words
+    return {"subject": _number(number), "field": field, "value": _value(value)}
+
+
+def _cue(words: list[str]) -> _Parts:
+    device, method, *arguments = words
+    return {"subject": _number(device), "method": method, "arguments": [*map(_value, arguments)]}
+
+
+# fmt: off
+SYNTAX = {syntax.word: syntax for syntax in (
+    Syntax("pick", "N", "message N is received next", "pick 5", _subject),
+    Syntax("lose", "N", "lose message N; from now on: lose all, lose Vote from 0 to 1",
+           "lose 5", _lasting(_messages)),
+    Syntax("drop", "N", "the same as lose N", "drop 5", _subject),
+    Syntax("hold", "N", "hold message N back; from now on: hold all, hold Vote to 2 for 0.5",
+           "hold 5", _lasting(_messages)),
+    Syntax("release", "[N]", "let held message N go on, or all of them", "release 5",
+           lambda words: _message(words) if words else {}),
+    Syntax("delay", "N", "message N arrives later", "delay 5", _subject),
+    Syntax("duplicate", "N", "a second copy of message N", "duplicate 5", _subject),
+    Syntax("repeat", "N", "send message N again, however old it is", "repeat 5", _subject),
+    Syntax("change", "N FIELD VALUE", "put a value into message N", "change 5 term 3", _change),
+    Syntax("crash", "D", "device D stops; crash 2 for 0.5: it restarts after 0.5 virtual seconds",
+           "crash 2", _lasting(_subject)),
+    Syntax("restart", "D", "device D begins anew", "restart 2", _subject),
+    Syntax("cut", "A B", "the link of devices A and B is cut, or mended; cut 0 1 | 2: a partition",
+           "cut 0 2", _cut),
+    Syntax("partition", "GROUPS", "no message goes between groups: partition 0 1 | 2 3 4 for 2",
+           "partition 0 1 | 2", _lasting(_groups)),
+    Syntax("isolate", "DEVICES", "cut devices off from all others", "isolate 2", _lasting(_group)),
+    Syntax("heal", "", "end all partitions, and all that lose and hold began", "heal", _nothing),
+    Syntax("cue", "D METHOD [VALUES]", "device D calls a method of its own", "cue 0 submit 'A'",
+           _cue),
+    Syntax("swap", "", "from sync to async, or back", "swap", _nothing),
+)}
+# fmt: on
+
+
+def parse_action(line: str, step: int = 0) -> Action:
+    """Return the action that a typed line asks for after some steps. Raises `UsageError`."""
+    check_digits(line, "the action")
+    word, *words = _WORD.findall(line) or [""]
+    syntax = SYNTAX.get(word.lower())
+    if syntax is None:
+        hint = closest_match(word, SYNTAX)
+        meant = f"did you mean {hint}?" if hint else f"there are {', '.join(SYNTAX)}"
+        raise UsageError(f"there is no action {word!r}; {meant}")
+    try:
+        parts = syntax.read(words)
+    except ValueError:
+        is_number = syntax.takes in ("N", "[N]", "D", "A B")
+        takes = "a number" if is_number else syntax.takes or "no argument"
+        raise UsageError(f"{syntax.word} takes {takes}, as in: {syntax.example}") from None
+    return Action.asked_for(step, syntax.word, **parts)
+
+
+def describe_action(action: Action) -> str:
+    """Return an action in a few words, such as ``crash device 2``."""
+    kind, subject = action.kind, action.subject
+    if kind == "cut":
+        return "link {} – {}".format(*divmod(subject, LINK))
+    if kind == "partition":
+        groups = groups_as_text([[*group] for group in action.groups])
+        words = f"{'partition' if action.groups[1:] else 'isolate'} {groups}"
+    elif kind in ("crash", "restart", "cue"):
+        words = f"{kind} device {subject}"
+    elif subject:
+        words = f"{kind} message {subject}"
+    elif kind in ("lose", "hold"):
+        ends = ((word, getattr(action, name)) for word, name in _ENDS.items())
+        where = "".join(f" {word} device {device}" for word, device in ends if device is not None)
+        words = f"{kind} every {action.message or 'message'}{where}"
+    else:
+        words = kind
+    if kind == "cue":
+        words += f": {action.method}({', '.join(map(repr, action.arguments))})"
+    elif kind == "change":
+        words += f": {action.field} = {action.value!r}"
+    return words if action.seconds is None else f"{words} for {action.seconds:g} s"

@@ -1,0 +1,280 @@
+"""Interventions: carries out the faults and cues of a person, between two steps of a run.
+
+Each has the word and the meaning that it has in a story. A story plans it for the next moment; here
+it happens at once, so that the person sees it, and a message can be hit while it is in transit.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import cached_property, partial
+from heapq import heapify
+from inspect import signature
+from operator import itemgetter
+
+from emulators.base.errors import UsageError
+from emulators.kernel.time_units import ROUND, ticks
+from emulators.network.actions import LINK, Action, sides_of
+from emulators.network.attack import Cue
+from emulators.network.message_parts import parts_of, with_part
+from emulators.simulation.faults import cues
+from emulators.simulation.faults.fault_injector import FaultInjector
+from emulators.simulation.faults.held_messages import HeldMessages
+from emulators.simulation.port import Port
+from emulators.simulation.transport import Transport
+from emulators.trace.events import Envelope, RawEnvelope, RawEvent
+
+
+class Interventions:
+    """Has a method for each kind of action. One that raises `UsageError` has changed nothing.
+
+    `sent` are the events in which messages were sent, copied or changed. `reopen` lets a run go on
+    whose devices had all ended.
+    """
+
+    def __init__(self, run: Transport, sent: list[RawEvent], reopen: Callable[[], object]) -> None:
+        self._run, self._sent, self._reopen = run, sent, reopen
+        self._rules: list[Action] = []
+        self._held: dict[int, tuple[Action, RawEnvelope]] = {}
+
+    # -- messages
+
+    def take(self, serial: int) -> tuple[Port, RawEnvelope]:
+        """Take a message out of the network; if it was held, those behind it go on."""
+        taken = self._run.take_out(serial)
+        if serial in self._held:
+            self._let_go(serial)
+        return taken
+
+    def drop(self, action: Action) -> None:
+        """Lose a message."""
+        _, envelope = self.take(action.subject)
+        self._run.lose(Envelope(*envelope).destination, envelope)
+
+    def duplicate(self, action: Action) -> None:
+        """Put a copy of a message beside it, which arrives when it does."""
+        run = self._run
+        port, place, number = run.locate(action.subject)
+        place.append(run.duplicate(Envelope(*place[number]).destination, place[number]))
+        if not run.in_rounds:
+            heapify(port.inbox)
+
+    def delay(self, action: Action) -> None:
+        """Delay a message by a round, or until after all others in transit."""
+        run = self._run
+        port, envelope = self.take(action.subject)
+        run.observers.emit("delay", Envelope(*envelope).destination, envelope)
+        if not run.in_rounds:
+            latest = max((Envelope(*one).arrives for one in run.in_transit()), default=0)
+            envelope = Envelope(*envelope)._replace(arrives=max(latest, run.scheduler.now) + ROUND)
+        run.timing.put(port, envelope)
+
+    def repeat(self, action: Action) -> None:
+        """Send a copy of a message, however old it is."""
+        known = (Envelope(*subject) for *_, subject in reversed(self._sent))
+        envelope = next((one for one in known if one.serial == action.subject), None)
+        if envelope is None:
+            raise UsageError(f"message {action.subject} has not been sent")
+        self._holding.pass_on(self._run.duplicate(int(envelope.destination), envelope))
+
+    def change(self, action: Action) -> None:
+        """Put a value into a field of a message."""
+        run, serial = self._run, action.subject
+        held = {} if run.fault_injector is None else run.fault_injector.detained
+        place, key = (held, serial) if serial in held else run.locate(serial)[1:]
+        envelope = Envelope(*place[key])
+        paths = {
+            ".".join(str(part).lstrip("_") for part in path): path
+            for path, _ in parts_of(envelope.fields)
+        }
+        path = paths.get(".".join(part.lstrip("_") for part in action.field.split(".")))
+        if path is None:
+            there = ", ".join(name for name in paths if "." not in name) or "none"
+            raise UsageError(f"message {serial} has no field {action.field!r}; it has {there}")
+        fields = with_part(envelope.fields, path, lambda part: action.value)
+        place[key] = envelope._replace(fields=fields)
+        run.observers.emit("corrupt", int(envelope.destination), place[key])
+
+    def lose(self, action: Action) -> None:
+        """Lose the messages of a rule from now on."""
+        self._add_rule(action)
+
+    def hold(self, action: Action) -> None:
+        """Hold a message back, or those of a rule from now on. A FIFO channel keeps its order."""
+        if not action.subject:
+            self._add_rule(action)
+            return
+        run, serial = self._run, action.subject
+        if run.fault_injector is not None and serial in run.fault_injector.detained:
+            raise UsageError(f"message {serial} is held back already")
+        port, place, number = run.locate(serial)
+        sender = Envelope(*place[number]).sender
+        self._end_later(action, partial(self._end, action))
+        self._intercept()
+        behind = (Envelope(*one) for one in (*port.inbox, *port.arriving))
+        later = [one for one in behind if one.sender == sender and one.serial > serial]
+        self._keep(action, self._before_channel(serial))
+        if run.keeps_order(sender, port.index):
+            for envelope in sorted(later, key=itemgetter(1)):
+                self._holding.pass_on(self._before_channel(envelope.serial))
+
+    def release(self, action: Action) -> None:
+        """Let a held message go on; without one, all of them, and hold no further ones."""
+        if action.subject:
+            if action.subject not in self._held:
+                raise UsageError(f"you do not hold message {action.subject} back")
+            self._let_go(action.subject)
+            return
+        holds = [rule for rule in self._rules if rule.kind == "hold"]
+        if not (holds or self._held):
+            raise UsageError("you hold no message back")
+        self._rules = [rule for rule in self._rules if rule not in holds]
+        for serial in [*self._held]:
+            self._let_go(serial)
+
+    @cached_property
+    def _holding(self) -> HeldMessages:
+        return HeldMessages(self._network, self._network.transmit)
+
+    def _intercept(self) -> None:
+        """Let every message that is sent from now on pass the rules and the held messages."""
+        self._network.entrance = self._transmit
+        self._run.connect_ports()
+
+    def _add_rule(self, rule: Action) -> None:
+        for device in (rule.sender, rule.destination):
+            if device is not None:
+                self._port(device)
+        self._end_later(rule, partial(self._end, rule))
+        self._intercept()
+        self._rules.append(rule)
+
+    def _transmit(self, target: Port, raw: RawEnvelope) -> None:
+        envelope = Envelope(*raw)
+        rules = [
+            rule
+            for rule in self._rules
+            if rule.sender in (None, envelope.sender)
+            and rule.destination in (None, target.index)
+            and rule.message in ("", envelope.cls.__name__)
+        ]
+        if any(rule.kind == "lose" for rule in rules):
+            self._network.lose(raw, "on its way")
+        elif rules:
+            self._keep(rules[0], raw)
+        elif self._holding.queues:
+            self._holding.pass_on(raw)
+        else:
+            self._network.transmit(target, raw)
+
+    def _before_channel(self, serial: int) -> RawEnvelope:
+        """Take a message in transit back to where it is sent."""
+        envelope = Envelope(*self._run.take_out(serial)[1])
+        return envelope._replace(arrives=max(envelope.arrives, envelope.sent))  # -1 if picked
+
+    def _keep(self, cause: Action, raw: RawEnvelope) -> None:
+        envelope = Envelope(*raw)
+        self._held[envelope.serial] = cause, raw
+        self._run.observers.emit("delay", int(envelope.destination), raw)
+        self._holding.hold(raw)
+        self._holding.pass_on(raw)
+
+    def _let_go(self, serial: int) -> None:
+        self._holding.release(self._held.pop(serial)[1])
+
+    def _end(self, action: Action) -> None:
+        """End a rule or a hold, and let its messages go on."""
+        self._rules = [rule for rule in self._rules if rule is not action]
+        for serial in [serial for serial, (cause, _) in self._held.items() if cause is action]:
+            self._let_go(serial)
+
+    # -- devices
+
+    def crash(self, action: Action) -> None:
+        """Crash a device. It loses its inbox, and all that is sent to it until it restarts."""
+        port = self._port(action.subject)
+        if port.ended:
+            raise UsageError(f"device {port.index} is not running")
+        if action.seconds is not None:
+            back = self._end_later(action, lambda: self._network.recover(port))
+            self._network.crash(port, lambda: back)
+        elif self._run.third_release:
+            self._run.lifecycle.crash_and_go_on(port)
+        else:
+            self._network.crash(port, None)
+
+    def restart(self, action: Action) -> None:
+        """Restart a device from its beginning. A running one crashes, and loses no message."""
+        port, lifecycle = self._port(action.subject), self._run.lifecycle
+        if not port.ended:
+            lifecycle.crash_and_go_on(port)
+        self._reopen()
+        lifecycle.restart(port)
+
+    def cue(self, action: Action) -> None:
+        """Let a device call a public method of its class, as a task of its own."""
+        run, port, name = self._run, self._port(action.subject), action.method
+        if port.main is None:
+            raise UsageError(f"device {port.index} is down")
+        method = cues.cued_method(port.device, name)
+        if method is None:
+            kind = type(port.device).__name__
+            raise UsageError(f"{name!r} is no public method that {kind} adds to Device")
+        try:
+            signature(method).bind(port.device, *action.arguments)
+        except TypeError as error:
+            raise UsageError(f"{name} cannot be called so: {error}") from None
+        run.timing.person_acted(action.step)
+        cues.give(run, Cue(run.scheduler.now, port.index, name, action.arguments), id)
+
+    # -- the network
+
+    def cut(self, action: Action) -> None:
+        """Cut the link between two devices, or mend it."""
+        one, other = (self._port(index).index for index in divmod(action.subject, LINK))
+        if one == other:
+            raise UsageError(f"device {one} has no link to itself")
+        self._network.switch_link(one, other)
+
+    def partition(self, action: Action) -> None:
+        """Lose all messages between groups of devices; one group is cut off from all others."""
+        named = [self._port(device).index for group in action.groups for device in group]
+        sides = sides_of(action.groups, self._run.ids)
+        if len({*named}) < len(named):
+            raise UsageError("a device stands in one group only")
+        if not (sides and all(sides)):
+            raise UsageError("a partition needs a device on each side")
+        self._end_later(action, lambda: self._network.heal(split))
+        split = self._network.split(sides)
+
+    def heal(self, action: Action) -> None:
+        """End all partitions and all rules about messages, and let the held messages go on."""
+        network = self._run.fault_injector
+        if network is None or not (network.splits or self._rules or self._held):
+            raise UsageError("there is nothing to heal: no partition, no rule, no held message")
+        network.heal_all()
+        self._rules = []
+        for serial in [*self._held]:
+            self._let_go(serial)
+
+    @property
+    def _network(self) -> FaultInjector:
+        return self._run.faulty_network()
+
+    def _port(self, index: int) -> Port:
+        port = self._run.ports.get(index)
+        if port is None:
+            raise UsageError(f"there is no device {index}; there are 0 to {self._run.ids[-1]}")
+        return port
+
+    def _end_later(self, action: Action, end: Callable[[], object]) -> int:
+        """Plan the end of a fault that lasts for some seconds; return its time in ticks."""
+        run = self._run
+        if action.seconds is None:
+            return 0
+        if run.timing.is_scheduled:
+            raise UsageError("a run that a search has found has no clock: end the fault yourself")
+        run.timing.person_acted(action.step)  # from here on, all devices have one clock
+        time = run.scheduler.now + ticks(action.seconds)
+        self._network.at_time(time, end)
+        return time
