@@ -31,7 +31,7 @@ def broken_assumptions(result: Result, rows: Sequence[EventRow]) -> Iterator[str
     kinds = {action.kind for action in config.actions}
     if channel := _overtaken(result, rows):
         yield "messages from device {} to device {} keep their order".format(*channel)
-    if kinds & {"pick", "hold"} or config.plan is not None:
+    if kinds & {"pick", "hold", "pause"} or config.plan is not None:
         bound = model.longest_delay
         if config.declared.in_rounds or bound == 0:
             yield "no message is held back for another"

@@ -15,7 +15,7 @@ Word = bool | int | float | str | None
 """A value that can be put into a message, or given to a device."""
 LINK = 1_000_000
 """The link between devices 2 and 5 is the subject 2 * LINK + 5 of an action."""
-ACTIONS = ("pick", "swap", *OF_ACTION, "isolate", "release", "heal", "cue")
+ACTIONS = ("pick", "swap", *OF_ACTION, "isolate", "release", "resume", "heal", "cue")
 """The faults, what ends them, and the actions that are no fault."""
 _STORED = {*ACTIONS, "deliver"} - {"isolate"}
 """``deliver`` is the ``pick`` of a run that a search has found; ``isolate`` is a ``partition``."""
@@ -25,6 +25,7 @@ _DETAILS = {
     "hold": _RULE,
     "change": ("field", "value"),
     "crash": ("seconds",),
+    "pause": ("seconds",),
     "partition": ("groups", "seconds"),
     "cue": ("method", "arguments"),
 }
@@ -89,7 +90,9 @@ class Action:
 
     @property
     def fault(self) -> str:
-        """The name of the kind of fault that the action causes, or an empty text."""
+        """The fault that an algorithm has to survive in this action, or an empty text."""
+        if self.kind == "pause":  # to the others, the messages of that device are late
+            return "delay"
         if self.kind == "crash" and self.seconds is not None:
             return "restart"
         return OF_ACTION[self.kind].name if self.kind in OF_ACTION else ""

@@ -45,7 +45,7 @@ FAULT_KINDS = {kind.name: kind for kind in (
               ("restart",), ("restart",), ("restart",), "restart"),
     FaultKind("byzantine", "a lie", "lies", "liars",
               ("corrupt",), ("change", "shorten"), ("change",), hits_message=True),
-    FaultKind("pause", "a pause", "pauses", "pauses", ("pause", "resume")),
+    FaultKind("pause", "a pause", "pauses", "pauses", ("pause", "resume"), actions=("pause",)),
 )}
 # fmt: on
 

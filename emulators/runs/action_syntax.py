@@ -96,6 +96,8 @@ def _cut(words: list[str]) -> _Parts:
     group, *others = parts["groups"]
     if others or len(group) == 1:
         return parts
+    if len(group) != 2:
+        raise UsageError("cut takes the two ends of a link, or groups, as in: cut 0 1 | 2")
     one, other = group
     if "seconds" in parts or other >= LINK:
         return parts | {"groups": [[one], [other]]}
@@ -120,26 +122,28 @@ def _cue(words: list[str]) -> _Parts:
 # fmt: off
 SYNTAX = {syntax.word: syntax for syntax in (
     Syntax("pick", "N", "message N is received next", "pick 5", _subject),
-    Syntax("lose", "N", "lose message N; from now on: lose all, lose Vote from 0 to 1",
-           "lose 5", _lasting(_messages)),
+    Syntax("lose", "N or RULE", "lose message N, or from now on those of a rule: all, Vote to 2",
+           "lose from 0 to 1", _lasting(_messages)),
     Syntax("drop", "N", "the same as lose N", "drop 5", _subject),
-    Syntax("hold", "N", "hold message N back; from now on: hold all, hold Vote to 2 for 0.5",
-           "hold 5", _lasting(_messages)),
+    Syntax("hold", "N or RULE", "hold message N back, or from now on those of a rule",
+           "hold all for 0.5", _lasting(_messages)),
     Syntax("release", "[N]", "let held message N go on, or all of them", "release 5",
            lambda words: _message(words) if words else {}),
     Syntax("delay", "N", "message N arrives later", "delay 5", _subject),
     Syntax("duplicate", "N", "a second copy of message N", "duplicate 5", _subject),
     Syntax("repeat", "N", "send message N again, however old it is", "repeat 5", _subject),
     Syntax("change", "N FIELD VALUE", "put a value into message N", "change 5 term 3", _change),
-    Syntax("crash", "D", "device D stops; crash 2 for 0.5: it restarts after 0.5 virtual seconds",
+    Syntax("crash", "D", "device D stops; crash 2 for 0.5: for so many virtual seconds",
            "crash 2", _lasting(_subject)),
     Syntax("restart", "D", "device D begins anew", "restart 2", _subject),
-    Syntax("cut", "A B", "the link of devices A and B is cut, or mended; cut 0 1 | 2: a partition",
+    Syntax("pause", "D", "device D stands still, and loses nothing", "pause 2", _lasting(_subject)),
+    Syntax("resume", "D", "device D goes on after its pause", "resume 2", _subject),
+    Syntax("cut", "A B", "cut the link of devices A and B, or mend it; also: cut GROUPS",
            "cut 0 2", _cut),
-    Syntax("partition", "GROUPS", "no message goes between groups: partition 0 1 | 2 3 4 for 2",
+    Syntax("partition", "GROUPS", "no message goes between groups, such as 0 1 | 2 3 4",
            "partition 0 1 | 2", _lasting(_groups)),
     Syntax("isolate", "DEVICES", "cut devices off from all others", "isolate 2", _lasting(_group)),
-    Syntax("heal", "", "end all partitions, and all that lose and hold began", "heal", _nothing),
+    Syntax("heal", "", "end all partitions and rules; held messages go on", "heal", _nothing),
     Syntax("cue", "D METHOD [VALUES]", "device D calls a method of its own", "cue 0 submit 'A'",
            _cue),
     Syntax("swap", "", "from sync to async, or back", "swap", _nothing),
@@ -173,7 +177,7 @@ def describe_action(action: Action) -> str:
     if kind == "partition":
         groups = groups_as_text([[*group] for group in action.groups])
         words = f"{'partition' if action.groups[1:] else 'isolate'} {groups}"
-    elif kind in ("crash", "restart", "cue"):
+    elif kind in ("crash", "restart", "pause", "resume", "cue"):
         words = f"{kind} device {subject}"
     elif subject:
         words = f"{kind} message {subject}"

@@ -296,7 +296,9 @@ def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
     assert crash is not None
     crash.setEnabled(not {"ended", "crashed", "failed"} & {*view.flags})
     menu.addAction("&Restart", lambda: session.request("act", "restart", index))
-    menu.addAction("&Isolate", lambda: session.request("act_as_typed", f"isolate {index}"))
+    pause = "resume" if "paused" in view.flags else "pause"
+    menu.addAction(pause.title(), lambda: session.request("act", pause, index))
+    menu.addAction("&Isolate", lambda: session.request("act", "isolate", index))
     menu.addAction("&Heal the network", lambda: session.request("act_as_typed", "heal"))
     return menu
 

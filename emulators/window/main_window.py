@@ -220,7 +220,7 @@ class MainWindow(QMainWindow):
         elif kind == "crash" and {"ended", "crashed", "failed"} & {*device.flags}:
             self.session.noted.emit(f"Device {device.index} has {device.condition} already")
         else:
-            self.session.request("act_as_typed", f"{kind} {device.index}")
+            self.session.request("act", kind, device.index)
 
     def ask_action(self) -> None:
         """Ask for an action in words, and carry it out."""

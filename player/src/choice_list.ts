@@ -8,7 +8,7 @@ import { nameOf } from "./run";
 import type { Action } from "./site_messages";
 
 const HEADINGS = ["Messages on their way", "Devices", "Links"];
-const EXAMPLES = ["lose from 0 to 1", "hold all for 0.5", "release", "heal", "crash 2 for 1", "cue 0 submit 7"];
+const EXAMPLES = ["lose from 0 to 1", "hold all for 0.5", "release", "heal", "crash 2 for 1", "pause 1", "resume 1", "cue 0 submit 7"];
 /** So many rows has a part of the list, until somebody asks for more. */
 const ROWS = 30;
 /** From so many devices on, the list can be narrowed to one. */

@@ -158,6 +158,7 @@ class FaultInjector:
     `barriers` tells whether anything but the channels themselves stops messages just now.
     `detained` are the messages that an adversary or a person holds back, by their numbers.
     `entrance` takes the messages that are sent; it is `transmit`, unless a person has set rules.
+    `halted` are the devices that a person has paused.
     """
 
     def __init__(self, simulation: _FaultyRun, network: Network, number_of_devices: int) -> None:
@@ -173,6 +174,7 @@ class FaultInjector:
         self.entrance: Transmit = self.transmit
         self.detained: dict[int, RawEnvelope] = {}
         self.frozen: dict[int, int] = {}
+        self.halted: set[int] = set()
         self.slow: dict[int, float] = {}
         self._paused: list[tuple[int, Pause]] = []
         self._splits: list[Split] = []
@@ -438,7 +440,7 @@ class FaultInjector:
         task = scheduler.task()
         if task is None or task.owner is not port:
             return
-        while simulation.in_rounds and port.index in self.frozen:
+        while (simulation.in_rounds and port.index in self.frozen) or port.index in self.halted:
             simulation.timing.wait(port, task)
         if not simulation.in_rounds:
             while self.frozen.get(port.index, 0) > scheduler.now:
@@ -469,6 +471,19 @@ class FaultInjector:
         self._slow_down(index)
         self.simulation.observers.emit("resume", index)
 
+    def halt(self, index: int) -> None:
+        """Pause a device until `resume`."""
+        self.halted.add(index)
+        self._slow_down(index)
+        self.simulation.observers.emit("pause", index)
+
+    def resume(self, index: int) -> None:
+        """End what `halt` has begun, unless it has ended."""
+        if index in self.halted:
+            self.halted.remove(index)
+            self._slow_down(index)
+            self.simulation.observers.emit("resume", index)
+
     def _slow_down(self, index: int) -> None:
         """Set how slow a device is now, from all its pauses that overlap."""
         pauses = [pause for device, pause in self._paused if device == index]
@@ -476,6 +491,6 @@ class FaultInjector:
         ends = [in_ticks(one.end or 0, in_rounds) for one in pauses if one.factor is None]
         factors = [one.factor for one in pauses if one.factor is not None]
         self.frozen.pop(index, None)
-        if ends:
-            self.frozen[index] = max(ends)
+        if ends or index in self.halted:
+            self.frozen[index] = max(ends, default=0)
         self.slow[index] = max(factors, default=1.0)

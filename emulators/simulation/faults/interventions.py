@@ -20,7 +20,7 @@ from emulators.network.message_parts import parts_of, with_part
 from emulators.simulation.faults import cues
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.faults.held_messages import HeldMessages
-from emulators.simulation.port import Port
+from emulators.simulation.port import ControlledPort, Port
 from emulators.simulation.transport import Transport
 from emulators.trace.events import Envelope, RawEnvelope, RawEvent
 
@@ -210,6 +210,23 @@ class Interventions:
             lifecycle.crash_and_go_on(port)
         self._reopen()
         lifecycle.restart(port)
+
+    def pause(self, action: Action) -> None:
+        """Let a device stand still from its next use of the medium on, as a scenario does."""
+        port, network = self._port(action.subject), self._run.fault_injector
+        if port.ended or (network is not None and port.index in network.halted):
+            raise UsageError(f"device {port.index} is not running")
+        self._end_later(action, lambda: self._network.resume(port.index))
+        assert isinstance(port, ControlledPort)  # as all ports of a run in steps are
+        port.pauses = self._network
+        self._network.halt(port.index)
+
+    def resume(self, action: Action) -> None:
+        """Let a paused device go on."""
+        port, network = self._port(action.subject), self._run.fault_injector
+        if network is None or port.index not in network.halted:
+            raise UsageError(f"you have not paused device {port.index}")
+        network.resume(port.index)
 
     def cue(self, action: Action) -> None:
         """Let a device call a public method of its class, as a task of its own."""

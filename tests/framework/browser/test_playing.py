@@ -120,6 +120,15 @@ def test_a_link_that_is_cut_again_is_mended():
     assert words.startswith("You mended the link between devices 0 and 2. At the end: Finished")
 
 
+def test_a_partition_heals_and_a_held_message_is_released():
+    run = do(f"{PING_PONG} --seed 1")
+    cut, held = act(run, 0, "partition 0 1 | 2"), act(run, 1, "hold", 1)
+    assert said(cut)[1].startswith("You chose “partition 0 1 | 2”. At the end: ")
+    assert said(held)[1].startswith("You held back “ping” from device 0 to device 1. At the end: ")
+    outcomes = [cut, act(cut, 1, "heal"), held, act(held, 3, "release", 1)]
+    assert [said(outcome)[0] for outcome in outcomes] == ["bad", "good", "bad", "good"]
+
+
 def test_an_earlier_action_takes_back_the_later_ones():
     crashed = act(do(f"{PING_PONG} --seed 1"), 3, "crash", 2)
     assert "crash" not in {row.kind for row in story(act(crashed, 2, "pick", 2)).rows}
@@ -131,6 +140,7 @@ def test_what_is_impossible_gets_one_sentence_and_no_run():
         (1, "drop", 7, "message 7 is not in transit"),
         (1, "crash", 7, "there is no device 7; there are 0 to 2"),
         (1, "cut", 1, 1, "there is no link between devices 1 and 1"),
+        (1, "hael", "there is no action 'hael'; did you mean heal?"),
         (99, "restart", 0, "the run is over; go back before you act"),
     ]:
         outcome = act(run, step, *action)

@@ -12,6 +12,7 @@ from emulators.grading.story_runner import StoryRunner
 from emulators.MessageStub import MessageStub
 from emulators.network.actions import ACTIONS, Action
 from emulators.network.fault_kinds import FAULT_KINDS, FAULTS
+from emulators.network.scenario import Network
 from emulators.runs.action_syntax import SYNTAX, parse_action
 from emulators.runs.run import RunConfig, in_steps, open_recording, save_recording
 from emulators.runs.stepper import Stepper
@@ -227,6 +228,26 @@ def test_going_back_undoes_an_action_and_going_on_repeats_it(story, moves):
     calm.close()
 
 
+@pytest.mark.parametrize("kind", [AsyncEmulator, SyncEmulator])
+def test_a_scenario_and_a_person_get_the_same_effect_from_a_pause(kind):
+    trace, network = (
+        Trace(),
+        Network.parse({"pause": [{"device": 1, "from": "1.2s", "to": "2.2s"}]}, ""),
+    )
+    emulator = kind(3, Ticker, seed=1, quiet=True, fifo=True, network=network, observers=[trace])
+    emulator.run()
+    walk = stepped(["pause 1 for 1.5"], kind is SyncEmulator)
+    assert effect(walk.emulator, walk.trace) == effect(emulator, trace)
+    assert (1, 1, 2) in emulator.devices[0].heard
+    walk.close()
+
+
+def test_a_paused_device_goes_on_when_it_is_resumed_also_after_a_swap():
+    walk = stepped(["pause 1", to_second, "swap", "swap", "resume 1"], False)
+    assert len(walk.emulator.devices[1].heard) == 8
+    walk.close()
+
+
 def test_a_person_has_the_word_of_a_story_for_each_fault():
     words = {kind.attacks[0] for kind in FAULT_KINDS.values() if kind.attacks}
     assert {*words, "heal", "release", "cue"} <= {*ACTIONS} == {*SYNTAX}
@@ -277,6 +298,7 @@ def test_a_held_message_that_is_lost_holds_up_no_other():
         ("partition 0 1 | 1 2", "a device stands in one group only"),
         ("isolate 0 1 2 for 1", "a partition needs a device on each side"),
         ("cut 0 1 2", "cut takes"),
+        ("resume 1", "you have not paused device 1"),
         ("heal", "there is nothing to heal"),
         ("cue 0 run", "'run' is no public method that Ticker adds to Device"),
         ("cue 0 note", "note cannot be called so"),
