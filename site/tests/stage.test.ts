@@ -149,6 +149,17 @@ describe("with a program that gets stuck", () => {
       await settled();
     });
 
+  test("a partition is typed, and a button heals it", async () => {
+    await part("#first").click();
+    await part(".typing input").pressSequentially("partition 0 1 | 2");
+    await part(".typing input").press("Enter");
+    await student.page.locator("#verdict", { hasText: "You chose “partition 0 1 | 2”" }).waitFor();
+    await settled();
+    await part('#choices [aria-label="Heal: device 0 – device 2"]').press("Space");
+    await student.page.locator("#verdict", { hasText: "You chose “heal”" }).waitFor();
+    await settled();
+  });
+
   test("Ctrl+Enter in the player checks the program", async () => {
     await part("#next").press("Control+Enter");
     await student.page.waitForSelector("#stop");
