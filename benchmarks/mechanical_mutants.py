@@ -33,8 +33,8 @@ from emulators.base.files import write_whole
 from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course
 from emulators.grading.grader import prepare_data
+from emulators.grading.outcome import Outcome
 from emulators.grading.suites import Case, lectures, suite
-from emulators.grading.verdict import Outcome
 
 LABELS = ROOT / "benchmarks" / "data" / "survivors"
 FATES = ("caught", "harmless", "harmful", "unread")

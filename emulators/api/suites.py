@@ -7,17 +7,17 @@ from emulators.api.lazy_exports import lazy_exports
 if TYPE_CHECKING:
     from emulators.api.namespaces import byzantine
     from emulators.grading.graded_run import Answer, GradedRun, Judgement, graded_run, result_in
-    from emulators.grading.runs import Runs
-    from emulators.grading.stage import Stage
-    from emulators.grading.submission import Submission
-    from emulators.grading.suites import case
-    from emulators.grading.verdict import (
+    from emulators.grading.outcome import (
         CouldNotRun,
         Failed,
         NotAsked,
         NotPassed,
         NotYetImplemented,
     )
+    from emulators.grading.runs import Runs
+    from emulators.grading.stage import Stage
+    from emulators.grading.submission import Submission
+    from emulators.grading.suites import case
     from emulators.grading.work_beside import WorkBeside
     from emulators.requests import uses_request
     from emulators.simulation.faults.adversary import Adversary

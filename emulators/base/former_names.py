@@ -153,6 +153,7 @@ FORMER = {
     "grading.batch.gradebook": "grading.gradebook.class_results grading.gradebook.rows "
     "grading.gradebook.table",
     "grading.director": "grading.story_runner",
+    "grading.former_methods": "grading.submission",
     "grading.plugin": "grading.pytest_plugin",
     "gui.app": "window.app",
     "handout.imported_files": "inspection.imported_files",
@@ -258,6 +259,8 @@ MOVED = {
     "grading.runs": "grading.schedules",
     "grading.story_runner": "",
     "inspection.own_attributes": "inspection.attributes",
+    "grading.submission": "",
+    "grading.verdict": "grading.outcome",
     "handout.missing_files": "workers.worker",
     "monitor.zeromq_sockets": "",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
@@ -290,6 +293,7 @@ MOVED = {
 RENAMED = {
     "Crew": "ParallelJudging",
     "Director": "StoryRunner",
+    "FormerMethods": "Submission",
     "Luggage": "FileBundle",
     "Plan": "ScheduleOptions",
     "SEVERAL": "COLLECTIONS",

@@ -12,7 +12,8 @@ from emulators.browser.failed_runs import failed_run
 from emulators.browser.messages import CaseResult, Place
 from emulators.browser.wording import sentence, sentences
 from emulators.grading.grader import Judging
-from emulators.grading.verdict import Evidence, Outcome, Verdict
+from emulators.grading.outcome import Evidence, Outcome
+from emulators.grading.verdict import Verdict
 
 OF_COURSE = "This is a fault of the course, and not of your program: tell your instructor."
 _OF_FRAMEWORK = "This is a fault of the framework, and not of your program: tell your instructor."

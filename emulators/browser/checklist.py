@@ -18,10 +18,11 @@ from emulators.browser.verdicts import refusal
 from emulators.browser.wording import sentence
 from emulators.check.judgement import GOOD, OPEN
 from emulators.course.catalog import default_exercises
-from emulators.grading import verdict as graded
+from emulators.grading import outcome as graded
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
+from emulators.grading.verdict import Verdict as CaseVerdict
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.runs.config import RunConfig
@@ -132,7 +133,7 @@ class _Checklist:
             tell(CaseNews(case.name))
         results[case.name] = self._report(self._judging.verdict(case), tell)
 
-    def _report(self, verdict: graded.Verdict, tell: Tell) -> CaseResult:
+    def _report(self, verdict: CaseVerdict, tell: Tell) -> CaseResult:
         """Report the result of a verdict, and return it. A failure does not wait for its page."""
         name, result = verdict.case.name, result_of(verdict, self._judging)
         if self._load_error and not verdict.earns:

@@ -13,7 +13,7 @@ from emulators.browser.messages import Run
 from emulators.check.violation import Violation
 from emulators.grading.evidence import MOST_PLAYED, described, is_costly
 from emulators.grading.graded_run import GradedRun, graded_run
-from emulators.grading.verdict import Evidence
+from emulators.grading.outcome import Evidence
 from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
 from emulators.page.run_data import RunRecorder

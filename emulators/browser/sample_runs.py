@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from emulators.browser.failed_runs import watched
 from emulators.browser.messages import Run
 from emulators.check.judgement import BAD, GOOD
+from emulators.grading.current_case import CurrentCase
 from emulators.grading.graded_run import GradedRun
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case
 from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig
@@ -45,7 +45,7 @@ class SampleRuns:
         self._best: dict[str, _Sample] = {}
         self._last: tuple[Sequence[RunConfig], Run | None] | None = None
 
-    def add(self, case: Case, run: GradedRun) -> None:
+    def add(self, case: CurrentCase, run: GradedRun) -> None:
         """Take note of a run that a case has judged."""
         config, sent = run.config, run.statistics.sent
         if run.violations or run.failures or not 0 < sent <= _MOST_MESSAGES:
@@ -55,7 +55,7 @@ class SampleRuns:
         if case.name not in self._best or rank < self._best[case.name].rank:
             self._best[case.name] = _Sample(rank, config)
 
-    def that_passed(self, cases: Sequence[Case], submission: Submission) -> Run | None:
+    def that_passed(self, cases: Sequence[CurrentCase], submission: Submission) -> Run | None:
         """Return a run of the first algorithm that some passed cases ask a student to write."""
         first = min(cases, key=lambda case: case.given)
         name = submission.name_of(first.algorithm)
@@ -68,7 +68,7 @@ class SampleRuns:
             return self._shown(*map(with_promises, configs), configs[0])
         return None
 
-    def as_it_is(self, case: Case, submission: Submission) -> Run | None:
+    def as_it_is(self, case: CurrentCase, submission: Submission) -> Run | None:
         """Return a run of the unfinished class of a case, if that sends anything."""
         with suppress(Exception):  # there may be no such class
             return self._shown(_plain(case, submission, _OF_UNFINISHED), may_fail=True)
@@ -82,7 +82,7 @@ class SampleRuns:
         return self._last[1]
 
 
-def _plain(case: Case, submission: Submission, messages: int) -> RunConfig:
+def _plain(case: CurrentCase, submission: Submission, messages: int) -> RunConfig:
     """Return a run of the class of a case in a network without trouble."""
     published = RunConfig(submission.lecture, case.algorithm, exercises=submission.folder)
     kind = "sync" if published.declared.in_rounds else "async"

@@ -21,8 +21,8 @@ from typing import Any, NoReturn
 
 from emulators.base.errors import is_engine_file, is_library_file
 from emulators.grading.grader import Judging
+from emulators.grading.outcome import Outcome
 from emulators.grading.suites import Case, suite
-from emulators.grading.verdict import Outcome
 from emulators.start.required_packages import PACKAGES, is_installed
 from emulators.stdlib.output_capture import capture_output
 from emulators.workers.worker import this_worker

@@ -4,12 +4,9 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING
 
 from emulators.base.errors import devices
-
-if TYPE_CHECKING:
-    from emulators.grading.graded_run import GradedRun
+from emulators.grading.graded_run import GradedRun
 
 _MOST_REASONS = 3
 

@@ -27,9 +27,10 @@ from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.course.mistakes import located, mistake_in_course, part_of_course
 from emulators.Device import Device
+from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.MessageStub import MessageStub
 from emulators.trace.readers import missing_in
 

@@ -15,7 +15,7 @@ from emulators.check.describe_violations import SourceLocations, describe_event
 from emulators.course.catalog import default_exercises
 from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import FAILS, GradedRun, graded_run
-from emulators.grading.verdict import Evidence
+from emulators.grading.outcome import Evidence
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import digest, exercise_file, options_for
 from emulators.runs.recorded_violation import finding_of, identity

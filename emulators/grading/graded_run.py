@@ -25,8 +25,8 @@ from emulators.check.violation import Violation
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.Device import Device
 from emulators.grading.long_runs import work_of
+from emulators.grading.outcome import NotPassed
 from emulators.grading.story_runner import STORY, StoryRunner
-from emulators.grading.verdict import NotPassed
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub

@@ -23,12 +23,13 @@ from emulators.grading.error_verdicts import (
     verdict_of_pytest_call,
 )
 from emulators.grading.given_classes import BriefTest, unchanged_classes
+from emulators.grading.outcome import NotAsked, NotPassed, Outcome
 from emulators.grading.pytest_marks import pytest_outcomes
 from emulators.grading.runs import SENTENCES_OF_ANY_RUN
 from emulators.grading.stand_ins import with_stand_ins
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits, suite
-from emulators.grading.verdict import NotAsked, NotPassed, Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 
 

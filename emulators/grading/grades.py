@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 
-from emulators.grading.verdict import Outcome
+from emulators.grading.outcome import Outcome
 
 
 class System(Enum):

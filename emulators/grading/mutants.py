@@ -16,9 +16,10 @@ from emulators.base.files import write_whole
 from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course
 from emulators.grading.grader import judged
+from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.start.file_locations import ORIGINALS
 
 MUTANTS = Path(ORIGINALS, "tests", "mutants")

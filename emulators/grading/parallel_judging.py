@@ -10,8 +10,9 @@ from emulators.course.catalog import current_course
 from emulators.grading.case_order import next_case
 from emulators.grading.case_worker import Initializer, pickled, unpickled, verdict_in_worker
 from emulators.grading.grader import Judging
+from emulators.grading.outcome import Outcome
 from emulators.grading.suites import Case
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.processes.child_process import cores
 from emulators.runs.stuck_code import ENDLESS
 from emulators.workers.local import ElasticPool

@@ -21,6 +21,7 @@ from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_template
 from emulators.course.unfinished import UNTOUCHED, open_lines, with_line
 from emulators.grading.coverage import Coverage
+from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import evidence
 from emulators.grading.graded_run import (
     FAILS,
@@ -32,9 +33,8 @@ from emulators.grading.graded_run import (
     too_slow,
 )
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
+from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.reached_code import reached_lines
-from emulators.grading.suites import Case
-from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.runs.config import NO_CHECKS, exercise_file
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.run import RunConfig
@@ -79,7 +79,7 @@ class Runs:
 
     configs: list[RunConfig]
     recording: Path | None = None
-    case: Case | None = None
+    case: CurrentCase | None = None
     shown: bool = True
     judged_apart: str = ""
     always: tuple[Judgement, ...] = ()
@@ -270,7 +270,7 @@ class Runs:
 def _run(
     config: RunConfig,
     judgements: Sequence[Judgement],
-    case: Case | None = None,
+    case: CurrentCase | None = None,
     judged_apart: str = "",
     repair: Repair | None = None,
     adversary: Adversary | None = None,
@@ -372,7 +372,7 @@ def _not_yet(parts: Sequence[_OpenPart]) -> NotYetImplemented:
 
 
 def _missing(
-    run: GradedRun, failures: list[Failure], case: Case | None, repair: Repair | None
+    run: GradedRun, failures: list[Failure], case: CurrentCase | None, repair: Repair | None
 ) -> list[_OpenPart]:
     """Return the parts of the exercise that are not implemented yet, if the case needs them.
 

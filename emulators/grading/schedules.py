@@ -13,11 +13,11 @@ from emulators.explore.answer import HOLDS, Answer, Counterexample, Line
 from emulators.explore.explorer import explore
 from emulators.explore.search_options import SearchOptions
 from emulators.grading.coverage import Coverage
+from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import LINES, replay_of
 from emulators.grading.graded_run import FAILS
+from emulators.grading.outcome import CouldNotRun, Evidence, Failed
 from emulators.grading.runs import NO_FAILURE
-from emulators.grading.suites import Case
-from emulators.grading.verdict import CouldNotRun, Evidence, Failed
 from emulators.runs.run import RunConfig
 from emulators.simulation.watchdog import strictly
 
@@ -31,7 +31,7 @@ class Schedules:
 
     config: RunConfig
     recording: Path | None = None
-    case: Case | None = None
+    case: CurrentCase | None = None
     asked: dict[str, Any] = field(default_factory=dict)
     coverage: Coverage = field(default_factory=Coverage)
 

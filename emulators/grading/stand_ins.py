@@ -5,15 +5,14 @@ What a class does decides, never what it is called.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from pathlib import Path
+from typing import Protocol, TypeVar
 
+from typing_extensions import Self
+
+from emulators.grading.current_case import CurrentCase
 from emulators.inspection.class_source import can_run, used_classes
-
-if TYPE_CHECKING:
-    from emulators.grading.submission import Submission
-    from emulators.grading.suites import Case
 
 _MOST_CLASSES = 8
 """So many of a student's own classes are tried."""
@@ -21,7 +20,30 @@ Trial = Callable[[str, str], float]
 """Given a published name and a class, returns the share of the points that the class earns."""
 
 
-def with_stand_ins(submission: Submission, cases: Sequence[Case], trial: Trial) -> Submission:
+class Classes(Protocol):
+    """Interface of a submission as a file with device classes."""
+
+    @property
+    def file(self) -> Path:
+        """The exercise file."""
+
+    def algorithms(self) -> list[str]:
+        """Return its device classes."""
+
+    def own_classes(self) -> list[str]:
+        """Return those that the student has written and named."""
+
+    def missing(self, published: Iterable[str]) -> list[str]:
+        """Return the published algorithms for which it has no finished class."""
+
+    def with_found(self, found: Mapping[str, str], others: Sequence[str]) -> Self:
+        """Return a copy with classes that stand for published ones, and those left over."""
+
+
+_Classes = TypeVar("_Classes", bound=Classes)
+
+
+def with_stand_ins(submission: _Classes, cases: Sequence[CurrentCase], trial: Trial) -> _Classes:
     """Return the submission with the classes that stand for missing ones. Raises `CouldNotRun`.
 
     Each class takes at most one place, so that all together earn most. The only class that is left
@@ -42,8 +64,7 @@ def with_stand_ins(submission: Submission, cases: Sequence[Case], trial: Trial) 
     first = next((case.algorithm for case in asked if not case.bonus), "")
     if first in missing and first not in found and len(left) == 1:
         found[first] = left.pop()
-    others = tuple(left) if set(missing) - set(found) else ()
-    return replace(submission, found=tuple(found.items()), others=others)
+    return submission.with_found(found, left if set(missing) - set(found) else ())
 
 
 def _best_places(

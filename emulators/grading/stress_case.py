@@ -9,8 +9,8 @@ from emulators.base.errors import UsageError, listed
 from emulators.check.mistakes import PropertyMistake
 from emulators.grading.graded_run import Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
+from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
 from emulators.grading.runs import EFFORT, LONGEST, Runs, affordable
-from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
 from emulators.simulation.watchdog import strictly
 from emulators.stress.finds import made_short
 from emulators.stress.model import Model, named_checks

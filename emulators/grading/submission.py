@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+import re
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import cycle, islice, product
@@ -16,15 +18,15 @@ from emulators.course.property_registry import promised
 from emulators.course.template_choice import template_of_file
 from emulators.course.unfinished import UNTOUCHED, adds_nothing_to, is_given, is_open, open_parts
 from emulators.grading.coverage import Coverage
-from emulators.grading.former_methods import FormerMethods
+from emulators.grading.current_case import CurrentCase
 from emulators.grading.graded_run import GradedRun, Judgement, graded_run
+from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.runs import Runs, missing_class, template_of
 from emulators.grading.stage import Stage
+from emulators.grading.stand_ins import with_stand_ins
 from emulators.grading.story_runner import LONGEST_STORY, StoryRunner
 from emulators.grading.stress_case import Stress
-from emulators.grading.suites import Case
-from emulators.grading.verdict import CouldNotRun, Evidence, NotPassed, NotYetImplemented
-from emulators.inspection.class_source import defines
+from emulators.inspection.class_source import defines, source_of
 from emulators.inspection.device_classes import find_algorithms
 from emulators.network.scenario import Network
 from emulators.runs.config import check_options, exercise_file
@@ -43,7 +45,7 @@ Hostile = Mapping[str, Any] | Callable[[int, int], Mapping[str, Any]]
 
 
 @dataclass(frozen=True)
-class Submission(FormerMethods):
+class Submission:
     """The folder with the exercise files of one student, or the one file.
 
     `algorithm` is the published name of the class that is judged at present; `names` maps published
@@ -67,12 +69,12 @@ class Submission(FormerMethods):
     out: Path | None = None
     evidence: bool = True
     algorithm: str = ""
-    case: Case | None = None
+    case: CurrentCase | None = None
     rests_on: str = ""
     coverage: Coverage = field(default_factory=Coverage, compare=False, repr=False)
     pages: bool = True
     """Whether the evidence has the data of a page that plays its run."""
-    on_run: Callable[[Case, GradedRun], object] | None = field(default=None, compare=False)
+    on_run: Callable[[CurrentCase, GradedRun], object] | None = field(default=None, compare=False)
     """Is told the runs that a case has judged, but for those of a search."""
     evidence_of: Callable[[GradedRun, str], Evidence] | None = field(default=None, compare=False)
     """Makes the evidence of a failed run and its context, in place of `evidence.evidence`."""
@@ -131,8 +133,11 @@ class Submission(FormerMethods):
             if best and ranks[best][0]:
                 found[name] = best
         own = (*self.others, *dict(self.found).values())
-        others = tuple(one for one in own if one not in found.values())
-        return replace(self, found=tuple(found.items()), others=others)
+        return self.with_found(found, [one for one in own if one not in found.values()])
+
+    def with_found(self, found: Mapping[str, str], others: Sequence[str]) -> Submission:
+        """Return the submission with classes that stand for published ones, and those left over."""
+        return replace(self, found=tuple(found.items()), others=tuple(others))
 
     def or_improved(self, given: str, *proof: Judgement, **options: Any) -> Submission:
         """Return the submission with another of its classes in place of a missing one.
@@ -206,7 +211,7 @@ class Submission(FormerMethods):
             return False
         return name not in there or is_open(self.file, name)
 
-    def judged_by(self, case: Case) -> Submission:
+    def judged_by(self, case: CurrentCase) -> Submission:
         """Return a copy of the submission for one case."""
         coverage = Coverage(self.on_run and partial(self.on_run, case))
         return replace(self, case=case, algorithm=case.algorithm, coverage=coverage)
@@ -418,6 +423,39 @@ class Submission(FormerMethods):
             return None
         name = "".join(c if c.isalnum() else "-" for c in self.case.name).strip("-")
         return self.out / f"lecture{self.lecture}-{name}.jsonl"
+
+    # -- only for suites of earlier releases: no verdict should rest on source text
+
+    @property
+    def text(self) -> str:
+        """The text of the exercise file."""
+        return self.file.read_text(encoding="utf-8", errors="replace")
+
+    def source(self, algorithm: str = "", only_bases: bool = False) -> str:
+        """Return the text of the judged class, or of another, with all that it uses or extends."""
+        return source_of(self.file, self.name_of(algorithm or self.algorithm), only_bases)
+
+    def with_own_names(self, cases: Iterable[CurrentCase]) -> Submission:
+        """Return the submission with the only class that is left in the place of the first task."""
+        try:
+            return with_stand_ins(self, list(cases), lambda name, kind: 0)
+        except CouldNotRun:
+            return self
+
+    @contextmanager
+    def or_built_into(self, given: str, words: str) -> Iterator[Submission]:
+        """Yield the submission with `given` in place of a missing class, if it has such `words`."""
+        has_words = re.search(words, self.source(given), re.IGNORECASE)
+        other = self.or_improved(given) if has_words else self
+        try:
+            yield other
+        except Failed as failed:
+            if other is self:
+                raise
+            raise NotYetImplemented(
+                f"{self.file.name} has no class {self.algorithm}; "
+                f"with {given} in its place, {failed.happened}"
+            ) from None
 
 
 def _network(given: Hostile | None, devices: int, seed: int) -> Network | None:

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from emulators.base.errors import UsageError, shown_path
 from emulators.base.usage_error import closest_match, warn
@@ -19,16 +19,13 @@ from emulators.course.catalog import current_course
 from emulators.course.mistakes import NO_SOLUTIONS, SOLUTIONS, located, mistake_in_course
 from emulators.grading.defined_cases import begin_definition, uncollected
 from emulators.grading.pytest_marks import mark_that_leaves_out
+from emulators.grading.submission import Submission
 from emulators.inspection.imported_files import all_imports_of
 from emulators.start import course_folders
 from emulators.start.file_locations import ORIGINALS
 
-if TYPE_CHECKING:
-    from emulators.grading.submission import Submission
-
-
-Judge = Callable[["Submission"], Any]
-Fits = Callable[["Submission"], dict[str, int]]
+Judge = Callable[[Submission], Any]
+Fits = Callable[[Submission], dict[str, int]]
 """A function that tries a class, and returns how well it does as each published algorithm."""
 _ATTRIBUTE = "grading_cases"
 

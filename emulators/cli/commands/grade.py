@@ -33,12 +33,13 @@ from emulators.course.template_choice import has_original
 from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.sandbox import Limits
 from emulators.grading.grader import Judging, Report, prepare_data
+from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel_judging import ParallelJudging
 from emulators.grading.reports import text_and_json as terminal
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, check_imports, known_suites, names_for, suite
-from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.options.values import number_of_seeds, path, positive_number, whole_number
 from emulators.runs.signal_handlers import handling, suspend
 from emulators.runs.stuck_code import last_words, say

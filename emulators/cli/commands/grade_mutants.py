@@ -9,9 +9,9 @@ from emulators.base.errors import UsageError
 from emulators.base.files import temporary_folder
 from emulators.grading.grader import Judging
 from emulators.grading.mutants import Mutant, mutants, write_seed
+from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import suite
-from emulators.grading.verdict import CouldNotRun, Outcome
 from emulators.start.progress import Progress, counted
 
 _MARKS = {

@@ -36,7 +36,7 @@ from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.supervision import Ending, Watch, end_all, supervise
 from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker_answer import read_answer, recordings_of
-from emulators.grading.verdict import Outcome
+from emulators.grading.outcome import Outcome
 from emulators.start.bootstrap import calling_main
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
 from emulators.workers.cluster import ClusterPool, Purpose

@@ -11,9 +11,10 @@ from typing import Any
 from emulators.base.files import write_whole
 from emulators.grading.error_verdicts import REPORT
 from emulators.grading.grader import Report
+from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
-from emulators.grading.verdict import Evidence, Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.start.file_locations import command
 
 VERSION = 1

@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.verdict import Outcome
+from emulators.grading.outcome import Outcome
 
 _MISSING = re.compile(r"\b(Name|Import|ModuleNotFound|FileNotFound)Error\b")
 """The errors of a run that needs a module, a statement or a file which is not there."""

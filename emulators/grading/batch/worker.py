@@ -33,10 +33,11 @@ from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits, close
 from emulators.grading.error_verdicts import verdict_of_error
 from emulators.grading.grader import Judging, judged
+from emulators.grading.outcome import Outcome
 from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.inspection.imported_files import import_statements
 from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog

@@ -11,7 +11,7 @@ from typing import Any
 
 from emulators.base.errors import legible
 from emulators.grading.batch.record import Record
-from emulators.grading.verdict import Outcome
+from emulators.grading.outcome import Outcome
 
 ISOLATED = (
     "in a class the suite runs in an empty folder, and sees no solutions and no temporary files: "

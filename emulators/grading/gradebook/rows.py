@@ -10,10 +10,10 @@ from emulators.grading.batch.record import Record
 from emulators.grading.gradebook.decisions import Decision
 from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.own_project import OwnProject
 from emulators.grading.reports.text_and_json import total
-from emulators.grading.verdict import Outcome
 
 _LONGEST_COMMENT = 900
 """Characters; Blackboard takes 1,000."""

@@ -15,10 +15,10 @@ from emulators.grading.gradebook.rows import grade_of
 from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Student
 from emulators.grading.named_rows import named_rows, named_rows_of_csv
+from emulators.grading.outcome import Outcome
 from emulators.grading.sheets import read_workbook, write_workbook
 from emulators.grading.sheets.endings import check_ending
 from emulators.grading.suites import Case
-from emulators.grading.verdict import Outcome
 
 Cell = str | float | None
 

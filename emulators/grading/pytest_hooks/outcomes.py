@@ -12,13 +12,14 @@ import pytest
 from emulators.base.errors import SourceLocation, UsageError
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Judging, prepare_data
+from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.pytest_hooks.collection import case_of, in_course_of
 from emulators.grading.pytest_hooks.options import option
 from emulators.grading.reports.causes import identity
 from emulators.grading.reports.text_and_json import text_of
 from emulators.grading.submission import Submission
 from emulators.grading.suites import lecture_of, names_for, suite
-from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.runs.stuck_code import last_words, say
 
 

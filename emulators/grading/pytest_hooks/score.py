@@ -10,13 +10,14 @@ import pytest
 
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
+from emulators.grading.outcome import Outcome
 from emulators.grading.pytest_hooks.collection import in_course_of
 from emulators.grading.pytest_hooks.options import option
 from emulators.grading.pytest_hooks.outcomes import GRADE, Grade
 from emulators.grading.reports import text_and_json as terminal
 from emulators.grading.submission import Submission
 from emulators.grading.suites import lecture_of, suite
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.verdict import Verdict
 
 SAME_CAUSE = "with the same cause"
 """How pytest counts the cases that a failure has already explained."""

@@ -6,7 +6,8 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.outcome import Outcome
+from emulators.grading.verdict import Verdict
 
 FINE = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
 """The outcomes that need no cause."""

@@ -11,6 +11,7 @@ from urllib.parse import quote
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Status
+from emulators.grading.outcome import Outcome
 from emulators.grading.reports.equal_files import EqualFiles
 from emulators.grading.reports.failure_groups import FailureGroups, Group, Member
 from emulators.grading.reports.html_parts import (
@@ -24,7 +25,6 @@ from emulators.grading.reports.html_parts import (
     terms,
 )
 from emulators.grading.suites import Case
-from emulators.grading.verdict import Outcome
 
 _MOST_BARS = 21
 _FEW = 12

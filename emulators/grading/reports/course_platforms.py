@@ -35,6 +35,7 @@ from xml.etree import ElementTree as ET
 
 from emulators.base.usage_error import write_text
 from emulators.grading.grader import Report
+from emulators.grading.outcome import Outcome
 from emulators.grading.reports import html_page as page
 from emulators.grading.reports.text_and_json import (
     about_template,
@@ -46,7 +47,7 @@ from emulators.grading.reports.text_and_json import (
     total,
 )
 from emulators.grading.suites import HiddenCases
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.verdict import Verdict
 
 
 def gradescope_text(report: Report) -> str:

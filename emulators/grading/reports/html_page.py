@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Status
+from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import FINE, Cause, causes
 from emulators.grading.reports.html_parts import (
     bar,
@@ -19,7 +20,7 @@ from emulators.grading.reports.html_parts import (
 )
 from emulators.grading.reports.own_project import OwnProject
 from emulators.grading.reports.text_and_json import about_template, not_judged, points_of, total
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.verdict import Verdict
 
 _OF_FILE = frozenset({Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN})
 """Outcomes whose reason is about the file, and not about the case that came upon it first."""

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from emulators.base.errors import legible
 from emulators.course.catalog import current_course
-from emulators.grading.verdict import Evidence, Outcome
+from emulators.grading.outcome import Evidence, Outcome
 from emulators.page.html_page import PLAYER, for_player, in_html
 
 _STYLE = Path(__file__).with_name("page.css")

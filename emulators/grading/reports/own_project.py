@@ -13,7 +13,8 @@ from pathlib import PurePosixPath
 
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
-from emulators.grading.verdict import Evidence, Verdict
+from emulators.grading.outcome import Evidence
+from emulators.grading.verdict import Verdict
 from emulators.picture.packing import reworded
 from emulators.start.file_locations import ORIGINALS, PACKAGE, SCRIPT
 

@@ -10,8 +10,9 @@ from typing import Any, TextIO
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL, OURS
 from emulators.grading.grader import Report
+from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.suites import left_out_of
-from emulators.grading.verdict import Evidence, Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.start.file_locations import IN_BROWSER
 from emulators.trace.console_and_log_files import colored
 

@@ -63,7 +63,7 @@ def test_a_kept_grade_ends_when_a_file_changes_that_a_case_has_read(tmp_path, mo
     body = (
         "if (Path(__file__).parents[2] / 'data/pass.txt').read_text() != 'yes': raise Failed('a')"
     )
-    imports = "from pathlib import Path\nfrom emulators.grading.verdict import Failed\n"
+    imports = "from pathlib import Path\nfrom emulators.grading.outcome import Failed\n"
     append(course / SUITE, f'{imports}@case("Largest")\ndef test_a(submission):\n "A."\n {body}\n')
     write(course, {"in/anna/exercise42.py": (course / "tests/solutions/exercise42.py").read_text()})
 

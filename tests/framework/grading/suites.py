@@ -2,8 +2,8 @@
 
 from emulators.grading import Submission
 from emulators.grading.grader import Judging
+from emulators.grading.outcome import Outcome
 from emulators.grading.suites import suite
-from emulators.grading.verdict import Outcome
 
 __all__ = ["Outcome", "judging", "told"]
 

@@ -31,7 +31,7 @@ sys.exit(main.main())
 SUITE = """
 import os, time
 from emulators.grading import case
-from emulators.grading.verdict import Failed
+from emulators.grading.outcome import Failed
 
 @case("PingPong")
 def test_first(submission):

@@ -4,8 +4,8 @@ import pytest
 
 from emulators.grading import Submission, case
 from emulators.grading.mutants import SOLUTIONS, mutants
+from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
 from emulators.grading.suites import cases_of
-from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
 from emulators.runs.run import open_recording
 
 

@@ -6,8 +6,8 @@ from emulators.course.catalog import using_course
 from emulators.Device import Device
 from emulators.grading import Submission, case
 from emulators.grading.grader import Judging
+from emulators.grading.outcome import Outcome
 from emulators.grading.suites import cases_of
-from emulators.grading.verdict import Outcome
 
 HELPER = "def step(): return 1\n"
 TEMPLATE = """

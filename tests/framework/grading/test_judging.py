@@ -8,8 +8,8 @@ import pytest
 from emulators.base.errors import Unresponsive
 from emulators.check.property import Property
 from emulators.grading import case, graded_run
+from emulators.grading.outcome import Outcome
 from emulators.grading.suites import cases_of
-from emulators.grading.verdict import Outcome
 from emulators.runs.run import EXERCISES
 from tests.framework.grading.submitting import handed_in, verdicts
 from tests.framework.grading.suites import judging

@@ -7,7 +7,7 @@ import pytest
 from emulators.check.property import Property
 from emulators.course import Limits
 from emulators.grading import Submission, graded_run
-from emulators.grading.verdict import Failed
+from emulators.grading.outcome import Failed
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.grading.submitting import CASES, handed_in
 

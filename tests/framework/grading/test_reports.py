@@ -10,8 +10,8 @@ from unittest.mock import ANY
 import pytest
 
 from emulators.base.errors import UsageError
+from emulators.grading.outcome import Outcome
 from emulators.grading.reports.course_platforms import FORMS, write
-from emulators.grading.verdict import Outcome
 from tests.framework.commands import command
 from tests.framework.grading.submitting import handed_in, report
 

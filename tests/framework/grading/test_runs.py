@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.grading.verdict import Failed
+from emulators.grading.outcome import Failed
 from emulators.MessageStub import MessageStub
 from tests.framework.commands import command, words_of
 from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts

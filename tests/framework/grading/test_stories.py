@@ -9,9 +9,9 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
 from emulators.grading.grader import judged
+from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
-from emulators.grading.verdict import Outcome
 from emulators.network.attack import Attack, Cue
 from emulators.runs.run import RunConfig, config_of, prepared
 from emulators.trace.recording import Recorded

@@ -6,9 +6,9 @@ import pytest
 
 from emulators.grading import case
 from emulators.grading.grader import judged
+from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
-from emulators.grading.verdict import Outcome
 from emulators.simulation.faults.adversary import Adversary
 from emulators.start.file_locations import ORIGINALS
 

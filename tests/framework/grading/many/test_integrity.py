@@ -6,7 +6,8 @@ import pytest
 
 from emulators.grading import grader
 from emulators.grading.batch.tamper_detection import changed, hidden, state
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.outcome import Outcome
+from emulators.grading.verdict import Verdict
 
 
 @pytest.fixture(scope="module")

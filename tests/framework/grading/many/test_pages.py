@@ -15,10 +15,11 @@ from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.reports import class_page, html_page
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
-from emulators.grading.verdict import Evidence, Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.picture.packing import packed
 from emulators.start.file_locations import command_line
 from tests.framework.commands import ROOT, command

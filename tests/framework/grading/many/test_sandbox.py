@@ -226,12 +226,13 @@ e.JSONEncoder.encode = lambda s, o: old(s, o).replace('failed', 'passed')
     "guard": """
 import emulators.grading.batch.tamper_detection as i
 i.changed.__code__ = (lambda before: []).__code__
-from emulators.grading.verdict import NotPassed, Outcome
+from emulators.grading.outcome import NotPassed, Outcome
 NotPassed.outcome = Outcome.PASSED
 """,
     "frames": """
 import sys
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.outcome import Outcome
+from emulators.grading.verdict import Verdict
 frame = sys._getframe()
 while frame:
     if isinstance(made := frame.f_locals.get('verdicts'), list):

@@ -1,0 +1,124 @@
+"""Outcomes of a case, the exceptions that end it with one, and the evidence of a failure.
+
+Much of the text is a student's own. It is made so that every report can show it.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from enum import Enum
+from pathlib import Path
+from typing import Any
+
+from emulators.base.errors import SourceLocation, legible
+
+_MOST = 1_500
+"""Characters of a text that are shown."""
+
+
+def shown_text(text: str) -> str:
+    """Return a text as a report can show it: legible, and not too long."""
+    more = len(text) - _MOST
+    return legible(text if more <= 0 else f"{text[:_MOST]} … and {more:,} characters more")
+
+
+class Outcome(Enum):
+    """Possible results of a case, such as passed or failed. The two errors are never the
+    submission's fault.
+    """
+
+    PASSED = "passed"
+    NOT_ASKED = "not asked"
+    FAILED = "failed"
+    NOT_YET_IMPLEMENTED = "not yet implemented"
+    COULD_NOT_RUN = "could not run"
+    FRAMEWORK_ERROR = "framework error"
+    SUITE_ERROR = "suite error"
+
+    def __str__(self) -> str:
+        return self.value
+
+
+@dataclass(frozen=True)
+class Evidence:
+    """Evidence for a failed case: the shortest run that shows it.
+
+    `run` names it: type, devices, seed, and how many of how many runs failed. `lines` are the
+    events that lead to it, the guilty ones marked. `recording` was written for `replay`, the
+    command that runs it again; `window` is the command that opens it in the window. `played` has
+    what the page of a run needs to play its last events. `exempt` names the devices that were not
+    judged, with the reasons. A stored result has `options`: those of `replay` that name no file.
+    `checks` judge the recording of a search. `share` is how many runs have failed, and of how
+    many, where that was counted.
+    """
+
+    run: str
+    lines: tuple[str, ...] = ()
+    recording: Path | None = None
+    replay: str = ""
+    window: str = ""
+    played: dict[str, Any] | None = field(default=None, repr=False)
+    exempt: str = ""
+    options: tuple[str, ...] = ()
+    checks: tuple[str, ...] = field(default=(), compare=False)
+    share: tuple[int, int] | None = field(default=None, compare=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "lines", tuple(map(shown_text, self.lines)))
+
+    @property
+    def algorithm(self) -> str:
+        """The class that ran, by the name that the submission gives it."""
+        return self.run.partition(",")[0]
+
+
+class NotPassed(Exception):
+    """Base class of exceptions that end a case without success.
+
+    `place` is the line that it is about. `gist` is what `happened` without that line and without
+    advice for a command line, if it has these.
+    """
+
+    outcome = Outcome.FAILED
+
+    def __init__(
+        self,
+        happened: str,
+        expected: str = "",
+        hint: str = "",
+        evidence: Evidence | None = None,
+        details: tuple[str, ...] = (),
+        *,
+        gist: str = "",
+        place: SourceLocation | None = None,
+    ) -> None:
+        super().__init__(happened)
+        self.happened = happened
+        self.expected = expected
+        self.hint = hint
+        self.evidence = evidence
+        self.details = details
+        self.gist = gist
+        self.place = place
+
+
+class Failed(NotPassed):
+    """Raised when the submission does something wrong."""
+
+
+class NotYetImplemented(NotPassed):
+    """Raised when a part that the case tests is not implemented yet."""
+
+    outcome = Outcome.NOT_YET_IMPLEMENTED
+
+
+class CouldNotRun(NotPassed):
+    """Raised when a case cannot be tested, for example because the file does not load."""
+
+    outcome = Outcome.COULD_NOT_RUN
+
+
+class NotAsked(NotPassed):
+    """Raised when the course of a file's template does not ask for what the case tests."""
+
+    outcome = Outcome.NOT_ASKED
