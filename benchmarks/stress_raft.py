@@ -17,7 +17,7 @@ from benchmarks.measuring import report
 from emulators.base.input_limits import read_toml
 from emulators.course.declaration import NO_LECTURE
 from emulators.runs.config import RunConfig
-from emulators.stress.finds import made_short
+from emulators.stress.finds import shrink_find
 from emulators.stress.model import Model, models_of
 from emulators.stress.search import stress
 from emulators.stress.series import Attacker
@@ -40,7 +40,7 @@ def raft_models(folder: Path, old: str = "", new: str = "") -> list[Model]:
 
 
 def _row(name: str, mistake: dict[str, str], seeds: range) -> list[str]:
-    searching, shortening, runs, before, after = 0.0, 0.0, 0, [], []
+    searching, shrinking, runs, before, after = 0.0, 0.0, 0, [], []
     with tempfile.TemporaryDirectory() as folder:
         models = raft_models(Path(folder), **mistake)
         for seed in seeds:
@@ -48,8 +48,8 @@ def _row(name: str, mistake: dict[str, str], seeds: range) -> list[str]:
             answer = stress(models, seed=seed, runs=MOST_RUNS, effort=0)
             searching, runs = searching + time.process_time() - began, runs + answer.tally.runs
             began = time.process_time()
-            if find := answer.found and made_short(answer.found, Attacker(models)):
-                shortening += time.process_time() - began
+            if find := answer.found and shrink_find(answer.found, Attacker(models)):
+                shrinking += time.process_time() - began
                 before.append(find.before.messages)
                 after.append(find.run.size.messages)
     if not after:
@@ -61,7 +61,7 @@ def _row(name: str, mistake: dict[str, str], seeds: range) -> list[str]:
         f"{searching / len(after):.1f} s",
         f"{mean(before):.0f}",
         f"{min(after)} to {max(after)}",
-        f"{shortening / len(after):.0f} s",
+        f"{shrinking / len(after):.0f} s",
     ]
 
 

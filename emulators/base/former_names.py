@@ -278,6 +278,9 @@ MOVED = {
     "stdlib.loader": "stdlib.built_ins stdlib.output_capture",
     "stdlib.threads": "stdlib.synchronization",
     "stdlib.time_and_random_numbers": "",
+    "stress.finds": "",
+    "stress.shrink": "",
+    "stress.timed_adversary": "",
     "todo": "course.unfinished inspection.class_source inspection.fingerprints",
     "trace.copies": "inspection.attributes",
     "trace.events": "trace.copies",
@@ -319,6 +322,10 @@ RENAMED = {
     "time": "_Time.time",
     "time_ns": "_Time.time_ns",
     "Sequel": "Continuation",
+    "Shortener": "Shrinker",
+    "Storm": "TimedAdversary",
+    "made_short": "shrink_find",
+    "shorten": "shrink_run",
     "zmq_module": "import_zmq",
 }
 """By former name of a function, class or constant: its name today, for the modules above."""

@@ -39,12 +39,12 @@ from emulators.runs.config import NO_CHECKS, exercise_file
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.run import RunConfig
 from emulators.simulation.faults.adversary import Adversary
-from emulators.stress.finds import GoOn, shorten
+from emulators.stress.finds import GoOn, shrink_run
 
 EFFORT = 8_000
-"""What it may cost to make the evidence of a case short, in steps of the scheduler: a second."""
+"""What it may cost to shrink the evidence of a case, in steps of the scheduler: a second."""
 LONGEST = 3_000
-"""Messages of a run that is still made short: that repeats it many times."""
+"""Messages of a run that is still shrunk: that repeats it many times."""
 _SPARE = 100
 """Messages that a variant may have beyond twice those of the run: it might flood."""
 _VARIED = 20_000
@@ -161,7 +161,7 @@ class Runs:
         if violation is not None:
             run.violations.insert(0, violation)
         elif shortens and self.shown and not self.repair:
-            run, how = self._shortened(run)
+            run, how = self._shrunk(run)
             context += how
         guilty = run.violations[0]
         is_of_case = self.case and guilty.sentence not in SENTENCES_OF_ANY_RUN
@@ -185,7 +185,7 @@ class Runs:
             place=error.place if error else None,
         )
 
-    def _shortened(self, run: GradedRun) -> tuple[GradedRun, str]:
+    def _shrunk(self, run: GradedRun) -> tuple[GradedRun, str]:
         """Return a short run that fails as another one does, and in words what was done.
 
         Only a promise, or a failure, means the same in another scenario than that of the case.
@@ -203,7 +203,7 @@ class Runs:
         until = None if run.violations[0].at_end else run.length
         messages = sum(event.kind == "send" for event in islice(run.trace, until))
         with contextlib.suppress(UsageError, NotPassed, CannotTell):
-            find = shorten(bounded, EFFORT, affordable(messages))
+            find = shrink_run(bounded, EFFORT, affordable(messages))
             if find is not None and find.shortening:  # perhaps only because of that bound
                 unbounded = replace(find.run.config, checks=(), max_messages=config.max_messages)
                 short = self.one(unbounded, checks)

@@ -12,10 +12,10 @@ from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
 from emulators.grading.runs import EFFORT, LONGEST, Runs, affordable
 from emulators.simulation.watchdog import strictly
-from emulators.stress.finds import made_short
+from emulators.stress.finds import shrink_find
 from emulators.stress.model import Model, named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
-from emulators.stress.shrink import FailingRun, Shortener, only
+from emulators.stress.shrink import FailingRun, Shrinker, only
 from emulators.stress.trial import Flaw
 
 SEED = 0
@@ -47,7 +47,7 @@ class Stress:
                 if len(names) == len(judgements):
                     self._search(checks, each)
                 else:
-                    self._storms(judgements, each)
+                    self._timed_runs(judgements, each)
         except PropertyMistake:
             raise
         except UsageError as error:
@@ -58,13 +58,13 @@ class Stress:
             replace(model, config=replace(model.config, checks=checks)) for model in self.models
         ]
 
-    def _storms(self, judgements: Sequence[Judgement], each: bool) -> None:
+    def _timed_runs(self, judgements: Sequence[Judgement], each: bool) -> None:
         models = self._judged_by(())
-        makers = Attacker(models).storms(Series(models, SEED, self.first, self.runs))
+        makers = Attacker(models).timed_adversaries(Series(models, SEED, self.first, self.runs))
         made = [(make().config, make) for make in makers]
-        storms = {config.seed: make for config, make in made}
+        by_seed = {config.seed: make for config, make in made}
         configs = sorted((config for config, _ in made), key=lambda run: run.devices)
-        runs = replace(self.plain, configs=configs, adversary=lambda config: storms[config.seed]())
+        runs = replace(self.plain, configs=configs, adversary=lambda config: by_seed[config.seed]())
         runs.satisfy(*judgements, each=each)
         self.plain.coverage.note(f"{len(configs)} of the runs {self._against()}")
 
@@ -135,10 +135,12 @@ class Stress:
         return self.plain.blame(run, context, violation, shortens=False, share=(1, found.number))
 
     def _repeated(self, found: Found, messages: int, attacker: Attacker) -> tuple[FailingRun, str]:
-        """Return a run that was found, made short if it is shown, and in words what was done."""
-        if self.plain.shown and (find := made_short(found, attacker, EFFORT, affordable(messages))):
+        """Return a run that was found, shrunk if it is shown, and in words what was done."""
+        if self.plain.shown and (
+            find := shrink_find(found, attacker, EFFORT, affordable(messages))
+        ):
             return find.run, find.shortening
-        failing = Shortener(found.model, attacker.program).measured(found.config)
+        failing = Shrinker(found.model, attacker.program).measured(found.config)
         if failing is None:
             raise CouldNotRun(
                 "a run fails, but not when it is repeated: is the program deterministic?"

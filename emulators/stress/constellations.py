@@ -1,4 +1,4 @@
-"""Constellations: how the lists of some devices stand to each other, whatever is in them.
+"""Constellations: how devices' lists compare, whatever is in them.
 
 Devices that are to agree on a sequence keep it in a list. The mistakes that take longest to find
 need lists that contradict each other, so walks go on from the constellations with most discord.
@@ -16,7 +16,7 @@ from emulators.stress.novelty import are_equal
 
 
 class Standing(NamedTuple):
-    """How a list stands to those of the same name at other devices.
+    """How a list compares with those of the same name at other devices.
 
     It `has_lost` if it has been longer. Of those that contradict it, `newer` end in an item that
     came up later than its own last one, and `outdated` in an earlier one, although they are longer.
@@ -31,7 +31,7 @@ class Standing(NamedTuple):
 
     @property
     def discord(self) -> int:
-        """How much is amiss, from 0 to 4."""
+        """How much it conflicts with them, from 0 to 4."""
         if not self.outdated:
             return int(self.newer > 0)
         return 4 if self.has_lost else 1 + self.outdated
@@ -44,7 +44,7 @@ class Constellation(frozenset[Standing]):
 
     @property
     def discord(self) -> int:
-        """That of the list with the most."""
+        """The greatest discord of its lists."""
         return max((standing.discord for standing in self), default=0)
 
 
@@ -55,7 +55,7 @@ class ListHistory:
         self._longest: dict[tuple[int, str], int] = defaultdict(int)
         self._last: dict[tuple[int, str], list[Any]] = {}
         self._items: dict[tuple[str, int], list[tuple[Any, int]]] = defaultdict(list)
-        """By the name of a list and a place in it: what has stood there, and since when."""
+        """By the name of a list and a place in it: which items it has held, and since when."""
         self._moments = count()
 
     def note(self, device: Any) -> None:
@@ -84,7 +84,7 @@ class ListHistory:
         return any(len(items) < self._longest[device._id, name] for name, items in lists)
 
     def constellation(self, devices: Sequence[Any]) -> Constellation:
-        """Return how the lists of some devices stand now."""
+        """Return how the lists of some devices compare now."""
         kept = {device._id: _lists(device) for device in devices}
         return Constellation(
             self._standing(index, name, items, [lists.get(name, []) for lists in kept.values()])

@@ -1,4 +1,4 @@
-"""Draws of a run, kept by who has made them, so that they stay when something else is left out."""
+"""Random draws of a run, grouped by owner, so that leaving out a step does not shift the others."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class KeptDraws:
     """Source of decisions that notes each one under its owner, and in one `sequence`.
 
     An owner is a device, a device in its constructor, a message in its channel, or None. It gets
-    what is `given` for it; then a message gets what does it no harm, and others ask `source`.
+    what is `given` for it; then a message gets harmless values, and others ask `source`.
     """
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Finds: a failing run, made short with fewer devices and operations too, and replayed."""
+"""Finds: a failing run that is shrunk, also to fewer devices and operations, and replayed."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from emulators.base.usage_error import UsageError
 from emulators.runs.config import RunConfig
 from emulators.stress.model import Model, models_of, named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
-from emulators.stress.shrink import EFFORT, FailingRun, Shortener, only
+from emulators.stress.shrink import EFFORT, FailingRun, Shrinker, only
 from emulators.stress.size import Size
 
 _READABLE = 25
@@ -38,20 +38,20 @@ class Find(NamedTuple):
         return only(self.run.config.checks, self.run.flaw)
 
 
-def made_short(
+def shrink_find(
     found: Found, attacker: Attacker, effort: int = EFFORT, go_on: GoOn = lambda: True
 ) -> Find | None:
     """Return a short run that fails as a found one does; None if that does not fail again.
 
     Other runs that fail in the same way are looked for, in the models that come before its own.
     """
-    shortener = Shortener(found.model, attacker.program, effort, go_on)
-    first = shortener.measured(found.config)
+    shrinker = Shrinker(found.model, attacker.program, effort, go_on)
+    first = shrinker.measured(found.config)
     if first is None:
         return None
     if first.flaw.is_costly:
         return Find(first, first.size)
-    runs = [shortener.shortened(first)]
+    runs = [shrinker.shrunk(first)]
     smaller = [model for model in attacker.models if _is_smaller(model, found.model)]
     looks = (smaller[: (len(smaller) + 2) // 3], smaller or [found.model])
     for number, models in enumerate(looks):
@@ -59,7 +59,7 @@ def made_short(
         if models and not (is_small and (not smaller or len(runs) > 1)):
             runs += _others(first, models, attacker, number, effort, go_on)
             runs.sort(key=lambda run: (run.size.weight, run.size.devices), reverse=True)
-    replays = (_replayed(run, shortener) for run in (*reversed(runs), first))
+    replays = (_replayed(run, shrinker) for run in (*reversed(runs), first))
     return next((Find(run, first.size) for run in replays if run is not None), None)
 
 
@@ -75,7 +75,7 @@ def _others(
     effort: int,
     go_on: GoOn,
 ) -> Iterator[FailingRun]:
-    """Return the shortest of the runs that fail as the first one does, made shorter."""
+    """Return the shortest of the runs that fail as the first one does, after shrinking."""
     finds: list[tuple[int, Model, RunConfig]] = []
     left = effort // 2
     for _, model, trial, flaw in attacker.runs(Series(models, -1 - seed, 0, 150), Tally(), go_on):
@@ -85,20 +85,20 @@ def _others(
         if left < 0 or len(finds) > 5 * _MOST_OTHERS:
             break
     for _, model, config in sorted(finds, key=lambda find: find[0])[:_MOST_OTHERS]:
-        shortener = Shortener(model, attacker.program, effort // 3, go_on)
-        if (failing := shortener.measured(config)) and failing.flaw.kind == first.flaw.kind:
-            yield shortener.shortened(failing)
+        shrinker = Shrinker(model, attacker.program, effort // 3, go_on)
+        if (failing := shrinker.measured(config)) and failing.flaw.kind == first.flaw.kind:
+            yield shrinker.shrunk(failing)
 
 
-def _replayed(run: FailingRun, shortener: Shortener) -> FailingRun | None:
+def _replayed(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:
     """Return a run as its configuration repeats it, if it fails in the same way again."""
-    again = shortener.measured(replace(run.config, checks=only(run.config.checks, run.flaw)))
+    again = shrinker.measured(replace(run.config, checks=only(run.config.checks, run.flaw)))
     if again is None or again.flaw.kind != run.flaw.kind:
         return None
     return again._replace(config=replace(again.config, checks=run.config.checks))
 
 
-def shorten(
+def shrink_run(
     config: RunConfig, effort: int = EFFORT, go_on: GoOn = lambda: True, **bounds: object
 ) -> Find | None:
     """Return a short run that fails as that of a configuration does; None if it does not fail.
@@ -113,7 +113,7 @@ def shorten(
     )
     options: dict = {**bounds, "types": ["sync" if in_rounds else "async"]}  # type: ignore[type-arg]
     (model,) = models_of(plain, **{**options, "devices": [config.devices], "constants": {}})
-    first = Shortener(model, {}, effort).measured(config)
+    first = Shrinker(model, {}, effort).measured(config)
     if first is None:
         return None
     faults = model.faults & {"delay", *first.size.faults}
@@ -125,6 +125,6 @@ def shorten(
         except UsageError:  # its scenario needs all its devices
             others = []
         models[:0] = [other for other in others if other.config.devices <= config.devices]
-    return made_short(
+    return shrink_find(
         Found(0, models[-1], config, first.flaw.kind), Attacker(models), effort, go_on
     )

@@ -9,7 +9,7 @@ from concurrent.futures import Future
 from dataclasses import dataclass, field
 
 from emulators.base.usage_error import UsageError
-from emulators.stress.finds import Find, made_short
+from emulators.stress.finds import Find, shrink_find
 from emulators.stress.jobs import do_series
 from emulators.stress.model import Model
 from emulators.stress.series import Attacker, Found, Report, Series, Tally, all_series
@@ -61,7 +61,7 @@ def stress(
         pool.room()  # the time of the search begins when a cluster has a worker
         _Search(answer, attacker, pool, all_series(models, seed, runs), seconds, go_on).do()
     if answer.found is not None and effort:
-        answer.find = made_short(answer.found, attacker, effort)
+        answer.find = shrink_find(answer.found, attacker, effort)
     return answer
 
 

@@ -25,7 +25,7 @@ from emulators.stdlib.loader import Program
 from emulators.stress.constellations import Constellation
 from emulators.stress.model import Model
 from emulators.stress.survey import Survey, survey
-from emulators.stress.timed_adversary import Storm
+from emulators.stress.timed_adversary import TimedAdversary
 from emulators.stress.trial import Flaw, Trial
 from emulators.stress.walk import Walk
 
@@ -168,10 +168,10 @@ class Attacker:
                     model, luck, ways[place] if series.first >= _SHORT * _SHORT_ONES else None
                 )
             else:
-                storm = Storm(
+                adversary = TimedAdversary(
                     model, known, luck.getrandbits(32), known.judges_progress, number == 1
                 )
-                trial = Trial(storm.config, self.program, None, storm).build()
+                trial = Trial(adversary.config, self.program, None, adversary).build()
             flaw = trial.run()
             tally.note(trial)
             yield number, model, trial, flaw
@@ -179,12 +179,14 @@ class Attacker:
             if not number % 8:
                 gc.collect(0 if number % 128 else 2)  # what was in use then has become old
 
-    def storms(self, series: Series) -> Iterator[Callable[[], Storm]]:
-        """Return for each run of a series what makes its storm, which goes on to the end."""
+    def timed_adversaries(self, series: Series) -> Iterator[Callable[[], TimedAdversary]]:
+        """Return for each run of a series what makes its adversary; the run is not cut off."""
         for number in range(series.first + 1, series.first + series.runs + 1):
             luck, place = _luck_of(series, number)
             model = series.models[place]
-            yield partial(Storm, model, self.survey_of(model), luck.getrandbits(32), True)
+            yield partial(TimedAdversary, model, self.survey_of(model), luck.getrandbits(32), True)
+
+    storms = timed_adversaries  # its name in earlier releases
 
     def _walk(self, model: Model, luck: Random, ways: _Ways | None) -> Trial:
         seed, first = (ways and ways.choose(luck)) or (luck.getrandbits(32), ())

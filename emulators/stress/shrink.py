@@ -1,4 +1,4 @@
-"""Makes a failing run short, by delta debugging as in `explore`: it leaves out what it can.
+"""Shrinking of a failing run, by delta debugging as in `explore`: it leaves out what it can.
 
 Where delays have no bound and safety is violated, the run becomes moves of devices with their own
 clocks, and moves are left out. Any other run keeps its one clock and its latencies, since they may
@@ -27,7 +27,7 @@ from emulators.stress.size import Size
 from emulators.stress.trial import NO_FAILURE, Flaw, Trial
 
 EFFORT = 80_000
-"""Steps of the scheduler that one run may cost to be made short: about ten seconds."""
+"""Steps of the scheduler that shrinking one run may cost: about ten seconds."""
 _OF_SETUP = 40
 """What it costs to load a program and construct its devices, in such steps."""
 _TABLES = ("crashes", "partitions", "pauses")
@@ -60,8 +60,8 @@ class _Outcome(NamedTuple):
     unlucky: list[MessageName]
 
 
-class Shortener:
-    """Makes runs short that are possible in a `model`; `effort` is what each may cost.
+class Shrinker:
+    """Shrinks runs that are possible in a `model`; `effort` is what each may cost.
 
     `go_on` is asked before each variant.
     """
@@ -84,7 +84,7 @@ class Shortener:
         outcome = self._run(config, KeptDraws(config.choices(Seeded(config.seed or 0))))
         return outcome and outcome.run
 
-    def shortened(self, failing: FailingRun) -> FailingRun:
+    def shrunk(self, failing: FailingRun) -> FailingRun:
         """Return the shortest variant of a run that was found to fail in the same way."""
         self._kind, self._left, checks = failing.flaw.kind, self._effort, failing.config.checks
         config = replace(failing.config, checks=only(checks, failing.flaw))
@@ -102,6 +102,8 @@ class Shortener:
         return best.run._replace(config=replace(best.run.config, checks=checks))
 
     # -- one run
+
+    shortened = shrunk  # its name in earlier releases
 
     def _run(
         self, config: RunConfig, draws: KeptDraws, player: Player | None = None, moves: bool = False

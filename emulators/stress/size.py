@@ -1,4 +1,4 @@
-"""Size of a run, as a reader feels it: the messages that arrive, and the faults."""
+"""Size of a run: the number of its messages and faults."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def faults_in_words(faults: Counter[str]) -> list[str]:
 
 
 class Measure(Observer):
-    """Observer that measures a run. What a crash or a partition takes with it is no fault more."""
+    """Observer that measures a run. A message lost by a crash or a partition is no extra fault."""
 
     def __init__(self) -> None:
         self._received = 0
@@ -97,7 +97,7 @@ class Measure(Observer):
         self._faults.update(crash=-1, restart=1)
 
     def of(self, run: Simulation) -> Size:
-        """Return the size of the run that this observer has heard."""
+        """Return the size of the run that this observer has observed."""
         liars = run.liars if self._messages else ()
         faults = Counter("byzantine" if who in liars else kind for kind, who in self._messages)
         if run.attack_injector is not None:

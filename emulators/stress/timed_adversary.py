@@ -1,4 +1,4 @@
-"""Storm: an adversary in a run with one clock, which ends all its faults in time to judge progress.
+"""Timed adversary: causes faults in a run with one clock, and ends them in time to judge progress.
 
 Each run has a style of its own: some of the faults, at rates that are drawn (swarm testing: Groce,
 Zhang, Eide, Chen and Regehr, ISSTA 2012). Crashes, partitions and old messages come at blind
@@ -31,7 +31,7 @@ _MOST_MESSAGES = 600
 """Messages after which the faults end at the latest, unless a calm run has more."""
 
 
-class Storm(Adversary):
+class TimedAdversary(Adversary):
     """The adversary of one run, which is to have its `config`. A `calm` one causes no fault.
 
     Without `to_the_end`, the run is cut off soon after it has healed.

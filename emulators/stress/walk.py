@@ -1,9 +1,9 @@
 """Walk: an adversary that chooses every step of devices with clocks of their own.
 
 No time is spent on waiting for a timeout, so a run with many changes of roles is short. A walk is
-a row of episodes. In each, one victim is the hero: it times out, hears a majority, and gets what
-the devices that are no victims ask for. At a turning point, where it changes its role or tells
-everybody something, it may be cut off. What does not arrive stays on its way for a later episode.
+a sequence of episodes. In each, one victim is the favored device: it times out, hears a majority,
+and gets the requests of the devices that are no victims. At a turning point, where it changes its
+role or broadcasts, it may be cut off. What does not arrive stays on its way for a later episode.
 Where the victims never act by themselves, an episode is one request and what it takes to answer it.
 """
 
@@ -60,9 +60,9 @@ class Walk(Observer):
         self._devices = [*range(model.config.devices)]
         self._victims = [*model.victims] or self._devices
         self._others = [device for device in self._devices if device not in self._victims]
-        self._group, self._hero, self._is_deaf = {*self._devices}, -1, False
+        self._group, self._favored, self._is_deaf = {*self._devices}, -1, False
         self._role: object = None
-        self._hero_had_lost = False
+        self._favored_had_lost = False
         self._last_cast = dict.fromkeys(self._devices, 0)
         self._waiting: set[int] = set()
         self._witnesses: set[int] = set()
@@ -79,7 +79,7 @@ class Walk(Observer):
         self._channels.sent(event[3])
         self._fresh.append(event[3])
         self._sends += 1
-        self._answers += event[2] == self._hero and event[3][3] in self._others
+        self._answers += event[2] == self._favored and event[3][3] in self._others
 
     def steps(self, run: Simulation) -> Steps:
         """Return the steps of the run, each after the one before has been taken."""
@@ -99,7 +99,7 @@ class Walk(Observer):
         for _ in range(self._style.episodes * (3 if self._is_passive else 1)):
             yield from self._episode()
             if (
-                self._hero_had_lost and self._turns
+                self._favored_had_lost and self._turns
             ):  # what it has done shows when another takes over
                 yield from self._episode()
             if self._reached is not None:
@@ -119,18 +119,18 @@ class Walk(Observer):
             self._fresh += [
                 late for device in sorted(self._group) for late in self._late_for(device)
             ]
-        if self._is_passive and self._requests_for(self._hero):
+        if self._is_passive and self._requests_for(self._favored):
             yield from self._answer()
             return
         yield from self._rise()
-        if self._turns or not self._acts_by_itself(self._hero) or luck.random() < 0.2:
+        if self._turns or not self._acts_by_itself(self._favored) or luck.random() < 0.2:
             yield from self._reign()
 
     def _reboot_some(self) -> Steps:
-        """Crash some victims, most often those that have heard the last hero; restart most."""
+        """Crash some victims, mostly those that heard the last favored device; restart most."""
         luck = self._luck
         for device in self._victims:
-            is_witness = device in self._witnesses and device != self._hero
+            is_witness = device in self._witnesses and device != self._favored
             if luck.random() < self._style.reboots / (1 if is_witness else 5) and self._may_crash(
                 device
             ):
@@ -140,14 +140,14 @@ class Walk(Observer):
 
     def _reign(self) -> Steps:
         """Follow the plot."""
-        luck, plot, hero = self._luck, self._plot, self._hero
-        is_idle = not self._acts_by_itself(hero)
+        luck, plot, favored = self._luck, self._plot, self._favored
+        is_idle = not self._acts_by_itself(favored)
         for _ in range(0 if is_idle else plot.beats):
             yield from self._beat()
         for number in range((1 if is_idle else plot.requests) if self._others else 0):
             yield from self._serve()
             yield from self._flow(reminds=not (self._first and number))
-            is_free = not self._requests_for(hero) and plot.cut == NEVER and not is_idle
+            is_free = not self._requests_for(favored) and plot.cut == NEVER and not is_idle
             if is_free and luck.random() < 0.5:
                 yield from self._beat()
         for _ in range(0 if is_idle else plot.last_beats):
@@ -155,26 +155,26 @@ class Walk(Observer):
         if luck.random() < self._style.reminders / (4 if self._first else 1):
             yield from self._remind(luck.choice(sorted(self._witnesses)))
 
-    def _choose_hero(self, up: list[int]) -> None:
+    def _choose_favored(self, up: list[int]) -> None:
         """Choose another rival, or better a victim that has lost part of a list."""
-        luck, last = self._luck, self._hero
+        luck, last = self._luck, self._favored
         ready = [who for who in up if self._acts_by_itself(who) or self._requests_for(who)] or up
         likely = [device for device in ready if device != last and device in self._style.rivals]
         losers = [device for device in ready if device != last and self._has_lost(device)]
-        if losers and not self._hero_had_lost and luck.random() < 0.8:
+        if losers and not self._favored_had_lost and luck.random() < 0.8:
             likely = losers
-        self._hero = luck.choice(likely if likely and luck.random() < 0.9 else ready)
-        self._hero_had_lost = self._hero in losers and not self._hero_had_lost
+        self._favored = luck.choice(likely if likely and luck.random() < 0.9 else ready)
+        self._favored_had_lost = self._favored in losers and not self._favored_had_lost
 
     def _cast(self) -> bool:
-        """Choose the hero, whom it reaches, and the plot; return whether there is a hero."""
-        luck, last = self._luck, self._hero
+        """Choose the favored device, whom it reaches, and the plot; return whether there is one."""
+        luck, last = self._luck, self._favored
         up = [device for device in self._victims if not self._run.ports[device].ended]
         if not up:
             return False
-        self._choose_hero(up)
-        hero, others = self._hero, luck.sample(up, len(up))
-        others.remove(hero)
+        self._choose_favored(up)
+        favored, others = self._favored, luck.sample(up, len(up))
+        others.remove(favored)
         if self._is_passive:  # those who know most of the last episodes come first, or last
             others.sort(key=self._last_cast.__getitem__, reverse=luck.random() < 0.4)
         elif luck.random() < (0.4 if self._first else 0.8):
@@ -182,21 +182,21 @@ class Walk(Observer):
         if self._first and last in others and luck.random() < 0.7:
             others.sort(key=last.__eq__)
         self._peers = others
-        self._last_cast[hero] = len(self.taken)
+        self._last_cast[favored] = len(self.taken)
         size = len(self._victims) // 2 if luck.random() < 0.85 else len(others)
         size -= size > 0 and luck.random() < self._style.minority
-        self._witnesses = self._group = {hero, *others[:size]}
+        self._witnesses = self._group = {favored, *others[:size]}
         self._plot = Plot.drawn(luck) if luck.random() < self._style.variety else self._style.plot
         if self._plot.requests < 4 and luck.random() < 0.4:
             self._plot = self._plot._replace(requests=luck.choice((1, 2, 3)))
-        self._turns, self._is_deaf, self._role = 0, False, self._role_of(hero)
+        self._turns, self._is_deaf, self._role = 0, False, self._role_of(favored)
         return True
 
     def _rise(self) -> Steps:
-        """Let the hero time out until it has a turning point; a rival may time out with it."""
-        luck, hero = self._luck, self._hero
-        for _ in range(3 if self._acts_by_itself(hero) else luck.random() < 0.1):
-            yield from self._wake(hero)
+        """Let the favored device time out until it has a turning point; a rival may do so too."""
+        luck, favored = self._luck, self._favored
+        for _ in range(3 if self._acts_by_itself(favored) else luck.random() < 0.1):
+            yield from self._wake(favored)
             if luck.random() < self._style.rivalry:
                 yield from self._wake(luck.choice(self._victims))
             yield from self._flow(reminds=not self._first or luck.random() < 0.2)
@@ -205,13 +205,13 @@ class Walk(Observer):
         yield from self._flow()
 
     def _answer(self) -> Steps:
-        """Give the hero a request, and let it reach one more victim after the other as needed."""
-        luck, hero, before = self._luck, self._hero, self._run.sent
+        """Give the favored device a request, and let it reach as many victims as it needs."""
+        luck, favored, before = self._luck, self._favored, self._run.sent
         self._fresh.clear()
         self._plot = self._plot._replace(
             cut=luck.choice((2, 2, 2, 3, *[NEVER] * self._style.mercy))
         )
-        self._group, self._answers = {hero}, 0
+        self._group, self._answers = {favored}, 0
         yield from self._serve()
         yield from self._flow(reminds=True)
         for peer in self._peers:
@@ -223,23 +223,23 @@ class Walk(Observer):
 
     def _beat(self) -> Steps:
         if len(self._group) > 1:
-            yield from self._wake(self._hero)
+            yield from self._wake(self._favored)
             yield from self._flow()
 
     def _turn(self) -> None:
-        """Count a turning point, and cut the hero off if the plot says so."""
-        plot, hero = self._plot, self._hero
+        """Count a turning point, and cut the favored device off if the plot says so."""
+        plot, favored = self._plot, self._favored
         self._turns += 1
         if self._turns == plot.cut:
-            others = [device for device in self._victims if device != hero]
-            self._group = {hero, *self._luck.sample(others, min(plot.few, len(others)))}
+            others = [device for device in self._victims if device != favored]
+            self._group = {favored, *self._luck.sample(others, min(plot.few, len(others)))}
             self._is_deaf = plot.is_deaf
 
     def _flow(self, reminds: bool = False) -> Steps:
         """Deliver new messages within the group, and to the devices that are no victims."""
         luck, fresh = self._luck, self._fresh
         if reminds and luck.random() < self._style.reminders:
-            yield from self._remind(self._hero)
+            yield from self._remind(self._favored)
         for _ in range(_LONGEST_FLOW + len(self._devices) ** 2):
             if not fresh:
                 return
@@ -255,14 +255,14 @@ class Walk(Observer):
         if sender not in self._group or destination not in self._group:
             return False
         return (
-            not (self._is_deaf and destination == self._hero)
+            not (self._is_deaf and destination == self._favored)
             and self._luck.random() >= self._style.lag
         )
 
     def _serve(self) -> Steps:
-        """Deliver a request to the hero, which is a turning point."""
-        yield from self._await_request([self._hero])
-        if requests := self._requests_for(self._hero):
+        """Deliver a request to the favored device, which is a turning point."""
+        yield from self._await_request([self._favored])
+        if requests := self._requests_for(self._favored):
             turns = self._turns
             yield from self._deliver(self._luck.choice((requests[-1], self._luck.choice(requests))))
             if self._turns == turns:
@@ -342,7 +342,7 @@ class Walk(Observer):
         if self._reached is not None and device in self._victims:
             self._lists.note(self._run.device_at(device))
         (self._waiting.add if self._sends else self._waiting.discard)(device)
-        if device == self._hero:
+        if device == self._favored:
             before, self._role = self._role, self._role_of(device)
             has_risen = self._role not in (before, self._first_roles[device])
             if step.kind == "receive" and (has_risen or self._sends > 1):

@@ -14,9 +14,9 @@ NEVER = 1000
 
 
 class Plot(NamedTuple):
-    """What happens in an episode, once its hero has had the first turning point.
+    """What happens in an episode, after the first turning point of its favored device.
 
-    The hero has `beats` more timeouts, then gets `requests`, and has `last_beats`. From its turning
+    That device has `beats` more timeouts, then gets `requests`, and has `last_beats`. From turning
     point number `cut` on it reaches only `few` others, and if it `is_deaf` hears none of them.
     """
 
@@ -52,7 +52,7 @@ class Style(NamedTuple):
     variety: float
     """That an episode has a plot of its own."""
     rivals: Sequence[int]
-    """The victims that take turns as heroes."""
+    """The victims that take turns as favored devices."""
     shuffle: float
     """That a message overtakes others."""
     lag: float
@@ -60,15 +60,15 @@ class Style(NamedTuple):
     repeats: bool
     """Whether messages that have arrived may do so again."""
     minority: float
-    """That a hero reaches one victim too few for a majority."""
+    """That a favored device reaches one victim too few for a majority."""
     mercy: int
-    """How many heroes that only answer are left in peace, for four that are cut off."""
+    """How many favored devices that only answer are left in peace, for four that are cut off."""
     rivalry: float
-    """That another victim times out together with the hero."""
+    """That another victim times out together with the favored device."""
     revival: float
     """That all late messages within the group arrive."""
     reboots: float
-    """That a victim which has heard the last hero crashes."""
+    """That a victim which has heard the last favored device crashes."""
     cuts_short: float
     """That a victim crashes right after a send."""
 
@@ -87,7 +87,7 @@ def first_style(
 def later_style(luck: Random, victims: Sequence[int], faults: Collection[str]) -> Style:
     """Return the style of a walk that goes on from a rare state.
 
-    Most keep what a hero is asked for within a minority, remind it of the past, and do no more.
+    Most only keep a request within a minority, and give the favored device old messages.
     """
     episodes, plot = luck.choice((1, 1, 2)), Plot.drawn(luck)
     start = episodes, plot, luck.choice((0.4, 1, 1)), 0.2

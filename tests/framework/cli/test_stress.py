@@ -190,7 +190,7 @@ def test_a_replay_says_which_faults_of_an_adversary_are_not_to_be_survived():
 
 
 @pytest.mark.slow
-def test_a_failing_seed_and_its_recording_are_made_short():
+def test_a_failing_seed_and_its_recording_are_shrunk():
     run = (*RUN, "Toggling", "--type", "async", "--duplicate", 0.5, *CHECK)
     seed = next(seed for seed in range(99) if command(*run, "--seed", seed).status)
     command(*run, "--seed", seed, "--record", "long.jsonl")
@@ -282,7 +282,7 @@ def test_ctrl_c_gives_the_answer_so_far(monkeypatch):
     assert last(answer).startswith("Not broken in 16 runs")
 
 
-def test_ctrl_c_while_a_find_is_made_short_gives_the_find(monkeypatch):
+def test_ctrl_c_while_a_find_is_shrunk_gives_the_find(monkeypatch):
     monkeypatch.setattr("emulators.cli.commands.stress.Attacker", interrupted(Attacker))
     answer = stress("Toggling --faults duplicate --runs 500")
     assert answer.status == 1

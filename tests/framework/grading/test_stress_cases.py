@@ -49,7 +49,7 @@ def test_the_evidence_of_a_find_is_short_and_recorded(tmp_path):
 
 
 @pytest.mark.slow
-def test_the_evidence_of_a_failing_seed_is_made_short():
+def test_the_evidence_of_a_failing_seed_is_shrunk():
     def judge(submission):
         lossy = {"loss": 0.3}
         submission.runs(devices=(6,), seeds=1, network=lossy).satisfy("all_secrets_known")

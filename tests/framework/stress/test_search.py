@@ -12,7 +12,7 @@ from emulators.network.scenario import Network
 from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, config_of, open_recording, prepared
 from emulators.stdlib.loader import Program
-from emulators.stress.finds import shorten
+from emulators.stress.finds import shrink_run
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
 from emulators.stress.series import Attacker, Series, Tally
@@ -43,7 +43,7 @@ def traces(run, faults, runs=25, **bounds):
 
 
 @pytest.mark.slow
-def test_what_is_announced_before_it_is_stored_is_found_and_made_short():
+def test_what_is_announced_before_it_is_stored_is_found_and_shrunk():
     find = search(config("Tickets", "tickets_differ"), ["restart", "delay"], victims=[0]).find
     assert str(find.run.size) == "4 messages and a restart"
 
@@ -56,17 +56,17 @@ def test_what_is_stored_first_is_not_broken():
 
 
 @pytest.mark.slow
-def test_a_run_of_threads_and_polling_loops_is_made_short():
+def test_a_run_of_threads_and_polling_loops_is_shrunk():
     seldom_late = {"model": "sometimes", "delay": 0.5, "probability": 0.04, "otherwise": 0.01}
     network = Network.parse({"latency": seldom_late})
     long = config("Stream", "never_backwards", seed=2, network=network)
-    find = shorten(replace(long, devices=4), QUICK, faults=["delay"])
+    find = shrink_run(replace(long, devices=4), QUICK, faults=["delay"])
     assert find.before.messages > 10
     assert (find.run.size.messages, find.run.config.has_own_clocks) == (2, True)
 
 
-def test_a_seed_that_does_not_fail_is_not_made_short():
-    assert shorten(config("Stream", "never_backwards", seed=1), QUICK) is None
+def test_a_seed_that_does_not_fail_is_not_shrunk():
+    assert shrink_run(config("Stream", "never_backwards", seed=1), QUICK) is None
 
 
 def test_a_bounded_delay_keeps_one_clock_and_its_bound():
