@@ -6,6 +6,7 @@ from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
     from emulators.api.namespaces import byzantine
+    from emulators.explore.fault_model import Faults
     from emulators.grading.graded_run import Answer, GradedRun, Judgement, graded_run, result_in
     from emulators.grading.outcome import (
         CouldNotRun,
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
     from emulators.grading.submission import Submission
     from emulators.grading.suites import case
     from emulators.grading.work_beside import WorkBeside
+    from emulators.pytest_entry import register
     from emulators.requests import uses_request
     from emulators.simulation.faults.adversary import Adversary
     from emulators.simulation.timing.untimed import Bounds
@@ -31,6 +33,7 @@ __all__ = [
     "Bounds",
     "CouldNotRun",
     "Failed",
+    "Faults",
     "GradedRun",
     "Judgement",
     "NotAsked",
@@ -43,6 +46,7 @@ __all__ = [
     "byzantine",
     "case",
     "graded_run",
+    "register",
     "result_in",
     "uses_request",
 ]

@@ -27,6 +27,7 @@ MANUAL = {
     "exploring": "is it right in every order of messages?",
     "stress": "can an adversary break it? why does this long run fail?",
     "scripting": "how do I run it from my own script, or measure it?",
+    "api": "what may my file import?",
     "notebooks-and-debuggers": "how do I stop in a line of a device?",
     "grading": "would it pass?",
     "updating": "how do I get newer files, and keep my work?",

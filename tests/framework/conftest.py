@@ -2,11 +2,14 @@
 
 import itertools
 import signal
+import sys
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 from hypothesis import settings
 
+from emulators.trace.events import Envelope, Event
 from tests.untouched import skip_changed
 
 settings.register_profile("suite", deadline=None, derandomize=True)
@@ -25,3 +28,21 @@ def counted_time(monkeypatch):
     clock = SimpleNamespace(monotonic=lambda: next(looks) / 5000)
     for name in ("budget", "default_search", "explorer", "process_automaton", "search_strategies"):
         monkeypatch.setattr(f"emulators.explore.{name}.time", clock)
+
+
+@pytest.fixture
+def by_name_only(monkeypatch):
+    """Fail if a lecture or a suite takes a field of an event or an envelope by its position."""
+    ours = tuple(str(Path(__file__).parents[2] / name) for name in ("lectures", "tests/lectures"))
+    places = set()
+
+    def by_position(self, position):
+        caller = sys._getframe(1)
+        if caller.f_code.co_filename.startswith(ours):
+            places.add(f"{caller.f_code.co_filename}:{caller.f_lineno}")
+        return tuple.__getitem__(self, position)
+
+    for kind in (Event, Envelope):
+        monkeypatch.setattr(kind, "__getitem__", by_position, raising=False)
+    yield
+    assert not places, "use the name of the field"

@@ -5,7 +5,7 @@ import re
 import subprocess
 import sys
 from importlib import import_module
-from types import ModuleType
+from types import FunctionType, ModuleType
 
 import pytest
 
@@ -71,8 +71,9 @@ def test_a_module_exports_what_it_imports_and_all_of_it_is_documented(entry):
         for lazy in (node for node in body if isinstance(node, ast.If)):
             imported = [alias.asname or alias.name for line in lazy.body for alias in line.names]
             assert sorted(imported) == sorted(module.__all__)
-        values = {name: getattr(module, name) for name in module.__all__}
-        assert [name for name, value in values.items() if not value.__doc__] == []
+        values = [getattr(module, name) for name in module.__all__]
+        defined = (value for value in values if type(value) in (type, FunctionType, ModuleType))
+        assert [value for value in defined if not value.__doc__] == []
 
 
 def test_an_entry_module_loads_nothing_until_it_is_asked():
@@ -140,9 +141,9 @@ def test_lectures_and_suites_use_only_what_a_namespace_offers():
 # -- events are read by name; `by_name_only` in conftest.py checks the same while suites run
 
 
-def holds_an_event(node, names):
+def holds_an_event(node, names, parts=("envelope", "subject")):
     """Return whether an expression is an event or an envelope by its role, whatever its name."""
-    is_part = isinstance(node, ast.Attribute) and node.attr in ("envelope", "subject")
+    is_part = isinstance(node, ast.Attribute) and node.attr in parts
     return is_part or (isinstance(node, ast.Name) and node.id in names)
 
 
@@ -156,9 +157,8 @@ def events_in(function):
         if isinstance(node, ast.For | ast.comprehension):
             if re.search(r"(trace|\.(of|in_transit)\([^()]*\))$", ast.unparse(node.iter)):
                 names.add(ast.unparse(node.target))
-        elif isinstance(node, ast.Assign) and holds_an_event(node.value, names):
-            if getattr(node.value, "attr", "") != "subject":
-                names.add(ast.unparse(node.targets[0]))
+        elif isinstance(node, ast.Assign) and holds_an_event(node.value, names, ["envelope"]):
+            names.add(ast.unparse(node.targets[0]))
     return names
 
 
@@ -208,5 +208,5 @@ def test_the_examples_of_the_page_are_a_lecture_that_passes_its_suite(tmp_path):
     lecture = ("--course", str(tmp_path), "--lecture", "42")
     graded = command("grade", *lecture, "--jobs", "1", "--out", str(tmp_path / "out"))
     assert (graded.status, graded.out.count("  passed ")) == (0, 4), graded.out + graded.err
-    swept = command("sweep", *lecture, "--devices", "2:3", "--jobs", "1", "--measure", "winner")
+    swept = command("sweep", *lecture, "--algorithm", "Largest", "--measure", "winner")
     assert swept.status == 0, swept.err

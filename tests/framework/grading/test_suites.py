@@ -27,6 +27,7 @@ from tests.framework.grading.suites import Outcome, judging, told
 from tests.lectures.test_lecture2 import runs as lecture2_runs
 from tests.windows_lacks import need_rust
 
+pytestmark = pytest.mark.usefixtures("by_name_only")
 HERE = Path(__file__).parent
 each_lecture = pytest.mark.parametrize("lecture", lectures())
 
