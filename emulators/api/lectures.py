@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     )
     from emulators.course.earlier_templates import EarlierTemplates
     from emulators.inspection.legacy_syntax import index_for
+    from emulators.inspection.readers import attribute, index_of, parts, required, table
     from emulators.kernel.time_units import ROUND, Limits, seconds, ticks
     from emulators.network.byzantine import Liar
     from emulators.network.scenario import Network
@@ -39,7 +40,6 @@ if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
     from emulators.trace.causality import happened_before
     from emulators.trace.events import Envelope, Event
-    from emulators.trace.readers import attribute, index_of, parts, required, table
 else:
     __getattr__, __dir__ = lazy_exports()
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.errors import devices
 from emulators.check.describe_violations import message_label
-from emulators.trace.events import Observer, RawEvent
+from emulators.trace.events import Event, Observer
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -20,15 +20,17 @@ class Setback(NamedTuple):
     """Something that has happened to a run, as in ``device 2 crashed``, and its events."""
 
     text: str
-    events: tuple[RawEvent, ...]
+    events: tuple[Event, ...]
 
 
 class Setbacks(Observer):
     """Observer that keeps the last crash of each device, and the last loss of each channel."""
 
+    wants_names = True
+
     def __init__(self) -> None:
-        self._losses: dict[tuple[int, int], tuple[int, RawEvent]] = {}
-        self._crashes: dict[int, RawEvent] = {}
+        self._losses: dict[tuple[int, int], tuple[int, Event]] = {}
+        self._crashes: dict[int, Event] = {}
         self._down: set[int] = set()
         self._first: dict[str, int] = {}
 
@@ -41,9 +43,9 @@ class Setbacks(Observer):
         run.observe(setbacks := cls())
         return setbacks
 
-    def on_partition(self, event: RawEvent) -> None:
+    def on_partition(self, event: Event) -> None:
         """Note when a kind of event has first happened."""
-        self._first.setdefault(event[0], event[1])
+        self._first.setdefault(event.kind, event.time)
 
     on_duplicate = on_corrupt = on_fail = on_partition
 
@@ -56,23 +58,23 @@ class Setbacks(Observer):
         """The time at which a device has first failed, if one has."""
         return self._first.get("fail")
 
-    def on_lose(self, event: RawEvent) -> None:
+    def on_lose(self, event: Event) -> None:
         """Count a loss; the channel of the latest one is the last."""
-        self._first.setdefault(event[0], event[1])
-        channel = event[3][2], event[2]
+        self._first.setdefault(event.kind, event.time)
+        channel = event.envelope.sender, event.device
         count, _ = self._losses.pop(channel, (0, None))
         self._losses[channel] = count + 1, event
 
-    def on_crash(self, event: RawEvent) -> None:
+    def on_crash(self, event: Event) -> None:
         """Note that a device is down."""
-        self._first.setdefault(event[0], event[1])
-        self._crashes[event[2]] = event
-        self._down.add(event[2])
+        self._first.setdefault(event.kind, event.time)
+        self._crashes[event.device] = event
+        self._down.add(event.device)
 
-    def on_restart(self, event: RawEvent) -> None:
+    def on_restart(self, event: Event) -> None:
         """Note that a device is back."""
-        self._first.setdefault(event[0], event[1])
-        self._down.discard(event[2])
+        self._first.setdefault(event.kind, event.time)
+        self._down.discard(event.device)
 
     def crash(self) -> Setback | None:
         """Return the crashes of the devices that are still down, or else of those that are back."""
@@ -92,6 +94,6 @@ class Setbacks(Observer):
             return None
         sender, to = max(channels, key=lambda ends: (ends[1] in waiting, ends[0] in waiting))
         event, count = self._losses[sender, to][1], sum(self._losses[ends][0] for ends in channels)
-        label = textwrap.shorten(message_label(event[3]), _MOST_OF_LABEL, placeholder=" …")
+        label = textwrap.shorten(message_label(event.envelope), _MOST_OF_LABEL, placeholder=" …")
         others = f"and {count - 1:,} other message{'s' * (count > 2)} were" if count > 1 else "was"
         return Setback(f"{label} from device {sender} to device {to} {others} lost", (event,))

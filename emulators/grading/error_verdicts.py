@@ -31,8 +31,8 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
+from emulators.inspection.readers import missing_in
 from emulators.MessageStub import MessageStub
-from emulators.trace.readers import missing_in
 
 REPORT = "this is a fault of the framework and not of the submission: please report it"
 _GRADING = Path(__file__).parent

@@ -21,6 +21,8 @@ UNKNOWN = object()
 PROGRAM, LECTURE, ENGINE, LIBRARY = "program", "lecture", "engine", "library"
 Slots = Mapping[str, MemberDescriptorType]
 """Descriptors of slots, by the names of their attributes."""
+IMMUTABLE: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
+"""Types whose values cannot change: they are shared instead of copied."""
 _HEAP_TYPE, _IMMUTABLE_TYPE = 1 << 9, 1 << 8
 _read = object.__getattribute__
 

@@ -13,6 +13,7 @@ from functools import lru_cache
 from typing import Any
 
 from emulators.base.errors import StudentError, describe
+from emulators.inspection.attributes import IMMUTABLE as IMMUTABLE
 from emulators.inspection.attributes import (
     attributes_of,
     is_written_in_python,
@@ -23,8 +24,6 @@ from emulators.inspection.generated_messages import fields_of_model, is_model, r
 from emulators.inspection.legacy_syntax import PLAIN_TYPES
 from emulators.MessageStub import MessageStub
 
-IMMUTABLE: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
-"""Types whose values cannot change: they are shared instead of copied."""
 all_immutable = IMMUTABLE.issuperset
 Memo = dict[int, Any]
 """The copies that were made so far, by the `id` of their originals."""

@@ -12,12 +12,12 @@ from collections.abc import Callable, Iterator
 from itertools import compress, islice
 from typing import Any, NamedTuple
 
+from emulators.inspection.readers import DEEPEST, class_names, parts, required, value_of
 from emulators.kernel.this_thread import in_this_thread
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.network.fault_kinds import OF_EVENT
 from emulators.trace.copies import copy_fields, restore
-from emulators.trace.readers import DEEPEST, class_names, parts, required, value_of
 
 new, new_tuple = object.__new__, tuple.__new__
 _ADDRESSES = ("_source", "_destination")

@@ -76,7 +76,7 @@ class MostIsDelivered(multicast.Multicast):
 
     def end(self, run):
         """Count the contents that some device has not delivered."""
-        old = [one for one in self.senders if self.is_old(run, self._events[one, -1])]
+        old = [one for one in self.senders if self.is_old(run, self.sending(one))]
         missing = [one for one in old if self.missing(run, one)]
         if (len(missing) * 2 > len(old) or not self.given) and not self.is_busy(run):
             self.violated(f"{len(missing)} of {len(old)} contents are not delivered by all devices")
@@ -120,7 +120,7 @@ class GroupsOverlap(multicast.Multicast):
         """Look for a sender whose contents go to two sets of devices with a member in common."""
         groups = defaultdict(set)
         for content, members in self.addressed.items():
-            if self.times[content] == 1 and self.is_old(run, self._events[content, -1]):
+            if self.times[content] == 1 and self.is_old(run, self.sending(content)):
                 groups[self.senders[content]].add(frozenset(members))
         pairs = (pair for own in groups.values() for pair in combinations(own, 2))
         if groups and not any(len(first & second) > 1 for first, second in pairs):
@@ -154,7 +154,7 @@ class AllHaveAVote(multicast.Multicast):
             for other in sorted(unasked - {self.senders[content]}):
                 self.violated(
                     f"device {device} delivers {content!r} before device {other} has received it",
-                    self._events[content, -1],
+                    self.sending(content),
                     event,
                     hint="ISIS has no sequencer: a number is agreed when all devices have voted",
                 )

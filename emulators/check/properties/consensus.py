@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import devices, listed
 from emulators.check.property import Property, frozen
+from emulators.inspection.readers import class_names
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
 from emulators.trace.events import CALL, AnyEvent, RawEvent, named_envelope
-from emulators.trace.readers import class_names
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView

@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.cannot_tell import Missing
 from emulators.check.describe_violations import devices
 from emulators.check.property import Property
+from emulators.inspection.readers import attribute, required
 from emulators.kernel.time_units import ROUND
 from emulators.trace.events import AnyEvent
-from emulators.trace.readers import attribute, required
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.cannot_tell import Missing
 from emulators.check.property import Property, frozen
+from emulators.inspection.readers import parts
 from emulators.trace.events import CALL, AnyEvent, RawEvent
-from emulators.trace.readers import parts
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView

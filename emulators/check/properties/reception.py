@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from emulators.check.property import Property
+from emulators.inspection.readers import class_names
 from emulators.trace.events import AnyEvent, RawEvent
-from emulators.trace.readers import class_names
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView

@@ -104,6 +104,10 @@ class Multicast(Property):
             if self.times.get(part) == 1:
                 self.addressed.setdefault(part, set()).add(event[3][3])
 
+    def sending(self, content: Hashable) -> Event:
+        """Return the event in which an application has first sent a content."""
+        return named(self._events[content, -1])
+
     def members(self, run: RunView, content: Hashable) -> Collection[int]:
         """Return the devices that have to deliver a content."""
         if callable(self._members):

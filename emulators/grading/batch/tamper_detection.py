@@ -29,7 +29,7 @@ _JUDGES = (
         f"emulators.{name}."
         for name in ("api", "check", "course", "explore", "grading", "inspection")
     ),
-    *("emulators.base.cannot_tell", "emulators.trace.events", "emulators.trace.readers"),
+    *("emulators.base.cannot_tell", "emulators.trace.events"),
     *("emulators.start.course_folders", "lectures.", "tests.lectures."),
 )
 """Modules of which the data counts, too."""

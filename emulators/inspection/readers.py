@@ -14,8 +14,7 @@ from types import ModuleType
 from typing import Any
 
 from emulators.base.cannot_tell import Missing
-from emulators.inspection.attributes import variables_of
-from emulators.trace.copies import IMMUTABLE
+from emulators.inspection.attributes import IMMUTABLE, variables_of
 
 DEEPEST = 6
 """How far `parts` looks into a value."""
