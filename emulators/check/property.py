@@ -15,10 +15,10 @@ from emulators.check.mistakes import given_code, is_outside
 from emulators.check.property_interface import PropertyInterface
 from emulators.check.snapshots.device_copies import DeviceCopies, shown_devices
 from emulators.check.violation import Violation
-from emulators.inspection.attributes import variables_of
+from emulators.inspection.attributes import IMMUTABLE, variables_of
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
-from emulators.trace.copies import IMMUTABLE, all_immutable
+from emulators.trace.copies import all_immutable
 from emulators.trace.events import CHANGE, QUIET, AnyEvent, RawEvent, named
 
 if TYPE_CHECKING:

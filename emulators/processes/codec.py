@@ -18,10 +18,10 @@ from msgspec.msgpack import Ext
 
 from emulators.base.errors import StudentError
 from emulators.Device import Device
-from emulators.inspection.attributes import attributes_of, set_attributes, slots
+from emulators.inspection.attributes import IMMUTABLE, attributes_of, set_attributes, slots
 from emulators.inspection.legacy_syntax import PLAIN_TYPES
 from emulators.MessageStub import MessageStub
-from emulators.trace.copies import IMMUTABLE, all_immutable
+from emulators.trace.copies import all_immutable
 
 _TUPLE, _SET, _FROZENSET, _BIG, _TEXT, _COMPLEX, _BYTES, _ENUM, _RECORD, _OBJECT, _DICT = range(
     1, 12

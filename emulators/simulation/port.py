@@ -16,13 +16,14 @@ from emulators.base.blame import calls_program
 from emulators.base.errors import StudentError, kind_of
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
+from emulators.inspection.attributes import IMMUTABLE
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.byzantine import Liar
 from emulators.simulation.observers import Observers
-from emulators.trace.copies import IMMUTABLE, copy_fields, copy_message_fields
+from emulators.trace.copies import copy_fields, copy_message_fields
 from emulators.trace.events import RawEnvelope, new, open_envelope
 
 if TYPE_CHECKING:  # interfaces of what a port uses, which cost a run nothing

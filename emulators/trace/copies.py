@@ -13,8 +13,8 @@ from functools import lru_cache
 from typing import Any
 
 from emulators.base.errors import StudentError, describe
-from emulators.inspection.attributes import IMMUTABLE as IMMUTABLE
 from emulators.inspection.attributes import (
+    IMMUTABLE,
     attributes_of,
     is_written_in_python,
     set_attributes,

@@ -24,9 +24,9 @@ import msgspec
 
 from emulators.base import input_limits
 from emulators.base.errors import DEADLOCK, Failure, UsageError
+from emulators.inspection.attributes import IMMUTABLE
 from emulators.kernel.decisions import Decision, Recording
 from emulators.trace.console_and_log_files import LogLine
-from emulators.trace.copies import IMMUTABLE
 from emulators.trace.events import KINDS, MESSAGE_KINDS, Observer, RawEvent
 from emulators.trace.header_shape import is_intact
 

@@ -120,7 +120,7 @@ class Observed(consensus.Consensus):
                     raise
                 continue  # it has no result to print, and the failure says why
             for value in decided[:1]:
-                self._decide(index_of(device), value)
+                self.note_decision(index_of(device), value)
 
 
 def _printed(device: Device, votes: dict[str, Hashable]) -> Iterator[Hashable]:

@@ -111,9 +111,10 @@ class Consensus(Property):
             self._judge()
         elif name == "consensus_reached":
             self._slip = self._slip or _slip(value)
-            self._decide(device, frozen(value), event)
+            self.note_decision(device, frozen(value), event)
 
-    def _decide(self, device: int, value: Hashable, *event: RawEvent) -> None:
+    def note_decision(self, device: int, value: Hashable, *event: RawEvent) -> None:
+        """Note that a device decides on a value, in an event if there is one."""
         known = self.decisions.get(device, [])
         if device in self.faulty or value in known:
             return
@@ -150,7 +151,7 @@ class Consensus(Property):
         for device in run.devices if self._decided else ():
             value = self._decided(device) if self._decided else None
             if value is not None:
-                self._decide(device._id, frozen(value))
+                self.note_decision(device._id, frozen(value))
 
 
 def _notes(events: Sequence[RawEvent]) -> list[str]:

@@ -18,7 +18,7 @@ from emulators.check.properties.order import CONTENTS, SENDING, View, require_ca
 from emulators.check.property import Property, frozen
 from emulators.check.slowest_message import longest_way
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import CALL, AnyEvent, RawEvent, named_envelope
+from emulators.trace.events import CALL, AnyEvent, Event, RawEvent, named, named_envelope
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView

@@ -14,8 +14,9 @@ from operator import is_
 from typing import Any
 
 from emulators.check.snapshots.value_snapshot import Snapshot, Translation, plain_slots, snapshot_of
+from emulators.inspection.attributes import IMMUTABLE
 from emulators.Medium import Medium, Timer
-from emulators.trace.copies import IMMUTABLE, all_immutable, is_frozen
+from emulators.trace.copies import all_immutable, is_frozen
 from emulators.trace.events import is_of_framework
 
 _DEEPEST = 20

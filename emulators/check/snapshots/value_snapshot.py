@@ -18,12 +18,12 @@ from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import StudentError, describe
 from emulators.EmulatorStub import EmulatorStub
 from emulators.inspection.attributes import (
+    IMMUTABLE,
     attributes_of,
     is_written_in_python,
     set_attributes,
     slots,
 )
-from emulators.trace.copies import IMMUTABLE
 
 Translation = Callable[[Any], Any]
 """Returns what stands in a copy for a class, a function or a member of an enumeration."""

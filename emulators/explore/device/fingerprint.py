@@ -35,11 +35,10 @@ from types import (
 from typing import Any
 
 from emulators.explore.device.suspended_frame import EMPTY, NotComparable, analysis_of, stack_values
-from emulators.inspection.attributes import attributes_of, hides_state
+from emulators.inspection.attributes import IMMUTABLE, attributes_of, hides_state
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
 from emulators.start.file_locations import PACKAGE
-from emulators.trace.copies import IMMUTABLE
 
 Fingerprint = tuple[Any, ...]
 Writer = Callable[["Encoder", Any], None]

@@ -23,8 +23,8 @@ from typing import Any
 from emulators.explore.device.fingerprint import Fingerprint, fingerprint, is_of_logging
 from emulators.explore.device.suspended_frame import NotComparable
 from emulators.explore.transition import CannotTell
+from emulators.inspection.attributes import IMMUTABLE
 from emulators.inspection.generated_messages import complete_message_classes
-from emulators.trace.copies import IMMUTABLE
 
 
 class UnsupportedSharing(CannotTell):
