@@ -7,12 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Protocol, TypeVar
-
-from typing_extensions import Self
+from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from emulators.grading.current_case import CurrentCase
 from emulators.inspection.class_source import can_run, used_classes
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
 
 _MOST_CLASSES = 8
 """So many of a student's own classes are tried."""
