@@ -12,6 +12,7 @@ from typing import Any
 from emulators.base.errors import Unresponsive
 from emulators.check.guard import without_endless_loop
 from emulators.course.declaration import Picture
+from emulators.inspection.attributes import has
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.picture.marks import marks_of
 from emulators.picture.telling.student_calls import only_reading
@@ -43,7 +44,7 @@ def public_number(device: object, name: str) -> float | None:
 
 def has_attribute(device: object, name: str) -> bool:
     """Return whether a device has an attribute or a property, without evaluating it."""
-    return name in vars(device) or hasattr(type(device), name)
+    return has(device, name)
 
 
 def shown_numbers(device: Any, picture: Picture) -> dict[str, float]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import EarlierTemplates, index_of
+from emulators.api.lectures import EarlierTemplates, index_of, peek
 
 if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Event
@@ -67,7 +67,11 @@ def _held(device: Any, wanted: set[Hashable]) -> set[Hashable] | None:
         return None
     if wanted.issubset(known):
         return {*known}
-    held = [value for value in vars(device).values() if isinstance(value, (set, list, dict))]
+    held = [
+        value
+        for value in peek.variables_of(device).values()
+        if isinstance(value, (set, list, dict))
+    ]
     return {*known, *wanted.intersection(map(frozen, parts(held, 3)))}
 
 

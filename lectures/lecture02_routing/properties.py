@@ -14,6 +14,7 @@ from emulators.api.lectures import (
     Property,
     frozen,
     index_of,
+    peek,
     required,
     seconds,
     table,
@@ -122,7 +123,7 @@ def _numbers_in(row: Any) -> dict[Hashable, Any]:
     """Return the numbers in a row that is a dictionary or an object."""
     if isinstance(row, (list, tuple)):
         return {}
-    parts = row if isinstance(row, dict) else getattr(row, "__dict__", {})
+    parts = row if isinstance(row, dict) else peek.variables_of(row)
     return {
         name: part
         for name, part in parts.items()

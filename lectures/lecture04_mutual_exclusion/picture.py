@@ -109,7 +109,7 @@ def _message_marks(message: object) -> Marks:
 
 
 def _voting_set(device: Device) -> Iterable[int] | None:
-    return vars(device).get("_voting_set")
+    return peek.variables_of(device).get("_voting_set")
 
 
 def _partners(device: Device) -> Iterable[int] | None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import EarlierTemplates, attribute, table
+from emulators.api.lectures import EarlierTemplates, attribute, peek, table
 
 if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Event, Property, RunView
@@ -81,7 +81,7 @@ def chunks_of(server: Any) -> dict[Any, Any]:
     Raises `Missing`.
     """
     if not attribute(server, "localchunks"):
-        tables = (value for value in vars(server).values() if isinstance(value, dict))
+        tables = (value for value in peek.variables_of(server).values() if isinstance(value, dict))
         texts = [found for found in tables if {*map(type, found.values())} == {str}]
         if len(texts) == 1:
             return texts[0]

@@ -14,7 +14,7 @@ from collections.abc import Container, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import EarlierTemplates, attribute, index_of
+from emulators.api.lectures import EarlierTemplates, attribute, index_of, peek
 
 if TYPE_CHECKING:
     from emulators.api.lectures import Declared, RunView
@@ -64,7 +64,7 @@ def word_counts() -> type[WordCounts]:
 
     def in_memory(reducer: Any) -> Counts:
         """Return the counts in the largest dictionary of words and numbers that a reducer has."""
-        tables = (table for table in vars(reducer).values() if isinstance(table, dict))
+        tables = (table for table in peek.variables_of(reducer).values() if isinstance(table, dict))
         counts = [
             table
             for table in tables

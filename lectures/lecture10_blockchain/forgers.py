@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from itertools import count
 from typing import Any
 
-from emulators.api.lectures import Liar, parts
+from emulators.api.lectures import Liar, parts, peek
 from lectures.lecture10_blockchain.properties import transactions
 
 Block = Any
@@ -118,9 +118,13 @@ def rebuilt(value: Any, change: Callable[[Any], Any]) -> Any:
         return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
     if isinstance(value, dict):
         return {key: change(item) for key, item in value.items()}
-    if hasattr(value, "__dict__") and not isinstance(value, type):
+    if not isinstance(value, type) and (variables := peek.variables_of(value)):
         made = copy.copy(value)
-        made.__dict__.update(rebuilt(vars(value), change))
+        for name, part in rebuilt(variables, change).items():
+            if name in getattr(made, "__dict__", ()):
+                vars(made)[name] = part
+            else:  # a slot
+                object.__setattr__(made, name, part)
         return made
     return value
 

@@ -25,7 +25,7 @@ def _partners(device: object) -> Sequence[int]:
 
 
 def _chain(holder: object) -> Sequence[tuple[str, str]]:
-    chain = getattr(vars(holder).get("blockchain", holder), "chain", None)
+    chain = getattr(peek.variables_of(holder).get("blockchain", holder), "chain", None)
     if not isinstance(chain, list) or not all(hasattr(block, "previous_hash") for block in chain):
         return ()
     return [(str(block.hash), str(block.previous_hash)) for block in chain]

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import EarlierTemplates, Event, attribute, index_of
+from emulators.api.lectures import EarlierTemplates, Event, attribute, index_of, peek
 from lectures.lecture11_chord import properties as ours
 from lectures.lecture11_chord.properties import Ended, Node, pairs_in
 
@@ -26,7 +26,9 @@ def saved(device: Any) -> list[tuple[Any, Any]]:
     found = pairs_in(attribute(device, "saved_data"))
     if found or attribute(device, "routing_data") is None:
         return found
-    tables = (pairs_in(value) for value in vars(device).values() if isinstance(value, dict))
+    tables = (
+        pairs_in(value) for value in peek.variables_of(device).values() if isinstance(value, dict)
+    )
     fitting = (pairs for pairs in tables if {(type(a), type(b)) for a, b in pairs} == {(int, str)})
     return next(fitting, [])
 
@@ -41,7 +43,7 @@ def saved_guids(device: Any, ended: Ended) -> list[Any]:
     if any(guid is not None for guid in guids):
         return guids
     texts = sorted(map(repr, attribute(device, "saved_data") or ()))
-    for pairs in map(pairs_in, vars(device).values()):
+    for pairs in map(pairs_in, peek.variables_of(device).values()):
         if pairs and sorted(repr(data) for _, data in pairs) == texts:
             return [guid for guid, _ in pairs]
     return ended.get(index_of(device), [])[: len(guids)]

@@ -8,7 +8,7 @@ from emulators.api.lectures import Picture, peek
 
 
 def _address(device: object) -> int | None:
-    address = getattr(vars(device).get("routing_data"), "chord_id", None)
+    address = getattr(peek.variables_of(device).get("routing_data"), "chord_id", None)
     return address if isinstance(address, int) else None
 
 
@@ -20,7 +20,7 @@ def _addresses(device: object) -> int:
 
 
 def _fingers(device: object) -> list[int] | None:
-    table = getattr(vars(device).get("routing_data"), "finger_table", None)
+    table = getattr(peek.variables_of(device).get("routing_data"), "finger_table", None)
     try:
         return [int(node[0]) for node in table] if table else None
     except (TypeError, ValueError, LookupError):  # a student keeps it in another way

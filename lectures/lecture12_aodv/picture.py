@@ -14,7 +14,7 @@ _MOVES = 60
 
 
 def _places(devices: Sequence[object]) -> Sequence[tuple[float, float]]:
-    known = [vars(device).get("neighbors") for device in devices]
+    known = [peek.variables_of(device).get("neighbors") for device in devices]
     lists = [near for near in known if isinstance(near, (list, set, tuple))]
     if not 2 < len(lists) == len(devices) <= _MOST_PLACED:
         return ()

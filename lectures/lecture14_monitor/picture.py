@@ -25,7 +25,9 @@ def _marks(device: object) -> dict[str, Any]:
 
 def _holds_in_library(device: object) -> bool:
     """Return whether a device leaves the token to the library's protocol, which has it."""
-    parts = vars(device).values()  # not by its class: an import would hand the library out
+    parts = peek.variables_of(
+        device
+    ).values()  # not by its class: an import would hand the library out
     return any(peek.attribute(part, "holds") is True for part in parts)
 
 

@@ -43,7 +43,7 @@ def _partners(device: object) -> list[int] | None:
 
 
 def _marks(device: object) -> dict[str, Any]:
-    state = vars(device)
+    state = peek.variables_of(device)
     if _is_a(device, "Gateway"):
         leader = state.get("leader")
         return {"role": "gateway", "points": {"leader": leader} if type(leader) is int else None}

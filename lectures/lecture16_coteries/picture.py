@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 def _coterie(device: Device) -> Iterable[int] | None:
-    return vars(device).get("coterie")
+    return peek.variables_of(device).get("coterie")
 
 
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:

@@ -1,5 +1,6 @@
 """All that copies, compares, encodes or shows a value sees the same state in it."""
 
+import hashlib
 import re
 from functools import partial
 from operator import itemgetter
@@ -26,6 +27,7 @@ from emulators.runs.stepper import fields, format_value
 from emulators.trace.copies import deep_copy
 from emulators.trace.recording import canonical
 from emulators.trace.statistics import estimated_size
+from lectures.lecture10_blockchain.forgers import altered
 from tests.framework.inspection import awkward_values as awkward
 from tests.framework.inspection.awkward_values import MAKERS, ONLY_IN_MEMORY, SENDABLE
 
@@ -115,6 +117,11 @@ def test_a_liar_can_change_the_state_of_an_object(make):
     assert message["value"].number == NUMBER
 
 
+@pytest.mark.parametrize("make", [awkward.Data, awkward.FrozenData, awkward.InheritedSlot])
+def test_a_forger_can_change_the_state_of_a_transaction(make):
+    assert altered(make(NUMBER), int).number != NUMBER
+
+
 def test_an_unset_slot_differs_from_none():
     unset, none = awkward.UnsetSlot(1), awkward.UnsetSlot(1)
     none.unset = None
@@ -130,8 +137,6 @@ def test_a_fingerprint_has_the_state_of_an_object_in_c(make):
 
 
 def test_other_objects_in_c_are_not_comparable():
-    import hashlib
-
     with pytest.raises(NotComparable):
         fingerprint(hashlib.sha256(b"state"), ())
 
