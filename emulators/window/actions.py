@@ -327,7 +327,8 @@ def action_dialog(session: Session, parent: QWidget) -> QInputDialog:
     """Return the dialog in which any action can be typed, with an example of each."""
     dialog = QInputDialog(parent)
     rows = "".join(
-        f"<tr><td><b>{escape(syntax.example)}</b>&nbsp;&nbsp;</td><td>{escape(syntax.does)}</td></tr>"
+        f"<tr><td><b>{syntax.word} {syntax.takes}</b>&nbsp;&nbsp;</td><td>{escape(syntax.does)}"
+        f"&nbsp;&nbsp;</td><td><i>{escape(syntax.example)}</i></td></tr>"
         for syntax in SYNTAX.values()
     )
     dialog.setWindowTitle("Type an action")

@@ -6,7 +6,7 @@ import pytest
 from PyQt6.QtCore import QPoint, QPointF, Qt, QVariantAnimation
 from PyQt6.QtGui import QContextMenuEvent
 from PyQt6.QtTest import QTest
-from PyQt6.QtWidgets import QApplication, QMenu
+from PyQt6.QtWidgets import QApplication, QInputDialog, QMenu
 
 from emulators.network.scenario import Network
 from tests.framework.window.pictures import compare, set_font
@@ -122,6 +122,19 @@ def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
         assert (last.kind, last.device) == (kind, 3)
     choose(shown, "Select", device(shown, 3))
     assert session.selected_device == 3
+
+
+def test_a_partition_is_typed_and_a_menu_heals_it(at):
+    shown = at(1, sending((0, 1, "one"), (0, 2, "two")), 3)
+    shown.ask_action()
+    (dialog,) = shown.findChildren(QInputDialog)
+    dialog.setTextValue("partition 0 1 | 2")
+    dialog.accept()
+    settled(shown.session)
+    for text in ("Heal the network", "Pause", "Resume", "Isolate"):
+        choose(shown, text, device(shown, 2))
+    kinds = [event.kind for event in shown.session.events[-5:]]
+    assert kinds == ["partition", "heal", "pause", "resume", "partition"]
 
 
 def test_the_keyboard_reaches_devices_and_messages(at):
