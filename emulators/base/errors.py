@@ -16,7 +16,7 @@ from typing import Any
 
 from emulators.base.usage_error import UsageError as UsageError  # noqa: PLC0414  (a published name)
 from emulators.start.course_folders import declaration_folders
-from emulators.start.file_locations import COURSE, IN_BROWSER, PACKAGE
+from emulators.start.file_locations import COPIES, COURSE, IN_BROWSER, PACKAGE
 from emulators.start.required_packages import PACKAGES
 
 _OWN = PACKAGE + os.sep
@@ -121,7 +121,7 @@ class SourceLocation:
 
 def shown_path(file: str) -> str:
     """Return a path for messages, relative if it is below the working directory."""
-    path = os.path.abspath(file)
+    path = os.path.abspath(COPIES.get(file, file))
     try:
         relative = os.path.relpath(path)
     except ValueError:  # another drive on Windows

@@ -23,9 +23,9 @@ class UsageError(Exception):
 class UnknownArgument(UsageError):
     """Error for an option that a command does not have, and another one may."""
 
-    def __init__(self, option: str, problem: str, advice: str) -> None:
+    def __init__(self, option: str, problem: str, advice: str, meant: str = "") -> None:
         super().__init__(problem + advice)
-        self.option, self.problem, self.advice = option, problem, advice
+        self.option, self.problem, self.advice, self.meant = option, problem, advice, meant
 
 
 def warn(text: str) -> None:

@@ -3,54 +3,79 @@
 from __future__ import annotations
 
 import argparse
+import sys
 import tempfile
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import MOST_SHOWN, handle_of
-from emulators.browser.messages import Command, Outcome, Row, Run, Table
-from emulators.browser.site_caller import SiteCaller
-from emulators.browser.verdicts import not_written, refusal, verdict_from
+from emulators.browser.messages import Command, CommandNews, Options, Outcome, Row, Run, Table, Tell
+from emulators.browser.site_host import SiteHost
+from emulators.browser.verdicts import Ending, ending_of, not_written, refusal, verdict_from
 from emulators.browser.wording import sentences
 from emulators.check.judgement import BAD, GOOD, OPEN
-from emulators.cli.caller import Caller, Ending, RecordedRun
-from emulators.cli.main import main
+from emulators.cli.main import perform
+from emulators.commands.request import ProgramRequest, Request
+from emulators.commands.result import CommandResult, RecordedRun
+from emulators.commands.run_request import RunRequest
 from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
 from emulators.runs.advice import advice_on
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.verdict import verdict_of
+from emulators.start.file_locations import PROGRAM
 from emulators.start.progress import Progress
 
 _MOST_OF_PLAIN_RUN = 2_000
 """Events in the picture of a run that has neither a failure nor a score to explain."""
 
 
-def do(request: Command) -> Outcome:
+def do(request: Command | Options, tell: Tell = lambda news: None) -> Outcome:
     """Do a command, which prints what it always does; return its verdict, run and table."""
     with tempfile.TemporaryDirectory() as folder:
-        site = SiteCaller(Path(folder))
-        with site.listening():
-            status = _status_of(request.words)
-        if isinstance(site.refusal, UnknownAlgorithm) and (asked := _asked_for(site.options)):
-            return Outcome(not_written(asked))
-        if site.refusal is not None:
-            return Outcome(refusal(site.refusal))
-        ending, run = _with_run(site)
-    ending = ending or _without_verdict(status)
-    hint = sentences(ending.hint, *site.remarks)
-    return Outcome(verdict_from(ending._replace(hint=hint), site.score), run, _table(site))
+        site = SiteHost(Path(folder))
+        try:
+            result = _result_of(request, site, tell)
+        except UsageError as error:
+            print(f"{PROGRAM}: {error}", file=sys.stderr)
+            asked = isinstance(error, UnknownAlgorithm) and _asked_for(site.options)
+            return Outcome(not_written(asked) if asked else refusal(error))
+        if isinstance(result, int):
+            return Outcome(verdict_from(_without_verdict(result)))
+        ending, run = _with_run(result)
+    ending = ending._replace(hint=sentences(ending.hint, *site.remarks))
+    return Outcome(verdict_from(ending, result.score), run, _table(result))
 
 
-def _status_of(words: list[str]) -> int:
+def _result_of(request: Command | Options, site: SiteHost, tell: Tell) -> CommandResult | int:
     try:
-        return main(words)
+        if isinstance(request, Command):
+            return perform(request.words, site, {})
+        asked = _request_class(request.command)(**request.options | {"named": (*request.options,)})
+        tell(CommandNews(asked.words()))
+        return perform([asked.command], site, asked.plain())
+    except KeyboardInterrupt:
+        print("Interrupted", file=sys.stderr)
+        return 130
     except SystemExit as end:  # as after --help
         if isinstance(end.code, str):
             print(end.code)
         return int(bool(end.code))
+
+
+def _request_class(command: str) -> type[ProgramRequest]:
+    """Return the class of the requests of a command, which is imported only when it is needed."""
+    if command == "explore":
+        from emulators.commands.explore import ExploreRequest
+
+        return ExploreRequest
+    if command == "stress":
+        from emulators.commands.stress_request import StressRequest
+
+        return StressRequest
+    return RunRequest
 
 
 def _asked_for(options: argparse.Namespace) -> RunConfig | None:
@@ -66,30 +91,31 @@ def _without_verdict(status: int) -> Ending:
     return Ending("The answer is in the log", OPEN)
 
 
-def _with_run(site: Caller) -> tuple[Ending | None, Run | None]:
-    """Return how a command has ended, and the run that it has handed over."""
-    ending, run = site.verdict, site.run
-    if run is None:
+def _with_run(result: CommandResult) -> tuple[Ending, Run | None]:
+    """Return how a command has ended, and the run that shows it."""
+    ending, run = ending_of(result), result.recorded
+    if scope := getattr(result, "scope", "") * (not result.status):
+        ending = ending._replace(text=f"{ending.text} Tried: {scope}.")
+    if story := getattr(result, "captioned", None):
+        return ending, Run(page_of(story))
+    if run is None or result.table is not None:  # a row leads to its run
         return ending, None
-    if not isinstance(run, RecordedRun):
-        return ending or Ending(f"{run.title}: {run.about}", OPEN), Run(page_of(run))
     try:
         with Progress("Drawing the run"):
-            is_notable = ending is None or ending.tone == BAD or site.score is not None
+            is_notable = ending.tone == BAD or result.score is not None
             return _replayed(run, ending, MOST_SHOWN if is_notable else _MOST_OF_PLAIN_RUN)
     except UsageError as error:
         warn(f"the run cannot be shown: {error}")
         return ending, None
 
 
-def _replayed(run: RecordedRun, ending: Ending | None, most: int) -> tuple[Ending, Run]:
+def _replayed(run: RecordedRun, ending: Ending, most: int) -> tuple[Ending, Run]:
     """Return the page of a recording. Its replay tells what an `ending` leaves open."""
     recording, exercises, checks = run
     repeated = replayed(recording, exercises, tuple(checks), most=most, only_exercise=True)
     with repeated as (recorder, result):
         verdict = verdict_of(result)
         story = recorder.story(result, verdict)
-    ending = ending or Ending(str(verdict), verdict.tone)
     if result.departure:
         warn(f"the picture ends early: {result.departure}")
         return ending, Run(page_of(story))
@@ -100,8 +126,14 @@ def _replayed(run: RecordedRun, ending: Ending | None, most: int) -> tuple[Endin
     return ending, Run(page_of(story), None, handle_of(recording, checks, exercises))
 
 
-def _table(site: Caller) -> Table | None:
-    if site.table is None:
+def _table(result: CommandResult) -> Table | None:
+    if result.table is None:
         return None
-    columns, rows = site.table
-    return Table((*columns,), tuple(Row((*row.cells,), row.tone, (*row.command,)) for row in rows))
+    columns, rows = result.table
+    return Table(
+        (*columns,), tuple(Row((*cells,), tone, _options(run)) for cells, tone, run in rows)
+    )
+
+
+def _options(request: Request | None) -> Options | None:
+    return None if request is None else Options("run", request.plain())

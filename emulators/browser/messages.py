@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Literal
+from typing import Any, Literal
 
 from msgspec import Struct
 
@@ -46,12 +46,19 @@ class Action(Struct):
         return " ".join([self.kind, *map(str, self.subjects), self.text])
 
 
+class Options(Struct, tag_field="kind", tag="options"):
+    """Request to do a command with some options, by the names that its request has for them."""
+
+    command: Literal["run", "explore", "stress"]
+    options: dict[str, Any]
+
+
 class Row(Struct):
-    """A row of a table, with the command that shows a run of it."""
+    """A row of a table, with the request that shows a run of it."""
 
     cells: tuple[str, ...]
     tone: str
-    command: tuple[str, ...] = ()
+    request: Options | None = None
 
 
 class Table(Struct):
@@ -103,6 +110,12 @@ class CaseNews(Struct, tag_field="kind", tag="case"):
     result: CaseResult | None = None
 
 
+class CommandNews(Struct, tag_field="kind", tag="command"):
+    """News of what somebody would type for the command that is begun."""
+
+    words: list[str]
+
+
 class ProgressNews(Struct, tag_field="kind", tag="progress"):
     """News of how far a job is; `share` is from 0 to 1, if that is known."""
 
@@ -140,5 +153,5 @@ class Outcome(Struct):
     table: Table | None = None
 
 
-Request = Command | Check | Act
-Tell = Callable[[CaseNews], object]
+Request = Command | Options | Check | Act
+Tell = Callable[[CaseNews | CommandNews], object]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import argparse
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -15,11 +14,12 @@ from emulators.browser.continuation import Continuation
 from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import MOST_SHOWN, Deed, Handle
 from emulators.browser.messages import Act, Outcome, Run
-from emulators.browser.verdicts import refusal, verdict_from
+from emulators.browser.verdicts import Ending, ending_of, refusal, verdict_from
 from emulators.check.judgement import BAD
-from emulators.cli.caller import Caller, Ending
-from emulators.cli.commands.run_summary import print_all
-from emulators.cli.options.options_to_config import prepare_data
+from emulators.cli.commands.run_summary import print_report
+from emulators.cli.terminal.presenter import print_last
+from emulators.commands.configuration import prepare_data
+from emulators.commands.run_result import RunResult
 from emulators.network.actions import LINK, Action
 from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder, about_run
@@ -81,7 +81,7 @@ class _Turn:
 
     def played(self) -> Outcome:
         """Do the run; return it with what was done, and how it ends now."""
-        config, listener = self._handle.config(), Caller()
+        config = self._handle.config()
         prepare_data(config)
         self._recorder.show_only(exercise_file(config))
         with prepared(config, observers=[self._recorder], quiet=True) as run:
@@ -95,13 +95,12 @@ class _Turn:
             about = about_run(self._handle.original(), result.seed)
             verdict = self._continuation.verdict(result)
             story = self._recorder.story(result, verdict, about)
-            with listener.listening():
-                print_all(result, argparse.Namespace(json_file=None, replay=None), verdict)
+            print_report(ended := RunResult(result, verdict))
+            print_last(ended.summary, ended.tone)
         done, opening = self._effect(story.rows[self._first_row :])
-        assert listener.verdict is not None
-        score = None if result.ended == "interrupted" else listener.score
-        place = listener.verdict.place or guilty_line(story, self._recorder, exercise_file(config))
-        ending = listener.verdict._replace(place=place)
+        score = None if result.ended == "interrupted" else ended.score
+        place = ended.place or guilty_line(story, self._recorder, exercise_file(config))
+        ending = ending_of(ended)._replace(place=place)
         told = verdict_from(_excused(ending, result, story.rows), score)
         told.text = f"{done}. At the end: {told.text}"
         return Outcome(told, Run(page_of(story), opening, str(self._handle)))

@@ -32,4 +32,4 @@ def outcome_of(asked: str, tell: Tell) -> Outcome:
         return act(request)
     from emulators.browser.commands import do
 
-    return do(request)
+    return do(request, tell)

@@ -1,12 +1,15 @@
-"""Verdicts for the page, from what a command has handed over."""
+"""Verdicts for the page, from the results of commands."""
 
 from __future__ import annotations
 
-from emulators.base.errors import is_library_file
+from typing import NamedTuple
+
+from emulators.base.errors import SourceLocation, is_library_file
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.browser.messages import Place, Verdict
 from emulators.check.judgement import BAD, GOOD, OPEN
-from emulators.cli.caller import Ending
+from emulators.commands.result import CommandResult
+from emulators.course.declaration import Score
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.program import UnloadableFile
@@ -17,11 +20,25 @@ _NEAR = 0.8
 """How similar a misspelt name is: the classes of one lecture often have a word in common."""
 
 
-def verdict_from(ending: Ending, score: Ending | None = None) -> Verdict:
+class Ending(NamedTuple):
+    """How a command has ended: one sentence, its tone, what to try, and the line it is about."""
+
+    text: str
+    tone: str
+    hint: str = ""
+    place: SourceLocation | None = None
+
+
+def ending_of(result: CommandResult) -> Ending:
+    """Return what a result says."""
+    return Ending(result.summary, result.tone, result.hint, result.place)
+
+
+def verdict_from(ending: Ending, score: Score | None = None) -> Verdict:
     """Return the verdict of a command, after the score of its run if it has one."""
     text, tone, hint, place = ending
     if score is not None:
-        text = f"{score.text.rstrip('.')}. {text}"
+        text = f"{score}. {text}"
         tone = min(tone, score.tone, key=(BAD, OPEN, GOOD).index)
     text = text if len(text) <= _LONGEST else f"{text[:_LONGEST]} …"
     if place is None or is_library_file(place.file):

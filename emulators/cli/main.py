@@ -6,38 +6,44 @@ import contextlib
 import errno
 import os
 import sys
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UnknownArgument, UsageError
-from emulators.cli.caller import caller, hand_over_verdict
 from emulators.cli.commands.table import COMMANDS, all_commands
+from emulators.cli.host import Host
 from emulators.cli.options.course_option import course_of
+from emulators.commands.job import Job
 from emulators.course.catalog import current_course
 from emulators.start.file_locations import PROGRAM, command
+
+if TYPE_CHECKING:
+    from argparse import Namespace
+
+    from emulators.cli.options.parser import Parser
+    from emulators.commands.result import CommandResult
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command that was typed, print errors in one line, and return the exit status."""
     given = list(sys.argv[1:] if arguments is None else arguments)
     try:
+        host = Host()
         if arguments is None:
             _answer_interrupts()
             _prepare_process()
-        status = _main(given, arguments is None)
+            host.job = Job.of_this_process()
+        options = host.job.options() if host.job else {}
+        status = status_of(perform(given, host, options, is_own_process=arguments is None))
         if sys.stdout is not None:
             sys.stdout.flush()
         return status
     except UsageError as error:
-        caller().refusal = error
         print(f"{PROGRAM}: {_one_line(str(error))}", file=sys.stderr)
         return 2
     except MemoryError:
-        caller().refusal = lack = UsageError(
-            "there is not enough memory for this; try a smaller run"
-        )
-        print(f"{PROGRAM}: {lack}", file=sys.stderr)
+        print(f"{PROGRAM}: there is not enough memory for this; try a smaller run", file=sys.stderr)
         return 2
     except KeyboardInterrupt:
         print("Interrupted", file=sys.stderr)
@@ -47,6 +53,11 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return 1
     except Exception as error:
         return _explain(error)
+
+
+def status_of(result: CommandResult | int) -> int:
+    """Return the exit status of a command."""
+    return result if isinstance(result, int) else result.status
 
 
 def _explain(error: Exception) -> int:
@@ -69,9 +80,7 @@ def _explain(error: Exception) -> int:
         raise error
     from emulators.base.blame import fault
 
-    failure = fault(error)
-    hand_over_verdict(failure.headline, "bad", failure.hint)
-    print(failure, file=sys.stderr)
+    print(fault(error), file=sys.stderr)
     return 1
 
 
@@ -123,15 +132,22 @@ def _silence_stdout() -> None:
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
-def _main(given: list[str], arguments_of_process: bool) -> int:
+def perform(
+    given: list[str], host: Host, options: Mapping[str, Any], is_own_process: bool = False
+) -> CommandResult | int:
+    """Do and print the command that was typed, with further `options` by their names.
+
+    Returns its result, or only the exit status of one that has none. Raises `UsageError`.
+    """
     for argument in given:
         most = input_limits.ARGUMENT_CHARACTERS
         input_limits.at_most(len(argument), most, "characters in one argument")
         input_limits.check_digits(argument, "the command line")
     with course_of(given) as others:
         try:
-            return _command(others, arguments_of_process)
+            return _command(others, host, options, is_own_process)
         except UnknownArgument as unknown:
+            host.admit(unknown.meant)
             owners = " and to ".join(_commands_with(unknown.option))
             belongs = f": it belongs to {owners}" if owners else ""
             raise UsageError(unknown.problem + belongs + unknown.advice) from None
@@ -145,26 +161,45 @@ def _main(given: list[str], arguments_of_process: bool) -> int:
             raise
 
 
-def _command(given: list[str], arguments_of_process: bool) -> int:
+def _command(
+    given: list[str], host: Host, more: Mapping[str, Any], is_own_process: bool
+) -> CommandResult | int:
     if given in ([], ["-h"], ["--help"], ["help"]):
-        return _show_the_way()
+        return _show_the_way(host)
     if given == ["--help", "all"]:
         given = ["--help"]
-    name, *options = ["run", *given] if given[0].startswith("-") else given
-    caller().admit(name)
+    name, *words = ["run", *given] if given[0].startswith("-") else given
+    host.admit(name)
     if name == "run":
-        return _run(options, arguments_of_process)
+        return _run(words, host, more, is_own_process)
     described = COMMANDS.get(name) or all_commands().get(name)
     if described is None:
-        raise _unknown(name)
-    home, _, function = described.home.partition(":")
-    module = _module_of(
-        f"emulators.cli.commands.{home}" if name in COMMANDS else home, arguments_of_process
+        raise _unknown(name, host)
+    home, _, inner = described.home.partition(":")
+    found = _module_of(
+        f"emulators.cli.commands.{home}" if name in COMMANDS else home, is_own_process
     )
-    # The command of a lecture may use the terminal in any way, so it shows its progress itself.
-    with _working() if name in COMMANDS else contextlib.nullcontext():
-        status: int = getattr(module, function or "main")(options)
-    return status
+    if name not in COMMANDS:
+        found = getattr(found, inner or "main")
+        if not isinstance(found, type):  # a function, which may use the terminal in any way
+            return int(found(words) or 0)
+        from emulators.cli.commands.of_lecture import OfLecture
+
+        found = OfLecture(found)
+    with _working():
+        if not hasattr(found, "show"):  # it only writes files
+            return int(found.main(words))
+        result: CommandResult | int = found.show(_read(name, found.parser(), words, host, more))
+        return result
+
+
+def _read(
+    name: str, parser: Parser, words: list[str], host: Host, more: Mapping[str, Any]
+) -> Namespace:
+    options = parser.read(words, more)
+    options.host = host
+    host.adjust(name, options)
+    return options
 
 
 def _working() -> contextlib.AbstractContextManager[object]:
@@ -174,12 +209,12 @@ def _working() -> contextlib.AbstractContextManager[object]:
     return Progress("Working")
 
 
-def _unknown(name: str) -> UsageError:
+def _unknown(name: str, host: Host) -> UsageError:
     from emulators.cli.options.run_options import parser
     from emulators.cli.options.suggestions import suggestion
 
     meant = suggestion(name, [*all_commands(), *parser()._option_string_actions])
-    caller().admit(meant)
+    host.admit(meant)
     hint = f"Did you mean {meant}?" if meant else f"{command('--help')} shows what there is"
     return UsageError(f"no command {name!r}. {hint}")
 
@@ -191,15 +226,16 @@ def _commands_with(option: str) -> list[str]:
     if option in run_options.parser()._option_string_actions:
         return ["run"]
     try:
-        from emulators.cli.commands import explore, grade
-        from emulators.cli.options import stress_options, sweep_options
+        from emulators.cli.commands import explore, grade, stress, sweep
     except ImportError:  # their packages are not installed yet
         return []
-    homes = {"grade": grade, "explore": explore, "stress": stress_options, "sweep": sweep_options}
+    homes = {"grade": grade, "explore": explore, "stress": stress, "sweep": sweep}
     return [name for name, home in homes.items() if option in home.parser()._option_string_actions]
 
 
-def _run(given: list[str], arguments_of_process: bool) -> int:
+def _run(
+    given: list[str], host: Host, more: Mapping[str, Any], is_own_process: bool
+) -> CommandResult | int:
     """Print a list, for which no package has to be installed, or run an algorithm."""
     from emulators.cli.commands import listing
 
@@ -208,17 +244,18 @@ def _run(given: list[str], arguments_of_process: bool) -> int:
         return 0
     from emulators.cli.options.run_options import parser
 
-    options = parser().read(given)
+    options = _read("run", parser(), given, host, more)
     if listing.print_if_asked(options):
         return 0
     with _working():
-        status: int = _module_of("emulators.cli.commands.run", arguments_of_process).run(options)
-    return status
+        module = _module_of("emulators.cli.commands.run", is_own_process)
+        result: CommandResult | int = module.show(options)
+    return result
 
 
-def _show_the_way() -> int:
+def _show_the_way(host: Host) -> int:
     """Print examples to begin with, and a line for each command; return exit status 0."""
-    from emulators.cli.options.suggestions import first_runs
+    from emulators.commands.hints import first_runs
 
     first, task = first_runs()
     ways = {
@@ -233,12 +270,12 @@ def _show_the_way() -> int:
         print(f"  {what:<28}{typed}")
     print(f"\nCommands (for the options of one: {command('run', '--help')}):")
     for name, described in all_commands().items():
-        if caller().objection(name) is None:
+        if host.objection(name) is None:
             print(f"  {name:<9}{described.purpose}")
     return 0
 
 
-def _module_of(name: str, arguments_of_process: bool) -> Any:
+def _module_of(name: str, is_own_process: bool) -> Any:
     """Import the module of a command.
 
     In a process of its own nothing that is imported is ever garbage, so it is not searched for it.
@@ -246,7 +283,7 @@ def _module_of(name: str, arguments_of_process: bool) -> Any:
     import gc
     from importlib import import_module
 
-    if not arguments_of_process:
+    if not is_own_process:
         return import_module(name)
     gc.disable()
     module = import_module(name)

@@ -168,8 +168,9 @@ class Picture(NamedTuple):
 class Command(NamedTuple):
     """A command of the command line.
 
-    `home` is a module with ``main(arguments)``; another function follows a colon. That of a
-    lecture lies in the lecture's folder. `examples` are typed after the name of the command.
+    That of a lecture has its `home` in the lecture's folder: a module, a colon, and a
+    `LectureCommand` or a `RunRequest`; or a module with ``main(arguments)``. `examples` are typed
+    after the name of the command.
     """
 
     home: str

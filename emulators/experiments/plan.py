@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
+from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from emulators.course.declaration import Algorithm, Measure
@@ -21,6 +22,7 @@ class Point(NamedTuple):
     The options and constants that were given have `values` and words in `options`, by their names.
     `declared` is what the lecture says about the algorithm, and `published` are its figures of
     the literature. `command` plays a run, with a seed added; a class of a notebook has none.
+    `given` has the options of a run, as a request takes them.
     """
 
     config: RunConfig
@@ -29,6 +31,7 @@ class Point(NamedTuple):
     declared: Algorithm
     published: Mapping[str, float]
     command: str = ""
+    given: Mapping[str, Any] = MappingProxyType({})
 
     @property
     def words(self) -> tuple[str, ...]:

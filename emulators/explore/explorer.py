@@ -10,10 +10,9 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import partial
-from typing import Any
 
 from emulators.base.errors import UsageError
 from emulators.check.factories import exempt_byzantine
@@ -27,7 +26,7 @@ from emulators.explore.counterexample.schedule_replay import replay_schedule, sa
 from emulators.explore.counterexample.shrink import answer_for_schedule, short_path, shortest
 from emulators.explore.device.global_variables import SharedVariables, UnsupportedSharing
 from emulators.explore.device.isolated_device import BatchCallMedium, BatchMedium, ProgramModel
-from emulators.explore.fault_model import FaultModel, Faults, fault_model_of, with_byzantine_devices
+from emulators.explore.fault_model import FaultModel, Faults, fault_model_of
 from emulators.explore.monitors.property_monitors import (
     Condition,
     NoFailure,
@@ -67,13 +66,13 @@ from emulators.kernel.scheduler import Scheduler, active
 from emulators.Medium import CallMedium, Medium
 from emulators.network.scenario import byzantine_devices as byzantine_indices
 from emulators.runs.program import load
-from emulators.runs.run import RunConfig, check
+from emulators.runs.run import RunConfig
 from emulators.runs.run_network import network_of
 from emulators.runs.stepper import without_output
 from emulators.simulation import watchdog
 
 
-def _no_progress(states: int, depth: int, frontier: int) -> None:
+def no_progress(states: int, depth: int, frontier: int) -> None:
     """Ignore the progress of a search: the default where nothing displays it."""
 
 
@@ -83,7 +82,7 @@ _STRATEGIES = {"bfs": BreadthFirst, "dfs": DepthFirst, "random": RandomWalks, "p
 class Explorer:
     """One search: builds the transition system of a program, searches it, confirms violations."""
 
-    def __init__(self, options: SearchOptions, progress: Progress = _no_progress) -> None:
+    def __init__(self, options: SearchOptions, progress: Progress = no_progress) -> None:
         self.options, self._progress = options, progress
         self._quiescent_checks = options.quiescent_checks
         self._abstraction = Abstraction()
@@ -381,20 +380,3 @@ def _refuse_shared(conditions: Iterable[Condition], shared: SharedVariables) -> 
         both = shared.variable_names() if names is None else {*names} & shared.variable_names()
         if both:
             raise UnsupportedSharing(f"{', '.join(sorted(both))}, which {one.text!r} may look at")
-
-
-def explore(
-    config: RunConfig,
-    *,
-    byzantine: Collection[int] = (),
-    progress: Progress = _no_progress,
-    **asked: Any,
-) -> Answer:
-    """Search all schedules of a program, and return whether its properties hold.
-
-    `asked` are fields of `SearchOptions`. The `byzantine` devices may send any value, or nothing.
-    Raises `UsageError` for mistakes in the configuration or in the exercise file.
-    """
-    check(config)
-    config = with_byzantine_devices(config, byzantine)
-    return Explorer(SearchOptions(config, **asked), progress).answer()

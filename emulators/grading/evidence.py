@@ -58,6 +58,7 @@ def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = 
         window=f"{replay} --gui" if replay else "",
         played=played,
         exempt=in_words(run.exempted.items()),
+        checks=run.config.checks,
     )
 
 

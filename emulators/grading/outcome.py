@@ -48,7 +48,7 @@ class Evidence:
     command that runs it again; `window` is the command that opens it in the window. `played` has
     what the page of a run needs to play its last events. `exempt` names the devices that were not
     judged, with the reasons. A stored result has `options`: those of `replay` that name no file.
-    `checks` judge the recording of a search. `share` is how many runs have failed, and of how
+    `checks` judge a replay of the recording. `share` is how many runs have failed, and of how
     many, where that was counted.
     """
 

@@ -10,8 +10,8 @@ from typing import Any
 from emulators.base.errors import UsageError
 from emulators.check.mistakes import PropertyMistake
 from emulators.explore.answer import HOLDS, Answer, Counterexample, Line
-from emulators.explore.explorer import explore
 from emulators.explore.search_options import SearchOptions
+from emulators.explore.whole_answer import explore
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import LINES, replay_of

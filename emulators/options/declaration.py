@@ -3,13 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
-from dataclasses import field, fields
-from functools import cache
-from typing import Any, NamedTuple, TypeVar, cast
+from dataclasses import MISSING, field, fields, is_dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.options import values
 
-_Value = TypeVar("_Value")
+_DECLARED = "option"
+_BY_NAME = "--"
+"""Stands for the flag of an option, until the name of its field is known."""
+
+
+class PathOption:
+    """Type of a field that takes a path or its text, and has a `Path` or None."""
+
+    if TYPE_CHECKING:
+
+        def __get__(self, request: object, kind: object = None) -> Path | None: ...
+        def __set__(self, request: object, value: Path | str | None) -> None: ...
 
 
 class Option(NamedTuple):
@@ -32,14 +43,23 @@ class Option(NamedTuple):
         return self.flags[0] if self.flags else self.metavar or self.name
 
     @property
+    def is_typed(self) -> bool:
+        """Whether a command line can have it, and not only a script."""
+        return bool(self.flags or self.metavar)
+
+    @property
     def is_switch(self) -> bool:
         """Whether it takes no value on a command line."""
-        return self.default is False
+        return isinstance(self.default, bool)
 
     @property
     def is_repeated(self) -> bool:
         """Whether it may be given several times, so that its value has all of them."""
         return self.default in ((), {})
+
+    def is_default(self, value: object) -> bool:
+        """Return whether a value is its default."""
+        return type(value) is type(self.default) and value == self.default
 
     def checked(self, given: Any) -> Any:
         """Return the value for some text, or for a value of Python. Raises `BadValue`."""
@@ -56,6 +76,12 @@ class Option(NamedTuple):
         parts = value if self.is_repeated else [value]
         return [values.text_of(part, self.convert is values.time_range) for part in parts]
 
+    def plain(self, value: Any) -> bool | str | list[str]:
+        """Return a value in a form of JSON, which `checked` takes."""
+        if self.is_switch:
+            return bool(value)
+        return self.texts(value) if self.is_repeated else self.texts(value)[0]
+
     def words(self, value: Any) -> list[str]:
         """Return the words of a command line that give it a value."""
         if self.is_switch:
@@ -69,7 +95,7 @@ class Option(NamedTuple):
 
 
 def option(
-    default: _Value,
+    default: object,
     help: str,  # noqa: A002
     convert: Callable[[Any], Any] | None = None,
     metavar: str = "",
@@ -79,7 +105,7 @@ def option(
     not_for: Collection[str] = (),
     column: int | None = 50,
     key: str = "",
-) -> _Value:
+) -> Any:
     """Declare an option, as the default of a field of a dataclass.
 
     A `default` of False makes it a switch; with ``()`` or ``{}`` it may be repeated. `convert`
@@ -91,21 +117,33 @@ def option(
     A sweep has a `column` for it, the lowest first; with None it takes no list of values. `key` is
     its name in a recording, if that is another one.
     """
-    named = () if flags is None else tuple(flags.split())
-    declared = Option("", default, help, convert, metavar, named, group, not_for, column, key)
-    metadata = {"option": declared, "has_usual_flag": flags is None}
+    named = (_BY_NAME,) if flags is None else tuple(flags.split())
+    metadata = {_DECLARED: (help, convert, metavar, named, group, not_for, column, key)}
     if isinstance(default, dict):
-        return cast("_Value", field(default_factory=dict, metadata=metadata))
+        return field(default_factory=dict, metadata=metadata)
     return field(default=default, metadata=metadata)
 
 
-@cache
-def options_of(kind: Any) -> dict[str, Option]:
-    """Return the options that a dataclass declares or inherits, by their names."""
+def options_of(kind: type[Any]) -> dict[str, Option]:
+    """Return the options that a dataclass declares or inherits, by their names.
+
+    A subclass may give one another default, by a plain field of the same name.
+    """
+    if kind not in _known:
+        _known[kind] = _declared_by(kind)
+    return _known[kind]
+
+
+_known: dict[type[Any], dict[str, Option]] = {}
+
+
+def _declared_by(kind: type[Any]) -> dict[str, Option]:
+    bases = (base for base in reversed(kind.__mro__) if is_dataclass(base))
+    declared = {own.name: own.metadata for base in bases for own in fields(base) if own.metadata}
     found = {}
-    for known in fields(kind):
-        if declared := known.metadata.get("option"):
-            name, usual = known.name, (f"--{known.name.replace('_', '-')}",)
-            flags = usual if known.metadata["has_usual_flag"] else declared.flags
-            found[name] = declared._replace(name=name, flags=flags, key=declared.key or name)
+    for known in (own for own in fields(kind) if _DECLARED in declared.get(own.name, ())):
+        name, default = known.name, {} if known.default is MISSING else known.default
+        made = Option(name, default, *declared[name][_DECLARED])
+        flags = (f"--{name.replace('_', '-')}",) if _BY_NAME in made.flags else made.flags
+        found[name] = made._replace(flags=flags, key=made.key or name)
     return found

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
 from emulators.kernel.time_units import LATENCY
 from emulators.options import values
-from emulators.options.declaration import option
+from emulators.options.declaration import PathOption, option
 
 PROGRAM = "what to run"
 """The group of options that say what runs; the others are about its network and limits."""
@@ -116,10 +115,10 @@ class RunOptions(ConfigOptions):
         group=PROGRAM,
         column=None,
     )
-    exercises: Path | str | None = option(
+    exercises: PathOption = option(
         None, "folder of the exercise files", values.path, "DIR", group=PROGRAM, column=2
     )
-    file: Path | str | None = option(
+    file: PathOption = option(
         None,
         "one file in place of that of a lecture",
         values.python_file,
@@ -127,7 +126,7 @@ class RunOptions(ConfigOptions):
         group=PROGRAM,
         column=2,
     )
-    script: Path | str | None = option(
+    script: PathOption = option(
         None,
         "commands, for a lecture that takes some",
         values.path,

@@ -8,6 +8,9 @@ from typing import Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
+from emulators.start.file_locations import COPIES
+
+FIGURE_KINDS = ("png", "svg", "pdf")
 
 
 class BadValue(UsageError):
@@ -131,6 +134,13 @@ def python_file(text: object) -> Path:
     return file
 
 
+def figure_file(text: object) -> Path:
+    """Return the path of a figure."""
+    if path(text).suffix[1:].lower() not in FIGURE_KINDS:
+        raise BadValue(f"{str(text)!r} must end in .svg, .png or .pdf")
+    return path(text)
+
+
 def setting(text: object) -> tuple[str, Any]:
     """Return the name of a constant and its value, for ``NAME=VALUE`` or a pair."""
     if isinstance(text, tuple) and len(text) == 2 and str(text[0]).isidentifier():
@@ -154,6 +164,8 @@ def several(value: object) -> list[Any]:
 
 def text_of(value: object, is_interval: bool = False) -> str:
     """Return the text that somebody would type for a value."""
+    if isinstance(value, Path):
+        return COPIES.get(str(value), str(value))
     if isinstance(value, range):
         return f"{value[0]}:{value[-1]}" if len(value) > 1 else str(value[0])
     if isinstance(value, (tuple, list)):

@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+import contextlib
 import html
 import sys
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 from types import ModuleType
+from typing import Any
 from weakref import WeakKeyDictionary
 
+from emulators.base.usage_error import UsageError
 from emulators.check.factories import exempt_byzantine
 from emulators.check.guard import SafeProperty
 from emulators.check.property import Property
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE
 from emulators.page.html_page import page
+from emulators.page.repeated_run import replayed
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import PATIENCE, promised_properties, undecided, with_promises
@@ -55,6 +60,26 @@ def notebook_html(emulator: Simulation) -> str:
         data = recorder.data(result, about=about)
     finally:  # a script sees the properties that it has asked for, and no others
         emulator.properties = own
+    return _frame(data)
+
+
+def result_html(
+    text: str,
+    recording: Path | None = None,
+    exercises: Path | None = None,
+    checks: Sequence[str] = (),
+) -> str:
+    """Return the result of a command as HTML for a cell: its text, and the run that shows it."""
+    frame = ""
+    with contextlib.suppress(UsageError):  # the recording or its program is gone
+        if recording is not None:
+            replay = replayed(recording, exercises, tuple(checks), most=_MOST_IN_NOTEBOOK)
+            with replay as (recorder, result):
+                frame = _frame(recorder.data(result))
+    return f"<pre>{html.escape(text)}</pre>{frame}"
+
+
+def _frame(data: dict[str, Any]) -> str:
     style = "width: 100%; height: 640px; border: 0"
     return (
         f'<iframe sandbox="allow-scripts" title="The run, step by step" '

@@ -33,7 +33,7 @@ class WatchFile(Struct, forbid_unknown_fields=True):
 
     @property
     def arguments(self) -> list[str]:
-        """The words of the command line that make the run, without the lecture."""
+        """The run as somebody would type it, but for the lecture. A stored run is known by it."""
         names = ("algorithm", "devices", "type", "seed")
         return [*(f"--{name}={getattr(self, name)}" for name in names), *self.options]
 

@@ -3,21 +3,34 @@
 from __future__ import annotations
 
 import contextlib
+import sys
+from collections.abc import Iterable, Iterator
 from itertools import groupby
 
+from emulators.runs.stuck_code import OutputOfOneThread
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.output_capture import TextCapture
 from emulators.trace.console_and_log_files import LIAR
 
 
-def print_results(emulator: Simulation) -> None:
-    """Let every device print its result; each line of a byzantine device ends with a mark."""
+def printed_results(emulator: Simulation) -> Iterator[tuple[str, bool]]:
+    """Let every device print its result; return each line, and whether a liar has printed it."""
     liars = emulator.liars
-    if not liars:
-        emulator.print_result()
-        return
-    for lies, devices in groupby(emulator.devices, lambda device: device._id in liars):
-        with contextlib.redirect_stdout(TextCapture()) as printed:
-            emulator.print_result(devices)
-        for line in printed.getvalue().splitlines():
-            print(f"{line} {LIAR}" if lies and line.strip() else line)
+    groups = groupby(emulator.devices, lambda device: device._id in liars)
+    for lies, group in groups if liars else [(False, None)]:
+        printed = TextCapture()
+        is_stuck = isinstance(sys.stdout, OutputOfOneThread)  # so a device may still be printing
+        with contextlib.redirect_stdout(OutputOfOneThread(printed) if is_stuck else printed):
+            emulator.print_result(*([] if group is None else [group]))
+        yield from ((line, lies) for line in printed.getvalue().splitlines())
+
+
+def marked(results: Iterable[tuple[str, bool]]) -> list[str]:
+    """Return the lines of results; each of a byzantine device ends with a mark."""
+    return [f"{line} {LIAR}" if lies and line.strip() else line for line, lies in results]
+
+
+def print_results(emulator: Simulation) -> None:
+    """Let every device print its result, with a mark at the lines of liars."""
+    for line in marked(printed_results(emulator)):
+        print(line)

@@ -1,13 +1,15 @@
-"""Last words about student code that cannot be interrupted: the watchdog ends the process."""
+"""The final message about student code that cannot be interrupted, before the process ends."""
 
 from __future__ import annotations
 
 import contextlib
+import io
 import sys
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Protocol
+from threading import get_ident
+from typing import TYPE_CHECKING, Protocol, TextIO
 
-from emulators.base.errors import SourceLocation
+from emulators.base.errors import Failure, SourceLocation, Unresponsive
 from emulators.simulation import watchdog
 
 if TYPE_CHECKING:
@@ -49,3 +51,50 @@ def last_words(say: Callable[[SourceLocation], object]) -> Iterator[None]:
         yield
     finally:
         watchdog.on_unresponsive = before
+
+
+class OutputOfOneThread(io.TextIOBase):
+    """Output stream that accepts text of one thread and discards that of all others."""
+
+    def __init__(self, stream: TextIO) -> None:
+        self._stream = stream
+        self._thread = get_ident()
+
+    def write(self, text: str) -> int:
+        """Write the text if this is the right thread."""
+        return self._stream.write(text) if get_ident() == self._thread else len(text)
+
+    def isatty(self) -> bool:
+        """Return whether the stream is a terminal."""
+        return self._stream.isatty()
+
+    def flush(self) -> None:
+        """Flush the stream."""
+        self._stream.flush()
+
+
+def _hopeless(made: Made, place: SourceLocation) -> Failure:
+    task = made.emulator.scheduler.current
+    return Failure(
+        device=getattr(getattr(task, "owner", None), "index", None),
+        when=made.emulator.when(),
+        problem=f"{Unresponsive()}, and it cannot be interrupted",
+        place=place,
+        hint=ENDLESS,
+    )
+
+
+def speaking(
+    made: Made, finish: Callable[[Result], object]
+) -> contextlib.AbstractContextManager[None]:
+    """Context manager: if student code cannot be interrupted, `finish` with the result so far.
+
+    The watchdog calls that from its own thread, and then ends the process.
+    """
+
+    def speak(place: SourceLocation) -> None:
+        sys.stdout = OutputOfOneThread(sys.stdout)
+        made.emulator.findings.report(_hopeless(made, place))
+        finish(made.result())
+
+    return last_words(speak)

@@ -52,6 +52,10 @@ if INSTALLED and COURSE not in sys.path:
     sys.path.append(COURSE)  # the data of a lecture can be imported without a copy of it, too
 
 
+COPIES: "dict[str, str]" = {}
+"""By the path of a temporary file with classes of a script: that script, which messages name."""
+
+
 def command(*arguments: object) -> str:
     """Return the command line that calls this program with arguments, to print it in a hint."""
     course = os.environ.get(COURSE_VARIABLE)

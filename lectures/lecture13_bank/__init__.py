@@ -63,7 +63,7 @@ LECTURE = Lecture(
     script=_devices_of_script,
     commands={
         "bank": Command(
-            "command",
+            "command:Bank",
             "run the finished bank of lecture 13",
             ("--type async --devices 6", "exercises/bank.txt"),
         ),

@@ -2,32 +2,39 @@
 
 from __future__ import annotations
 
+import sys
+from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.base.usage_error import UsageError
-from emulators.cli.commands.listing import print_if_asked
-from emulators.cli.commands.run import run
-from emulators.cli.options.parser import Parser
-from emulators.cli.options.run_options import STATUSES, add_options_of_run
-from emulators.options.values import path
-from emulators.start.file_locations import IN_BROWSER, command
+from emulators.api.lectures import UsageError, commands
+
+_FINISHED = Path(__file__).with_name("finished")
 
 
-def main(arguments: list[str]) -> int:
-    """Run the command `bank`, and return the exit status."""
-    about = "Runs the finished bank of lecture 13, each node in a process of its own."
-    parser = Parser("bank", about, f"{STATUSES}, or the script has a mistake")
-    parser.add_argument("file", nargs="?", type=path, metavar="SCRIPT", help="what the bank does")
-    types = "process (default), zeromq; simulated: sync, async, stepping"
-    add_options_of_run(parser, type=types, devices="how many: the nodes, and 2 more")
-    program = Path(__file__).with_name("finished")
-    parser.set_defaults(exercises=program, lecture=13, algorithm="Bank", type="process", quiet=True)
-    options = parser.read(arguments)
-    if options.exercises == program and not program.is_dir():
-        network = "async" if IN_BROWSER else "process"
-        own = command("--lecture", 13, "--algorithm", "Bank", "--type", network)
-        raise UsageError(f"the finished bank is a solution, and not in this copy; run yours: {own}")
-    options.script = options.script or options.file
-    if options.script is None and options.json_file and options.json_file.suffix != ".json":
-        raise UsageError(f"--json would overwrite {options.json_file}; a script comes before it")
-    return 0 if print_if_asked(options) else run(options)
+@dataclass(frozen=True, kw_only=True)
+class Bank(commands.RunRequest):
+    """Runs the finished bank of lecture 13, each node in a process of its own."""
+
+    command, is_quiet = "bank", True
+    helps = {
+        "type": "process (default), zeromq; simulated: sync, async, stepping",
+        "devices": "how many: the nodes, and 2 more",
+    }
+
+    lecture: int | None = 13
+    algorithm: str | None = "Bank"
+    type: str | None = "process"
+    exercises: commands.PathOption = _FINISHED  # type: ignore[assignment]
+    orders: commands.PathOption = commands.option(
+        None, "what the bank does", commands.values.path, "SCRIPT", flags=""
+    )
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "script", self.script or self.orders)
+        if self.exercises == _FINISHED and not _FINISHED.is_dir():
+            network = "async" if sys.platform == "emscripten" else "process"
+            own = commands.RunRequest(lecture=13, algorithm="Bank", type=network).command_line()
+            raise UsageError(
+                f"the finished bank is a solution, and not in this copy; run yours: {own}"
+            )
+        super().__post_init__()

@@ -57,7 +57,7 @@ LECTURE = Lecture(
     data=("exercises/server.py",),
     commands={
         "game": Command(
-            "command",
+            "command:Game",
             "play all levels of the replication game of lecture 15",
             ("", "--seeds 3 --set level=2"),
         ),

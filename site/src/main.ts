@@ -44,7 +44,7 @@ const withCode = (action: () => unknown) => (event?: Event) => {
   if (desk.code) action();
   else void following.then(action);
 };
-const run = (command: string[]) => withCode(() => desk.do(command))();
+const run = (typed: string[]) => withCode(() => desk.do({ kind: "command", words: typed }))();
 const options = new Options(run);
 
 const actions = {
@@ -118,7 +118,7 @@ get("points").onclick = actions.check;
 get("go").onclick = get("options").onsubmit = withCode(() => desk.do(options.oneRun));
 get("explore").onclick = withCode(() => desk.do(options.search("explore")));
 get("stress").onclick = withCode(() => desk.do(options.search("stress")));
-get("typed").onsubmit = withCode(() => desk.do(words(get<HTMLInputElement>("command").value || "--help")));
+get("typed").onsubmit = withCode(() => desk.do({ kind: "command", words: words(get<HTMLInputElement>("command").value || "--help") }));
 const main = get("main").onclick = withCode(() => tasks?.task.cases.length ? tasks.check() : desk.do(options.oneRun));
 addEventListener("keydown", (event) => { if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) main(event); });
 addEventListener("pagehide", () => forReload.set(OPTIONS, link().toString()));

@@ -5,14 +5,11 @@ from __future__ import annotations
 import argparse
 import os
 import sys
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from emulators.base.files import temporary_folder
 from emulators.base.usage_error import UsageError, warn
 from emulators.cli.options.parser import Parser, add_program, confirm, simple_parser
-from emulators.cli.terminal.last_line import held_back
 from emulators.options.values import path
 from emulators.page.export_formats import FORMATS, check_path, left_out, recorded_data, svg, write
 from emulators.start.progress import Progress
@@ -45,42 +42,10 @@ def main(arguments: list[str]) -> int:
     return 1 if divergence else 0
 
 
-def with_page(options: argparse.Namespace, page: Path, command: Callable[[], int]) -> int:
-    """Call `command`, write the run that it records as an HTML page; return the exit status."""
-    check_path(page, ".html")
-    with held_back():
-        return _with_page(options, page, command)
-
-
-def _with_page(options: argparse.Namespace, page: Path, command: Callable[[], int]) -> int:
-    with temporary_folder() as folder:
-        recording = options.record = options.record or folder / "run.jsonl"
-        before = _identity(recording)
-        status = command()
-        if _identity(recording) in (None, before):
-            print(f"No run to show, so {page} was not written", file=sys.stderr)
-            return status
-        data, divergence = _data(recording, options, page)
-    try:
-        write(data, page)
-    except OSError as error:
-        print(f"{page} could not be written: {error.strerror}", file=sys.stderr)
-        return status or 1
-    print(f"Page of the run: {page}", file=sys.stderr if options.json else sys.stdout)
-    if divergence:
-        print(f"The page ends early: {divergence}", file=sys.stderr)
-    return status
-
-
 def _data(recording: Path, options: argparse.Namespace, to: Path) -> tuple[dict[str, Any], str]:
     checks, for_page = tuple(options.checks), to.suffix.lower() == ".html"
     with Progress("Repeating the run, to export it"):
         return recorded_data(recording, options.exercises, checks, for_page=for_page)
-
-
-def _identity(file: Path) -> tuple[int, int] | None:
-    """Return a value that changes when a file is written; None if there is none."""
-    return (file.stat().st_ino, file.stat().st_mtime_ns) if file.is_file() else None
 
 
 def _parser() -> Parser:

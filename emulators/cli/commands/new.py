@@ -9,7 +9,7 @@ from emulators.base.files import write_whole
 from emulators.base.usage_error import UsageError, warn
 from emulators.cli.commands import update_exercises
 from emulators.cli.options.parser import Parser, confirm, simple_parser, warn_of_ignored
-from emulators.cli.options.suggestions import first_runs
+from emulators.commands.hints import first_runs
 from emulators.course.catalog import LECTURES
 from emulators.course.editor_settings import editor_settings
 from emulators.course.given_files import RECORD, Given, digest, encode

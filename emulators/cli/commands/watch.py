@@ -10,20 +10,25 @@ from pathlib import Path
 
 from emulators.base.files import write_whole
 from emulators.base.usage_error import UsageError
-from emulators.cli.caller import caller, has_caller
+from emulators.check.judgement import OPEN
 from emulators.cli.options import run_options
-from emulators.cli.options.options_to_config import config_from, prepare_data
 from emulators.cli.options.parser import (
     Parser,
     add_program,
     confirm,
+    request_from,
     simple_parser,
     warn_of_ignored,
 )
 from emulators.cli.stepping.step_text import CHANGED, device_lines, headline, in_colors
 from emulators.cli.terminal.display_check import has_window
+from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.result import CommandResult
+from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
+from emulators.options.declaration import options_of
+from emulators.options.run_options import RunOptions
 from emulators.options.values import output_path, whole_number
 from emulators.page.captioned_run import captioned_run, recording_of
 from emulators.page.export_formats import check_path
@@ -35,16 +40,21 @@ from emulators.runs.config import RunConfig, exercise_file
 from emulators.start.file_locations import command
 from emulators.start.status_line import hidden
 
-_OPTIONS_OF_A_RUN = (
-    *("--set", "--script", "--check", "--network", "--topology", "--latency", "--loss"),
-    *("--duplicate", "--crash", "--cut", "--fifo", "--max-rounds", "--max-time", "--max-messages"),
-)
+_OWN_KEYS = ("lecture", "algorithm", "devices", "type", "seed", "exercises", "file")
+"""The options of a run that watch.toml has keys for, or that follow from its lecture."""
 _WIDEST = 100
 
 
-def main(arguments: list[str]) -> int:
-    """Run the command `watch`, and return the exit status."""
-    options = parser().read(arguments)
+class Watched(CommandResult):
+    """The captioned run of a lecture, for a host that plays it itself."""
+
+    def __init__(self, story: Story) -> None:
+        super().__init__(f"{story.title}: {story.about}", OPEN)
+        self.captioned = story
+
+
+def show(options: argparse.Namespace) -> Watched | int:
+    """Play, write or record the captioned run of a lecture."""
     if options.lecture is None:
         raise UsageError(f"--lecture is missing; {_which_have_one()}")
     lecture = current_course().lecture(options.lecture)
@@ -60,8 +70,8 @@ def main(arguments: list[str]) -> int:
     if options.html:
         _write(options.html, page(data_of(story)).encode())
         confirm(options, f"Written: {options.html}")
-    elif has_caller():
-        caller().run = story
+    elif options.host.is_confined:
+        return Watched(story)
     elif not options.record or options.gui is not None:
         with hidden():
             return _play(story, options.gui)
@@ -102,15 +112,17 @@ def config_of_watched(
 ) -> RunConfig:
     """Return the run of the watch.toml at `path`; by default that of the lecture's solution."""
     course = current_course()
+    flags = [known.flag for name, known in options_of(RunOptions).items() if name not in _OWN_KEYS]
     for word in watched.options:
-        if word.startswith("-") and word.partition("=")[0] not in _OPTIONS_OF_A_RUN:
-            known = ", ".join(_OPTIONS_OF_A_RUN)
+        if word.startswith("-") and word.partition("=")[0] not in flags:
+            known = ", ".join(flags)
             raise UsageError(f"{path}: options cannot have {word!r}; they can have {known}")
+    solution = course.solution(lecture.number)
+    given = {name: getattr(watched, name) for name in _OWN_KEYS if hasattr(watched, name)}
     try:
-        options = run_options.parser().read([f"--lecture={lecture.number}", *watched.arguments])
-        solution = course.solution(lecture.number)
+        options = run_options.parser().read(watched.options, {"lecture": lecture.number, **given})
         options.exercises = exercises or (solution.parent if solution.is_file() else None)
-        config = config_from(options, None)
+        config = config_for(request_from(options, RunRequest))
     except UsageError as error:
         raise UsageError(f"{path}: {error}") from None
     prepare_data(config)

@@ -3,22 +3,29 @@
 from __future__ import annotations
 
 import argparse
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from emulators.base.usage_error import UnknownArgument, UsageError, warn
-from emulators.cli.caller import caller
 from emulators.cli.commands.table import all_commands
-from emulators.cli.options.suggestions import filled, first_runs, suggestion, without_spaces
+from emulators.cli.host import Host
+from emulators.cli.options.suggestions import filled, suggestion, without_spaces
 from emulators.cli.terminal.closed_pipe import outlive_reader
-from emulators.options.values import BadValue, output_path, path, python_file
+from emulators.commands.hints import first_runs
+from emulators.options.declaration import Option, options_of
+from emulators.options.run_options import RunOptions
+from emulators.options.values import BadValue, output_path
 from emulators.start.file_locations import PROGRAM, command
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from emulators.commands.request import Request
+
     Options = argparse._ActionsContainer
+
+_Request = TypeVar("_Request", bound="Request")
 
 
 class Parser(argparse.ArgumentParser):
@@ -30,6 +37,8 @@ class Parser(argparse.ArgumentParser):
 
     def __init__(self, name: str, description: str, statuses: str = "0 done", more: str = ""):
         self._command = name
+        self._groups: dict[str, Options] = {}
+        self._declared: dict[str, Option] = {}
         self.abbreviated: set[str] = set()
         """The options that win where a beginning, such as ``--dev``, fits several."""
         meanings = [*sorted([*statuses.split("; "), "2 wrong input"]), "130 interrupted"]
@@ -46,17 +55,52 @@ class Parser(argparse.ArgumentParser):
         group.add_argument("--course", type=_written_in_full, metavar="DIR", help=course)
         group.add_argument("-h", "--help", action="help", help="show this help")
 
-    def read(self, arguments: Sequence[str]) -> argparse.Namespace:
-        """Return the options in a command line. Raises `UsageError`."""
-        options, unknown = self.parse_known_args(arguments)
+    def group(self, title: str) -> Options:
+        """Return the group of options with a title; a new one comes last in the help."""
+        if title not in self._groups:
+            self._groups[title] = self.add_argument_group(title)
+        return self._groups[title]
+
+    def declare(self, declared: Iterable[Option], others: Options) -> None:
+        """Add the flags of some options, each to its own group, or else to that of the `others`."""
+        for known in (known for known in declared if known.is_typed):
+            self._declared[known.name] = known
+            group = self.group(known.group) if known.group else others
+            if known.name == "exercises":
+                add_program(group)
+            elif known.name != "file":
+                _add(group, known)
+
+    def read(
+        self, arguments: Sequence[str], given: Mapping[str, Any] | None = None
+    ) -> argparse.Namespace:
+        """Return the options in a command line, beside some that are `given` by their names.
+
+        Raises `UsageError`.
+        """
+        before = argparse.Namespace()
+        for name, value in (given or {}).items():
+            setattr(before, "exercises" if name == "file" else name, self._given(name, value))
+        options, unknown = self.parse_known_args(arguments, before)
         if unknown:
             self._refuse(unknown[0], list(arguments))
-        given = [one for one in self._actions if _is_given(one, options)]
-        options.typed = {one.dest: _name(one) for one in reversed(given)}
-        caller().adjust(self._command, options)
-        if any(one.type is output_path for one in given):
+        typed = [action for action in self._actions if _is_given(action, options)]
+        options.typed = {action.dest: _name(action) for action in reversed(typed)}
+        options.host = Host()
+        if any(action.type is output_path for action in typed):
             outlive_reader()
         return options
+
+    def _given(self, name: str, value: Any) -> Any:
+        """Return the value of an option as if it had been typed."""
+        if (known := self._declared.get(name)) is None:
+            return value
+        checked = known.checked(value)
+        return (
+            [*(checked.items() if isinstance(checked, dict) else checked)]
+            if known.is_repeated
+            else checked
+        )
 
     def error(self, message: str) -> NoReturn:
         """Raise a `UsageError` instead of printing the usage."""
@@ -78,8 +122,8 @@ class Parser(argparse.ArgumentParser):
         meant = suggestion(word, known)
         if meant.split(" ")[0] in arguments and word.isdecimal():
             meant = ""
-        caller().admit(meant)
-        raise UnknownArgument(option, message, f". Did you mean {meant}?" if meant else self._help)
+        advice = f". Did you mean {meant}?" if meant else self._help
+        raise UnknownArgument(option, message, advice, meant)
 
     @property
     def _help(self) -> str:
@@ -146,34 +190,46 @@ def warn_of_ignored(options: argparse.Namespace, names: Iterable[str], where: st
             warn(f"{options.typed[name]} is ignored {where}")
 
 
+def request_from(options: argparse.Namespace, kind: type[_Request]) -> _Request:
+    """Return the request that some options make. Raises `UsageError`."""
+    found = {name: getattr(options, name, None) for name in options_of(kind) if name != "course"}
+    given: dict[str, Any] = {
+        name: value for name, value in found.items() if value not in (None, [])
+    }
+    given["named"] = tuple(given.keys() & options.typed.keys())
+    return kind(**given)
+
+
+def _add(group: Options, known: Option) -> None:
+    """Add the flags of an option. Unless it is typed, it is None, False or an empty list."""
+    more: dict[str, Any] = {"type": known.convert, "metavar": known.metavar}
+    if not known.flags:
+        group.add_argument(known.name, nargs="?", help=known.help, **more)
+        return
+    if known.is_repeated:
+        more |= {"action": "append", "default": []}
+    elif known.is_switch:
+        more = {"action": "store_true"}
+    add_spelled(group, *known.flags, help=known.help, dest=known.name, **more)
+
+
 # -- one name for one thing
 
 
 def add_spelled(group: Options, *names: str, help: str, **more: Any) -> None:  # noqa: A002
     """Add an option under its name, the first one, and under its other spellings."""
     name, *others = names
-    action = group.add_argument(name, help=f"{help}; also {', '.join(others)}", **more)
+    about = f"{help}; also {', '.join(others)}" if others else help
+    action = group.add_argument(name, help=about.replace("%", "%%"), **more)
     for other in others:
         group.add_argument(other, help=argparse.SUPPRESS, **{**more, "dest": action.dest})
 
 
-def add_record(group: Options, what: str, metavar: str = "FILE", **more: Any) -> None:
-    """Add ``--record``: where runs are written."""
-    names = ("--record", "--save", "--out")
-    add_spelled(group, *names, type=output_path, metavar=metavar, help=what, **more)
-
-
 def add_program(group: Options) -> None:
     """Add ``--exercises`` and ``--file``, which both set `exercises`."""
-    either = group.add_mutually_exclusive_group()
-    folder, file = "folder of the exercise files", "one file in place of that of a lecture"
-    either.add_argument("--exercises", type=path, metavar="DIR", help=folder)
-    either.add_argument("--file", dest="exercises", type=python_file, metavar="FILE", help=file)
-
-
-def add_budget(group: Options, what: str, **more: Any) -> None:
-    """Add ``--budget``: the real time that something may take."""
-    add_spelled(group, "--budget", "--time", metavar="SECONDS", help=what, **more)
+    either, declared = group.add_mutually_exclusive_group(), options_of(RunOptions)
+    for name in ("exercises", "file"):
+        _add(either, declared[name]._replace(name="exercises"))
 
 
 class _Json(argparse.Action):

@@ -1,4 +1,4 @@
-"""Command-line options of a run, which the commands that make many runs share."""
+"""Flags of the commands that make runs: the declared options of a run, and those of its output."""
 
 from __future__ import annotations
 
@@ -7,9 +7,13 @@ from collections.abc import Collection
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.usage_error import UsageError
-from emulators.cli.options.parser import Parser, add_json, add_program, add_record, warn_of_ignored
-from emulators.options import values as types
-from emulators.start.file_locations import PROGRAM
+from emulators.cli.options.parser import Parser, add_json, warn_of_ignored
+from emulators.commands.request import ProgramRequest, Request
+from emulators.commands.run_request import MACHINES, OUTPUT, RunRequest
+from emulators.options import values
+from emulators.options.declaration import options_of
+from emulators.options.run_options import PROGRAM, ConfigOptions, RunOptions
+from emulators.start import file_locations
 from emulators.start.version import __version__
 
 if TYPE_CHECKING:
@@ -20,6 +24,12 @@ OF_ONE_RUN = ("replay", "gui", "remote", "check_determinism", "pace", "list")
 """Options that a command with many runs refuses …"""
 UNUSED_BY_MANY = ("log", "show_all", "hosts", "index")
 """… and those that it ignores."""
+_ABBREVIATED = (
+    "lecture algorithm type devices seed check set exercises script list version help quiet "
+    "show-all pace gui no-gui record replay html log json check-determinism remote network "
+    "topology latency loss duplicate crash cut fifo max-rounds max-time max-messages hosts index"
+)
+"""The flags of the first release: a beginning that has meant one of them goes on to mean it."""
 
 
 def parser() -> Parser:
@@ -38,23 +48,44 @@ def add_options_of_run(
     `title` for the command's own options, which take the place of any with the same name.
     """
     parser.conflict_handler = "resolve"
-    _add_program(parser, parser.add_argument_group("what to run"))
-    own = parser.add_argument_group(title)
-    _add_output(parser.add_argument_group("output"))
-    _add_network(parser.add_argument_group("network and limits"))
-    _add_hosts(parser.add_argument_group("several machines, with --type zeromq"))
-    parser.abbreviated = {*parser._option_string_actions} - {
-        "--save",
-        "--out",
-        "--file",
-        "--course",
-        "--load",
-    }
+    program, own = parser.group(PROGRAM), parser.group(title)
+    output, network = parser.group(OUTPUT), parser.group("network and limits")
+    parser.group(MACHINES)
+    _add_output(output)
+    declared = options_of(RunRequest).values()
+    parser.declare(
+        sorted(declared, key=lambda known: known.name in options_of(ConfigOptions)), network
+    )
+    lectures = "show lectures and algorithms, or what one promises"
+    program.add_argument("--list", action="store_true", help=lectures)
+    version = f"{file_locations.PROGRAM} {__version__}"
+    program.add_argument("--version", action="version", version=version, help="show the version")
+    parser.add_help_option(program)
+    parser.abbreviated = {f"--{name}" for name in _ABBREVIATED.split()}
     for action in parser._actions:
         if action.help is not argparse.SUPPRESS:
             is_hidden = action.dest in hidden
             action.help = argparse.SUPPRESS if is_hidden else helps.get(action.dest, action.help)
     return own
+
+
+def add_request(
+    parser: Parser, kind: type[Request], title: str, hidden: Collection[str] = (), **helps: str
+) -> None:
+    """Add the options of a run and those of a `kind` of request, which get a group of their own."""
+    of_run, declared = options_of(RunOptions), options_of(kind)
+    refused = [name for name, known in of_run.items() if kind.command in known.not_for]
+    helps = {**(kind.helps if issubclass(kind, ProgramRequest) else {}), **helps}
+    hidden = (*hidden, *refused, *(name for name, text in helps.items() if not text))
+    own = add_options_of_run(parser, title, hidden, **helps)
+    inherited = options_of(RunRequest)
+    new = [known for name, known in declared.items() if name not in inherited]
+    changed = [known for name, known in declared.items() if known != inherited.get(name, known)]
+    parser.declare(
+        [*new, *(known for known in changed if known.help != inherited[known.name].help)], own
+    )
+    defaults = (known for known in changed if known.default != inherited[known.name].default)
+    parser.set_defaults(**{known.name: known.default for known in defaults})
 
 
 def check_options_of_many(
@@ -67,122 +98,17 @@ def check_options_of_many(
     warn_of_ignored(options, [*refused, *ignored], f"in {what}")
 
 
-def _add_program(parser: Parser, group: Options) -> None:
-    add: Any = group.add_argument
-    add("--lecture", type=types.whole_number, metavar="N", help="number of the lecture")
-    add("--algorithm", metavar="NAME", help="class of the exercise file to run")
-    add(
-        "--type",
-        metavar="TYPE",
-        help="sync (default, unless the algorithm needs clocks), async, stepping; "
-        "real processes: process, zeromq",
-    )
-    add("--devices", type=types.whole_number, metavar="N", help="how many (default: 3)")
-    add("--seed", type=types.whole_number, metavar="S", help="repeat a run: the number it printed")
-    add(
-        "--check",
-        dest="checks",
-        action="append",
-        default=[],
-        metavar="NAME",
-        help="fail if a property is violated, as in mutual_exclusion,fifo; all: those promised; "
-        "none: no verdict; list shows them; FILE.py:NAME: one of your own",
-    )
-    add(
-        "--set",
-        dest="settings",
-        type=types.setting,
-        action="append",
-        default=[],
-        metavar="NAME=VALUE",
-        help="another value for a constant of the exercise file",
-    )
-    add_program(group)
-    add("--script", type=types.path, metavar="FILE", help="commands, for a lecture that takes some")
-    add("--list", action="store_true", help="show lectures and algorithms, or what one promises")
-    add("--version", action="version", version=f"{PROGRAM} {__version__}", help="show the version")
-    parser.add_help_option(group)
-
-
-def _add_network(group: Options) -> None:
-    group.add_argument(
-        "--network", metavar="FILE", help="a scenario: a TOML file, or a name of --network list"
-    )
-    group.add_argument(
-        "--topology", metavar="SHAPE", help="complete, ring, line, star, grid, tree, random:P, FILE"
-    )
-    group.add_argument(
-        "--latency",
-        type=types.time_range,
-        metavar="LOW:HIGH",
-        help="in transit: virtual seconds (0:0.05), or rounds in sync (1:1)",
-    )
-    group.add_argument("--loss", type=types.probability, metavar="P", help="share of lost messages")
-    group.add_argument(
-        "--duplicate", type=types.probability, metavar="P", help="share of messages that come twice"
-    )
-    group.add_argument(
-        "--crash",
-        dest="crashes",
-        action="append",
-        default=[],
-        metavar="DEVICE@WHEN[:RECOVERY]",
-        help="stop a device, as 2@5 or 2@0.5s; back after RECOVERY",
-    )
-    group.add_argument(
-        "--cut",
-        dest="cuts",
-        action="append",
-        default=[],
-        metavar="A-B@WHEN[:HEAL]",
-        help="cut the link of two devices, as 0-9@50; mended at HEAL",
-    )
-    group.add_argument(
-        "--fifo", action="store_true", help="messages from A to B arrive in the order sent"
-    )
-    group.add_argument(
-        "--load",
-        type=types.one_of("low", "high"),
-        metavar="LOAD",
-        help="who wants the critical section: high (default), nearly all; low, one at a time",
-    )
-    group.add_argument(
-        "--max-rounds", type=types.positive_number, metavar="R", help="stop after R rounds of 0.1 s"
-    )
-    group.add_argument(
-        "--max-time",
-        type=types.seconds,
-        metavar="T",
-        help="stop when the clock of the run shows T seconds",
-    )
-    group.add_argument(
-        "--max-messages", type=types.positive_number, metavar="M", help="stop at M messages"
-    )
-
-
-def _add_hosts(group: Options) -> None:
-    group.add_argument(
-        "--hosts", type=types.path, metavar="FILE", help="where the devices are, in TOML"
-    )
-    group.add_argument(
-        "--index", type=types.whole_number, metavar="I", help="which device runs here"
-    )
-
-
 def _add_output(group: Options) -> None:
     add: Any = group.add_argument
     add("--quiet", action="store_true", help="no messages: results and verdict only")
     add("--show-all", action="store_true", help="every line of a long run")
-    add("--pace", type=types.seconds, metavar="SECONDS", help="wait at every message")
+    add("--pace", type=values.seconds, metavar="SECONDS", help="wait at every message")
     add(
         "--gui",
         action=argparse.BooleanOptionalAction,
         help="step in a window or the terminal (--type stepping: a window if there is a display)",
     )
-    add_record(group, "write the run to a file")
-    add("--replay", type=types.path, metavar="FILE", help="run a recording again")
-    add("--html", type=types.output_path, metavar="FILE", help="write a page that plays the run")
-    add("--log", type=types.output_path, metavar="DIR", help="write what devices log to files")
+    add("--remote", action="store_true", help="step with a presenter remote, too")
+    add("--html", type=values.output_path, metavar="FILE", help="write a page that plays the run")
     add_json(group, "the result")
     add("--check-determinism", action="store_true", help="run twice and compare every event")
-    add("--remote", action="store_true", help="step with a presenter remote, too")

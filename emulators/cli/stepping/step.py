@@ -3,45 +3,35 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
 import sys
 from dataclasses import replace
 
 from emulators.cli.commands import run_summary
-from emulators.cli.options.options_to_config import config_from, prepare_data
 from emulators.cli.options.parser import warn_of_ignored
 from emulators.cli.stepping.step_in_terminal import run_in_terminal
 from emulators.cli.terminal.display_check import has_window
+from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.run import opened
+from emulators.commands.run_request import RunRequest
 from emulators.kernel.decisions import draw_seed
 from emulators.runs.default_checks import with_promises
-from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, check
 from emulators.start.status_line import hidden
 
 
-def is_stepped(options: argparse.Namespace) -> bool:
-    """Return whether the options ask for a run in single steps."""
-    return not options.check_determinism and bool(options.type == "stepping" or options.gui)
-
-
-def run_stepped(options: argparse.Namespace) -> int:
+def run_stepped(request: RunRequest, options: argparse.Namespace) -> int:
     """Let the user step through a run, in a window or the terminal; return the exit status."""
     if _in_window(options):
-        status = _run_in_window(options)
+        status = _run_in_window(request, options)
         if status is not None:
             return status
-    return run_in_terminal(options, lambda: with_promises(_config(options)))
+    return run_in_terminal(options, lambda: with_promises(_config(request)))
 
 
-def _config(options: argparse.Namespace) -> RunConfig:
+def _config(request: RunRequest) -> RunConfig:
     """Return the configuration of the run to step through, from the options or a recording."""
-    if not options.replay:
-        config = config_from(options, None)
-    else:
-        recorded = read_recording(options.replay, options.exercises)
-        with contextlib.closing(recorded):
-            given = argparse.Namespace(**{**vars(options), "type": None})
-            config = config_from(given, recorded)
+    with opened(request) as recorded:
+        config = config_for(request.without("type") if recorded else request, recorded)
     prepare_data(config)
     check(config)
     return replace(config, seed=draw_seed() if config.seed is None else config.seed)
@@ -54,14 +44,14 @@ def _in_window(options: argparse.Namespace) -> bool:
     return has_window(bool(options.gui), "stepping")
 
 
-def _run_in_window(options: argparse.Namespace) -> int | None:
+def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | None:
     """Open a window to step through the run; return None if that fails."""
     try:
         from emulators.window.app import run_stepping
     except ImportError as error:
         print(f"No window, stepping in the terminal: {error}", file=sys.stderr)
         return None
-    config = _config(options)
+    config = _config(request)
     if not options.replay:
         run_summary.announce(config, None)
     warn_of_ignored(options, ("record",), "in the window, where Save writes the run to a file")

@@ -12,24 +12,20 @@ from queue import SimpleQueue
 from types import ModuleType
 
 from emulators.base.errors import UsageError
+from emulators.check.guard import raise_mistake
 from emulators.check.judgement import BAD
 from emulators.cli.commands import run_summary
 from emulators.cli.stepping.keyboard import Keys, terminal_stream
 from emulators.cli.stepping.step_commands import Walk, say
 from emulators.cli.stepping.step_input import PAUSE, ByKeys, by_lines
-from emulators.cli.terminal.stuck_run import speaking
+from emulators.cli.terminal.presenter import conclude
+from emulators.commands.run_result import RunResult
 from emulators.picture.lookahead import result_so_far
 from emulators.runs.prepared_run import open_for_writing, report_unrecorded
-from emulators.runs.run import (
-    Result,
-    Run,
-    RunConfig,
-    in_steps,
-    open_recording,
-    save_recording,
-)
+from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording, save_recording
 from emulators.runs.signal_handlers import interruptible
 from emulators.runs.stepper import Stepper
+from emulators.runs.stuck_code import speaking
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
 from emulators.trace.recording import Recorded
@@ -70,22 +66,24 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
         stepped = _Stepped(config, stepper)
         keyboard = stack.enter_context(_keyboard())
 
-        def finish(result: Result) -> None:
+        def finish(ended: Result) -> RunResult:
             if keyboard is not None:
                 keyboard.release()
-            if options.json:
-                run_summary.print_json(result, stdout)
-            else:
-                run_summary.print_all(result, options)
+            result = RunResult(ended, is_replay=bool(options.replay))
+            if not options.json:
+                run_summary.print_report(result)
+            with contextlib.redirect_stdout(stdout if options.json else sys.stdout):
+                conclude(result, options)
+            return result
 
         with interruptible(stepped), speaking(stepped, finish):
             interrupted = _interrupted(options, walk, keyboard)
         if options.record:
             _end_record(options.record, config, stepper)
         walk.close()
-        result = stepped.result(interrupted)
-        finish(result)
-    return run_summary.status(result)
+        result = finish(stepped.result(interrupted))
+    raise_mistake(result.run.emulator.properties)
+    return result.status
 
 
 def _begin_record(options: argparse.Namespace, config: RunConfig, stepper: Stepper) -> None:

@@ -2,36 +2,21 @@
 
 from __future__ import annotations
 
-import contextlib
-import json
 import sys
+from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 
-from PyQt6.QtCore import (
-    QProcess,
-    QProcessEnvironment,
-    Qt,
-    QTemporaryDir,
-    QTimer,
-)
+from PyQt6.QtCore import QProcess, QProcessEnvironment, Qt, QTemporaryDir, QTimer
 from PyQt6.QtGui import QColor, QFontDatabase, QTextCharFormat, QTextCursor
-from PyQt6.QtWidgets import (
-    QHBoxLayout,
-    QLabel,
-    QVBoxLayout,
-    QWidget,
-)
+from PyQt6.QtWidgets import QHBoxLayout, QLabel, QVBoxLayout, QWidget
 
 from emulators.check.judgement import BAD, OPEN
-from emulators.cli.terminal.last_line import VERDICT_FILE
+from emulators.commands.job import VARIABLE, Job
 from emulators.course.catalog import current_course
 from emulators.processes.process_tree import ProcessTree
 from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
-from emulators.window.widgets.basic import (
-    Button,
-    OutputText,
-    signal,
-)
+from emulators.window.widgets.basic import Button, OutputText, signal
 from emulators.window.widgets.theme import Theme
 
 _MOST_LINES = 20_000
@@ -42,13 +27,24 @@ STATUS = {0: "Finished", 1: "Failed", 2: "Not started", 130: "Interrupted"}
 
 
 class RunView(QWidget):
-    """Tab with the output of one run, which works in a process of its own."""
+    """Tab with the output of one command, which works in a process of its own.
+
+    It gets the `arguments` as they were typed, and `options` as values. `shown` is what the first
+    line says of both.
+    """
 
     ended = signal(int)
 
-    def __init__(self, arguments: list[str], theme: Theme, parent: QWidget | None = None) -> None:
+    def __init__(
+        self,
+        arguments: list[str],
+        theme: Theme,
+        parent: QWidget | None = None,
+        options: dict[str, Any] | None = None,
+        shown: Sequence[str] = (),
+    ) -> None:
         super().__init__(parent)
-        self.arguments = arguments
+        self._typed, self.arguments = arguments, [*shown] or arguments
         self.theme = theme
         self.status: int | None = None
         self.tone = ""
@@ -74,8 +70,9 @@ class RunView(QWidget):
         environment.insert("PYTHONUNBUFFERED", "1")
         environment.insert("PYTHONIOENCODING", "utf-8")
         self._folder = QTemporaryDir()
-        self._verdict_file = Path(self._folder.filePath("verdict.json"))
-        environment.insert(VERDICT_FILE, str(self._verdict_file))
+        self._job = Job(self._folder.path())
+        self._job.ask(options or {})
+        environment.insert(VARIABLE, self._job.folder)
         self.process.setProcessEnvironment(environment)
         self.process.setWorkingDirectory(current_course().folder)
         self.process.readyReadStandardOutput.connect(lambda: self._read(False))
@@ -87,7 +84,7 @@ class RunView(QWidget):
         """Start the process of the run."""
         self._write(f"{command(*self.arguments)}\n", self.theme.muted)
         program = ["-m", "emulators"] if INSTALLED else [str(Path(ORIGINALS, SCRIPT))]
-        self.process.start(sys.executable, [*program, *self.arguments])
+        self.process.start(sys.executable, [*program, *self._typed])
 
     @property
     def is_running(self) -> bool:
@@ -135,9 +132,8 @@ class RunView(QWidget):
         self._read(True)
         is_killed = self._stopped is not None and code not in STATUS  # Windows gives it a status
         ended = how == QProcess.ExitStatus.NormalExit and not is_killed
-        words, tone = STATUS.get(code, f"Ended with status {code}"), "" if code == 0 else BAD
-        with contextlib.suppress(OSError, ValueError):  # a command without a verdict
-            words, tone = json.loads(self._verdict_file.read_text(encoding="utf-8"))
+        usual = STATUS.get(code, f"Ended with status {code}"), "" if code == 0 else BAD
+        words, tone = self._job.verdict() or usual
         self.tone = tone if ended and code != 130 else OPEN
         self.state.setStyleSheet(f"color: {self.theme.of_tone(self.tone)}")
         self._end(code if ended else 130, words)

@@ -27,6 +27,7 @@ from PyQt6.QtWidgets import (
 
 from emulators.base.errors import UsageError
 from emulators.check.judgement import BAD, GOOD
+from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.course.roles import algorithms_and_parts, usual_algorithm
@@ -199,18 +200,29 @@ class StartWindow(QWidget):
         check(config)
         return config
 
-    def arguments(self) -> list[str]:
-        """Return the chosen options as arguments of the command line."""
+    def request(self) -> RunRequest:
+        """Return the request for what the form says. Raises `UsageError` for a mistake."""
         config = self.config()
-        made = ["--lecture", str(config.lecture), "--algorithm", config.algorithm]
-        made += ["--type", config.type, "--devices", str(config.devices)]
-        if config.seed is not None:
-            made += ["--seed", str(config.seed)]
-        if config.exercises != self.course.exercises:
-            made += ["--exercises", str(config.exercises)]
-        if self.quiet.isChecked() and config.type != "stepping":
-            made.append("--quiet")
-        return made + self.options.text().split()
+        return RunRequest(
+            lecture=config.lecture,
+            algorithm=config.algorithm,
+            type=config.type,
+            devices=config.devices,
+            seed=config.seed,
+            exercises=None if config.exercises == self.course.exercises else config.exercises,
+        )
+
+    def arguments(self) -> list[str]:
+        """Return what somebody would type for the chosen run."""
+        return [*self.request().words(), *["--quiet"] * self._is_quiet, *self._typed]
+
+    @property
+    def _is_quiet(self) -> bool:
+        return self.quiet.isChecked() and self.type.currentData() != "stepping"
+
+    @property
+    def _typed(self) -> list[str]:
+        return self.options.text().split()
 
     def _on_lecture(self) -> None:
         """Update the list of algorithms when another lecture is chosen."""
@@ -263,22 +275,22 @@ class StartWindow(QWidget):
     def start(self) -> RunView | None:
         """Start the chosen run in a new tab; return its view, or None for an error."""
         try:
-            arguments = self.arguments()
+            options = {**self.request().plain(), "quiet": self._is_quiet}
         except UsageError as error:
             self._say(str(error))
             return None
-        return self._open_tab(
-            arguments, f"{self.algorithm.currentText()} {self.type.currentData()}"
-        )
+        view = RunView(["run", *self._typed], self.theme, self, options, self.arguments())
+        return self._open_tab(view, f"{self.algorithm.currentText()} {self.type.currentData()}")
 
     def watch(self) -> RunView:
         """Play the captioned run of the chosen lecture, in a window of its own."""
         number = self.lecture.number
-        return self._open_tab(["watch", "--lecture", str(number)], f"Watch lecture {number}")
+        shown = ["watch", "--lecture", str(number)]
+        view = RunView(["watch"], self.theme, self, {"lecture": number}, shown)
+        return self._open_tab(view, f"Watch lecture {number}")
 
-    def _open_tab(self, arguments: list[str], title: str) -> RunView:
+    def _open_tab(self, view: RunView, title: str) -> RunView:
         self.banner.hide()
-        view = RunView(arguments, self.theme, self)
         self.hint.hide()
         self.tabs.show()
         self.tabs.setCurrentIndex(self.tabs.addTab(view, f"{title} …"))

@@ -15,8 +15,14 @@ export interface Run { page: string; step: number | null; handle: string }
 /** What somebody does to the network. `subjects` are the number of a message, a device, or the two ends of a link. */
 export interface Action { kind: string; subjects: number[]; text?: string }
 
-/** Figures that a command has found. A click on a row does its `command`, if it has one. */
-export interface Table { columns: string[]; rows: { cells: string[]; tone: Tone; command: string[] }[] }
+/** Figures that a command has found. A click on a row does its `request`, if it has one. */
+export interface Table { columns: string[]; rows: { cells: string[]; tone: Tone; request: WithOptions | null }[] }
+
+/** A command with its options, by the names that they have in a script. */
+export interface WithOptions { kind: "options"; command: "run" | "explore" | "stress"; options: Record<string, unknown> }
+
+/** A command: what was typed behind `exercise_runner.py`, or what a form has chosen. */
+export type Command = { kind: "command"; words: string[] } | WithOptions;
 
 /** The verdict on a case of a suite. A case is `blocked` by the one that it needs, which `blocker` names.
  * `runs` says in a few words how many runs fail, and `lookedAt` which runs were made. */
@@ -27,8 +33,7 @@ export interface CaseResult {
 }
 
 export type Request =
-  /** What would be typed behind `exercise_runner.py`. */
-  | { kind: "command"; words: string[] }
+  | Command
   /** Test some cases of a suite, by their names, and those that they need. */
   | { kind: "check"; lecture: number; cases: string[] }
   /** The same run, in which something is done after so many steps; what was done later is forgotten. */
@@ -40,6 +45,7 @@ export interface Job { request: Request; files: Record<string, string> }
 /** What Python says while it works. A case without a result has just been begun. */
 export type News =
   | { kind: "output"; lines: string[] }
+  | { kind: "command"; words: string[] }
   | { kind: "progress"; text: string; share: number | null }
   | { kind: "case"; name: string; result: CaseResult | null };
 

@@ -2,7 +2,7 @@
 
 import type { Course, Lecture } from "../course/course.js";
 import { get, make } from "../elements.js";
-import type { Action, Job, News, Outcome, Request, Run, Verdict } from "../python/messages.js";
+import type { Command, Action, Job, News, Outcome, Request, Run, Verdict } from "../python/messages.js";
 import { isSupported, Python } from "../python/python.js";
 import type { Code, Mark } from "./code.js";
 import { Log } from "./log.js";
@@ -97,6 +97,7 @@ export class Desk {
     if (request.kind !== "act") this.#log.begin(request.kind === "command" ? request.words : []);
     const outcome = await this.#python!.ask({ request, files }, (news) => {
       if (news.kind === "output" && lecture === this.#lecture) this.#log.add(news.lines);
+      if (news.kind === "command" && lecture === this.#lecture) this.#log.showCommand(news.words);
       if (news.kind === "progress" && request.kind !== "check") this.showProgress(lecture, news.text, news.share);
       hear(news);
     });
@@ -112,16 +113,18 @@ export class Desk {
   }
 
   /** Do a command. The table stays if the command is that of one of its rows. */
-  async do(words: string[], isOfRow = false): Promise<void> {
-    if (!words.length || !this.isFree()) return;
+  async do(command: Command, isOfRow = false): Promise<void> {
+    const [name, algorithm] = command.kind === "options" ? [command.command, command.options.algorithm] :
+      [command.words[0], command.words.find((_, index) => command.words[index - 1] === "--algorithm")];
+    if (!name || !this.isFree()) return;
     const { files } = this;
-    const title = { explore: "Trying all orders", stress: "Trying to break it" }[words[0]!] ?? "Running";
+    const title = { explore: "Trying all orders", stress: "Trying to break it" }[name] ?? "Running";
     this.#mark(null, files);
-    const outcome = await this.ask({ kind: "command", words }, files, title);
+    const outcome = await this.ask(command, files, title);
     if (!outcome) return;
-    if (!isOfRow) showTable(outcome.table, (command) => this.do(command, true));
+    if (!isOfRow) showTable(outcome.table, (request) => this.do(request, true));
     if (!outcome.verdict && !outcome.run && !outcome.table) unfold("log", true);
-    this.tell(outcome, files, words.includes("--algorithm") ? `(${words[words.indexOf("--algorithm") + 1]})` : "");
+    this.tell(outcome, files, algorithm ? `(${algorithm})` : "");
   }
 
   /** Show an outcome that some files have had. */

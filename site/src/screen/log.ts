@@ -12,9 +12,14 @@ export class Log {
   /** Begin the log of a command. */
   begin(words: string[]): void {
     [this.#first, this.#last, this.#count] = [[], [], 0];
+    this.showCommand(words);
+    this.add([]);
+  }
+
+  /** Show the command of this log, so that it can be changed and given again. */
+  showCommand(words: string[]): void {
     const quoted = (word: string) => !/[^\w./:=@,-]/.test(word) ? word : word.includes("'") ? `"${word}"` : `'${word}'`;
     get<HTMLInputElement>("command").value = words.map(quoted).join(" ");
-    this.add([]);
   }
 
   /** Add lines. Of very many the middle is left out. */

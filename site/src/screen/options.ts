@@ -3,6 +3,14 @@
 import type { Field, Lecture, Task } from "../course/course.js";
 import { words } from "../course/text.js";
 import { get, make } from "../elements.js";
+import type { WithOptions } from "../python/messages.js";
+
+/** What each kind of trouble means for a command. The keys stand in links that students have kept. */
+const TROUBLES: Record<string, Record<WithOptions["command"], WithOptions["options"]>> = {
+  "--loss 0.1": { run: { loss: 0.1 }, explore: { most_losses: 1 }, stress: { faults: ["loss"] } },
+  "--duplicate 0.2": { run: { duplicate: 0.2 }, explore: { most_duplicates: 1 }, stress: { faults: ["duplicate"] } },
+  "--crash 0@3": { run: { crashes: ["0@3"] }, explore: { most_crashes: 1, victims: [0] }, stress: { faults: ["crash"] } },
+};
 
 type Choice = HTMLInputElement | HTMLSelectElement;
 const choice = (id: string) => get<Choice>(id);
@@ -92,28 +100,28 @@ export class Options {
     this.#summarize();
   }
 
-  /** The words of a command that say what to run. */
-  get #subject(): string[] {
+  /** The options that say what to run. */
+  get #subject(): WithOptions["options"] {
     const { number, controls } = this.#lecture;
     const inputs = get("fields").querySelectorAll<Choice>("input, select");
     const chosen = controls.field.map((field, index) => ({ ...field, value: Number(inputs[index]!.value) }));
     const counts = chosen.filter(({ devices }) => devices);
     const devices = counts.length ? String(counts.reduce((sum, { value }) => sum + value, controls.other_devices)) : choice("devices").value;
     const algorithm = choice("algorithm").value || this.#lecture.algorithm || this.#lecture.algorithms[0];
-    return ["--lecture", String(number), ...algorithm ? ["--algorithm", algorithm] : [], ...devices ? ["--devices", devices] : [],
-      ...chosen.flatMap(({ constant, value }) => constant ? ["--set", `${constant}=${value}`] : [])];
+    const settings = Object.fromEntries(chosen.flatMap(({ constant, value }) => constant ? [[constant, value]] : []));
+    return { lecture: number, ...algorithm && { algorithm }, ...devices && { devices }, settings };
   }
 
-  /** The words of the command for one run. */
-  get oneRun(): string[] {
-    const seed = choice("seed").value;
-    return [...this.#subject, "--type", choice("type").value, ...words(choice("trouble").value), ...seed ? ["--seed", seed] : []];
+  /** The request for one run. */
+  get oneRun(): WithOptions {
+    const [type, seed, trouble] = [choice("type").value, choice("seed").value, TROUBLES[choice("trouble").value]?.run];
+    return { kind: "options", command: "run", options: { ...this.#subject, type, ...trouble, ...seed && { seed } } };
   }
 
-  /** Return the words of a search, in the chosen network and with the chosen kind of trouble. */
-  search(command: "explore" | "stress"): string[] {
-    const [network, trouble] = [choice("type").value, get<HTMLSelectElement>("trouble").selectedOptions[0]!.dataset[command]];
-    return [command, ...this.#subject, ...network === this.#usual ? [] : ["--type", network], ...words(trouble ?? "")];
+  /** Return the request for a search, in the chosen network and with the chosen kind of trouble. */
+  search(command: "explore" | "stress"): WithOptions {
+    const [type, trouble] = [choice("type").value, TROUBLES[choice("trouble").value]?.[command]];
+    return { kind: "options", command, options: { ...this.#subject, ...type !== this.#usual && { type }, ...trouble } };
   }
 
   /** Choose the network of the algorithm, if that is made for another one than the last. */

@@ -1,7 +1,7 @@
 /** The words above the picture: the last verdict with its advice, how far Python is, and a table of figures. */
 
 import { get, make } from "../elements.js";
-import type { Table, Tone } from "../python/messages.js";
+import type { Table, Tone, WithOptions } from "../python/messages.js";
 import "./report.css";
 
 const SIGNS = { good: "✓", bad: "✗", open: "○" };
@@ -43,12 +43,12 @@ export function showWorking(text: string | null, share: number | null = null): v
   else get<HTMLProgressElement>("share").value = share;
 }
 
-export function showTable(table: Table | null, run: (words: string[]) => void): void {
+export function showTable(table: Table | null, run: (request: WithOptions) => void): void {
   get("table").hidden = !table;
   if (!table) return get("table").replaceChildren();
-  const rows = table.rows.map(({ cells: [first = "", ...others], tone, command }) => {
+  const rows = table.rows.map(({ cells: [first = "", ...others], tone, request }) => {
     const name = `${SIGNS[tone]} ${first}`;
-    const head = command.length ? make("button", { className: "plain", title: "Show a run of it", onclick: () => run(command) }, name) : name;
+    const head = request ? make("button", { className: "plain", title: "Show a run of it", onclick: () => run(request) }, name) : name;
     const row = make("tr", {}, make("th", { scope: "row" }, head), ...others.map((cell) => make("td", {}, cell)));
     row.dataset.tone = tone;
     return row;

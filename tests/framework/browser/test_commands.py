@@ -43,7 +43,7 @@ def test_a_search_shows_the_run_that_it_has_found(write, search):
     ("search", "searched"), [("explore", "Searched a part"), ("stress --runs 999999", "Tried: 9")]
 )
 def test_a_search_ends_with_its_budget_and_says_what_was_searched(monkeypatch, search, searched):
-    monkeypatch.setattr("emulators.browser.site_caller.SiteCaller.budget", 0.3)
+    monkeypatch.setattr("emulators.browser.site_host.SiteCaller.budget", 0.3)
     words = said(do(f"{search} {PING_PONG} --devices 9"))[1]
     assert searched in words
     assert "its time of 0.3 s is used up" in words.lower()

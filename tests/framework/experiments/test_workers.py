@@ -6,7 +6,7 @@ import os
 import pytest
 
 from emulators.cli.options import sweep_options
-from emulators.cli.options.sweep_plan import plan_from
+from emulators.commands.sweep_plan import plan_from
 from emulators.experiments.journal import Journal
 from emulators.experiments.sampler import Sample
 from emulators.start import bootstrap

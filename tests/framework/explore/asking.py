@@ -7,8 +7,8 @@ from textwrap import indent
 from typing import Any
 
 from emulators.explore.answer import Answer
-from emulators.explore.explorer import explore
 from emulators.explore.fault_model import Faults
+from emulators.explore.whole_answer import explore
 from emulators.network.scenario import Network
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.simulation.timing.untimed import Bounds

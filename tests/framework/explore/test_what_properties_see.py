@@ -8,15 +8,11 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.explore.explorer import explore
 from emulators.explore.fault_model import Faults, fault_model_of
+from emulators.explore.whole_answer import explore
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.run import RunConfig, prepared
-from emulators.simulation.timing.untimed import (
-    Bounds,
-    UntimedScheduler,
-    scheduled_emulator,
-)
+from emulators.simulation.timing.untimed import Bounds, UntimedScheduler, scheduled_emulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.explore.exhaustive_runs import NONE, TooMany, schedules
 from tests.framework.explore.random_programs import STEPS, WEAVER, planned, program

@@ -1,4 +1,4 @@
-"""The site as the caller of commands: what it refuses, and how it changes their options."""
+"""The site as the host of commands: what it refuses, and how it changes their options."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import argparse
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
-from emulators.cli.caller import Caller
+from emulators.cli.host import Host
 from emulators.runs.config import REAL
 from emulators.runs.schedule import EMULATORS
 
@@ -37,21 +37,22 @@ _INSTEAD_OF_OPTIONS = {
 """By the names that options have when they are read."""
 _FILES = ("html", "log", "json_file", "junit", "csv")
 """Options for files that no other command reads."""
-_RECORDING = ("run", "explore", "stress")
 
 
-class SiteCaller(Caller):
-    """Caller for a browser, which has one process, no window, and no files that a student sees.
+class SiteHost(Host):
+    """Host in a browser, which has one process, no window, and no files that a student sees.
 
     Runs are recorded in a `folder`. `remarks` say what has become of the files that were asked for.
     `options` are those of the command.
     """
 
     budget = 20.0
+    """Real seconds of a search for which none are given."""
+    is_confined = True
 
     def __init__(self, folder: Path) -> None:
         super().__init__()
-        self._folder = folder
+        self.scratch = folder / "run.jsonl"
         self.remarks: list[str] = []
         self.options = argparse.Namespace()
 
@@ -66,7 +67,7 @@ class SiteCaller(Caller):
         return None if instead is None else _needs_installation(words, instead)
 
     def adjust(self, command: str, options: argparse.Namespace) -> None:
-        """Refuse options that need an installation, and let a command record its run."""
+        """Refuse options that need an installation, and keep a command short."""
         self.options = options
         _refuse(command, options)
         self._leave_out_files(options)
@@ -74,13 +75,10 @@ class SiteCaller(Caller):
             if (options.jobs or 1) > 1:
                 warn("--jobs is ignored in a browser, which has one process")
             options.jobs = 1
-        if command == "stress" and options.budget is None:  # also with --runs
-            options.budget = self.budget
+        if command in ("explore", "stress") and options.budget is None:  # also with --runs
+            options.budget = None if getattr(options, "schedule", None) else self.budget
         if command == "run" and options.type == "stepping":
             options.type = None
-        if command in _RECORDING and options.record is None:
-            has_its_own = command == "run" and (options.replay or options.check_determinism)
-            options.record = None if has_its_own else self._folder / "run.jsonl"
 
     def _leave_out_files(self, options: argparse.Namespace) -> None:
         for name in _FILES:

@@ -2,22 +2,23 @@
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 import os
-import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from importlib.util import find_spec
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, write_text
-from emulators.cli.commands.class_input import ClassInput
-from emulators.cli.commands.class_output import tell_of_copies, write_output
-from emulators.cli.options.parser import confirm
+from emulators.check.judgement import GOOD, OPEN
+from emulators.commands.class_input import ClassInput
+from emulators.commands.class_output import summary_of, tell_of_copies, write_output
+from emulators.commands.grade_request import ClassRequest
+from emulators.commands.listener import Listener
+from emulators.commands.result import CommandResult, Row, Table
 from emulators.course.catalog import current_course
 from emulators.grading.batch.isolated_process import Job
 from emulators.grading.batch.record import FILES, Record
-from emulators.grading.batch.sandbox import Limits, strongest, weakness
+from emulators.grading.batch.sandbox import strongest, weakness
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.worker_answer import ISOLATED
 from emulators.grading.downloads.hand_in import HandIn
@@ -31,36 +32,84 @@ from emulators.start.progress import Progress, counted
 from emulators.start.required_packages import PACKAGES
 
 
-def grade_many(options: argparse.Namespace) -> int:
-    """Run the command for a whole class; return 0 if everybody has got a grade."""
-    with contextlib.ExitStack() as opened:
+class ClassResult(CommandResult):
+    """The result of grading a class: the `grades`, which are also written to the `gradebook`.
+
+    It has passed if everybody has a grade, even if that is 0.
+    """
+
+    def __init__(
+        self, given: ClassInput, grades: Sequence[Grade], is_whole: bool, report: Sequence[str]
+    ) -> None:
+        self.grades, self.gradebook = grades, given.places.gradebook
+        summary = summary_of(grades, given.download.system)
+        rows = [
+            Row(
+                (grade.student.submission, _total(grade), grade.note),
+                OPEN if grade.total is None else GOOD,
+            )
+            for grade in grades
+        ]
+        super().__init__(
+            summary,
+            GOOD if is_whole else OPEN,
+            status=int(not is_whole),
+            report=[line for line in report if line != summary],
+            table=Table(("Submission", "Total", "Note"), rows),
+        )
+
+
+def _total(grade: Grade) -> str:
+    return "" if grade.total is None else f"{grade.total:g}"
+
+
+class Interrupted(KeyboardInterrupt):
+    """Raised for Ctrl-C while a class is graded. Its text says how to go on."""
+
+
+def grade_class(request: ClassRequest, listener: Listener | None = None) -> ClassResult:
+    """Grade all submissions in a download, each in isolation, and write the gradebook.
+
+    Raises `UsageError`.
+    """
+    hearing, report = listener or Listener(), []
+
+    def tell(line: str) -> None:
+        report.append(line)
+        hearing.tell(line)
+
+    with request.in_course(), contextlib.ExitStack() as opened:
+        request.check()
         with Progress("Reading the download"):
-            given = ClassInput(options, opened)
+            given = ClassInput(request, opened, tell)
         opened.callback(tell_of_copies, given)
         results = Class(
-            options.lecture,
-            options.submissions,
+            request.lecture,
+            request.download,
             given.places.results,
-            options.seeds,
-            Limits(options.cpu, options.budget, options.memory),
-            options.template,
+            request.seeds,
+            request.limits,
+            request.template,
             {name: decision.file for name, decision in given.decisions.students.items()},
             given.own_files,
         )
         try:
-            grades = _Grading(options, given, results).grades()
+            grades = _Grading(request, given, results, hearing).grades()
         except KeyboardInterrupt:
             folder = given.places.results
-            print(f"Interrupted; the same command goes on from what {folder} has", file=sys.stderr)
-            return 130
+            raise Interrupted(f"the same command goes on from what {folder} has") from None
         with Progress("Writing the grades"):
-            return 0 if write_output(options, given, grades, results.page) else 1
+            is_whole = write_output(request, given, grades, results.page)
+    return ClassResult(given, grades, is_whole, report)
 
 
 class _Grading:
     """The grading of one class, which has only a few submissions in memory at a time."""
 
-    def __init__(self, options: argparse.Namespace, given: ClassInput, results: Class) -> None:
+    def __init__(
+        self, options: ClassRequest, given: ClassInput, results: Class, listener: Listener
+    ) -> None:
+        self._listener = listener
         self._options, self._given, self._class = options, given, results
         self._hand_ins = given.download.hand_ins
         self._stored_files: list[Path] = []
@@ -106,12 +155,12 @@ class _Grading:
             f"{size - len(left)} kept from before" if len(left) < size else "",
             where if left else "",
         )
-        confirm(options, ", ".join(filter(None, parts)))
+        self._listener.announce(", ".join(filter(None, parts)))
         if not left:
             return {}
         if not options.cluster:
-            _warn_of_weak_isolation()
-        graded = self._class.graded(map(self._class.job, left), count, options.cluster)
+            self._given.say(weakness(strongest()))
+        graded = self._class.graded(map(self._class.job, left), count, options.cluster or "")
         troubled = {}
         with contextlib.closing(graded), Progress("Grading", len(left), "submissions") as progress:
             for record in graded:
@@ -140,22 +189,18 @@ class _Grading:
         return grade
 
 
-def prepare(entries: Iterable[Entry]) -> None:
-    """Make this machine ready to grade submissions in isolation."""
+def prepare(entries: Iterable[Entry], tell: Callable[[str], object] = print) -> None:
+    """Make this machine ready to grade submissions in isolation; `tell` if that is weak."""
     for entry in entries:
         _install_for(entry)
-    _warn_of_weak_isolation()
+    if weak := weakness(strongest()):
+        tell(weak)
 
 
 def _install_for(entry: Entry) -> None:
     """Install the packages that a submission imports, since it cannot do so in isolation."""
     for module in entry.imports.intersection(PACKAGES):
         find_spec(module)  # installs it: emulators/start/bootstrap.py
-
-
-def _warn_of_weak_isolation() -> None:
-    if weak := weakness(strongest()):
-        print(weak)
 
 
 def _changed(job: Job) -> Record:

@@ -1,8 +1,7 @@
-"""Conversion of command-line options, and of a recording to replay, to a `RunConfig`."""
+"""The configuration of a run: the options of a request, completed by its lecture or recording."""
 
 from __future__ import annotations
 
-import argparse
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -11,10 +10,13 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.errors import UsageError, shown_path
 from emulators.base.input_limits import read_text
 from emulators.base.usage_error import warn
-from emulators.cli.options.suggestions import first_runs, suggestion
+from emulators.commands.hints import first_runs, options_that_run
+from emulators.commands.request import ProgramRequest
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE
 from emulators.network.scenario import Network, network_from_options
+from emulators.options.declaration import options_of
+from emulators.options.run_options import ConfigOptions, RunOptions
 from emulators.runs.config import exercise_file
 from emulators.runs.program import usual_devices, usual_type
 from emulators.runs.run import RunConfig, config_of, digest
@@ -25,10 +27,8 @@ if TYPE_CHECKING:
     from emulators.trace.recording import Recorded
 
 
-_CONFIGURED = (
-    *("lecture", "algorithm", "type", "devices", "seed", "exercises", "latency"),
-    *("max_rounds", "max_time", "max_messages", "load"),
-)
+_AS_THEY_ARE = ("lecture", "algorithm", "type", "devices", "seed", "settings")
+"""With all `ConfigOptions`: the options that are fields of a configuration."""
 
 
 def _example(given: dict[str, Any], called: str) -> str:
@@ -38,38 +38,35 @@ def _example(given: dict[str, Any], called: str) -> str:
         given.get("algorithm"),
     )
     if _is_one_file(given):
-        typed = suggestion(str(given["exercises"]), ()).split()[-1:]
+        typed = options_that_run(str(given["exercises"])).split()[-1:]
         words = ["--file", str(given["exercises"]), "--algorithm", *(typed or ["NAME"])]
     else:
         name = algorithm or (lecture and lecture.file)
-        words = (suggestion(name, ()) if name else "").split() or first_runs()[1]
-    return command(*([called] if called else []), *words)
+        words = (options_that_run(name) if name else "").split() or first_runs()[1]
+    return command(*[called] * (called != "run"), *words)
 
 
 def _is_one_file(given: dict[str, Any]) -> bool:
     return "exercises" in given and bool(given["exercises"].is_file())
 
 
-def config_from(
-    options: argparse.Namespace, recorded: Recorded | None, called: str = ""
-) -> RunConfig:
-    """Return the configuration of a run, from the options and a recording.
-
-    `called` is the command that asks, for its example.
-    """
+def config_for(request: ProgramRequest, recorded: Recorded | None = None) -> RunConfig:
+    """Return the configuration of the run that a request asks for. Raises `UsageError`."""
+    chosen, usual = request.run_options(), options_of(RunOptions)
     given: dict[str, Any] = {
-        name: getattr(options, name) for name in _CONFIGURED if getattr(options, name) is not None
+        name: value
+        for name in (*_AS_THEY_ARE, *options_of(ConfigOptions))
+        if (value := chosen[name]) is not None
+        and (name in request.named or not usual[name].is_default(value))
     }
-    if options.fifo:
-        given["fifo"] = True
-    if options.settings:
-        given["settings"] = dict(options.settings)
-    if options.script is not None:
-        given = _with_script(options.script, given)
-    checks = tuple(options.checks)
+    if request.program is not None:
+        given["exercises"] = request.program
+    if request.script is not None:
+        given = _with_script(Path(request.script), given)
+    checks, called = tuple(request.checks), request.command
     if recorded is None:
         given = _completed(given, called)
-    network = _network(options, given, recorded)
+    network = _network(request, given, recorded)
     if network is not None:
         given["network"] = network
     if recorded is not None:
@@ -119,21 +116,21 @@ def _with_script(path: Path, given: dict[str, Any]) -> dict[str, Any]:
 
 
 def _network(
-    options: argparse.Namespace, given: dict[str, Any], recorded: Recorded | None
+    request: ProgramRequest, given: dict[str, Any], recorded: Recorded | None
 ) -> Network | None:
-    """Return the network that the command-line options describe, or None."""
+    """Return the network that the options describe, or None."""
     kind = given.get("type") or ("sync" if recorded is None else recorded.header.type)
     rounds = given.pop("latency", None) if kind == "sync" else None
-    if options.network is not None and not Network.load(options.network):
-        warn(f"the scenario {options.network} changes nothing: the network is a reliable one")
+    if request.network is not None and not Network.load(request.network):
+        warn(f"the scenario {request.network} changes nothing: the network is a reliable one")
     return network_from_options(
-        options.network,
-        options.topology,
-        options.loss,
-        options.duplicate,
+        request.network,
+        request.topology,
+        request.loss,
+        request.duplicate,
         rounds,
-        options.crashes,
-        options.cuts,
+        request.crashes,
+        request.cuts,
     )
 
 
@@ -150,7 +147,7 @@ def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
         if getattr(config, name) != value:
             raise UsageError(
                 f"{recorded.path} was recorded with {name} {getattr(config, name)}, "
-                f"not {value}: leave --{name.replace('_', '-')} out"
+                f"not {value}: leave {options_of(RunOptions)[name].flag} out"
             )
     if recorded.is_cut:
         words = f"{recorded.path} was cut off after {recorded.events} events: so far it is replayed"

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import argparse
 import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from emulators.base.errors import legible, listed
-from emulators.cli.commands.class_input import ClassInput
+from emulators.base.errors import listed
+from emulators.commands.class_input import ClassInput
+from emulators.commands.grade_request import ClassRequest
 from emulators.grading.downloads.file_names import portable
 from emulators.grading.gradebook.decisions import table_header
 from emulators.grading.gradebook.table import write_gradebook
@@ -19,7 +19,7 @@ _MOST_COPIES = 5
 
 
 def write_output(
-    options: argparse.Namespace,
+    options: ClassRequest,
     given: ClassInput,
     grades: Sequence[Grade],
     page_of: Callable[[str], Path],
@@ -30,13 +30,15 @@ def write_output(
     if given.sheet is not None and given.filled is not None:
         filled = given.sheet.filled(grades, options.scale)
         with given.written.replacing(given.filled):
-            _write_sheet(filled, given.filled)
+            _write_sheet(given, filled, given.filled)
         is_whole = is_whole and filled.is_complete
     if options.feedback:
         students = (grade.student for grade in grades if grade.total is not None)
         pages = ((student, page_of(portable(student.submission))) for student in students)
         with given.written.replacing(options.feedback):
-            _say(*write_feedback(options.feedback, (pair for pair in pages if pair[1].is_file())))
+            given.say(
+                *write_feedback(options.feedback, (pair for pair in pages if pair[1].is_file()))
+            )
     if undecided := _with_status(grades, Status.NEEDS_A_LOOK):
         _propose_decision(given, undecided, options.lecture)
     if left := _with_status(grades, Status.NOT_GRADED):
@@ -50,23 +52,25 @@ def tell_of_copies(given: ClassInput) -> None:
     copies, folder = given.written.copies, given.places.results
     unnamed = [file for file in copies if folder in file.parents][_MOST_COPIES:]
     for file, (copy, reason) in copies.items():
-        _say("" if file in unnamed else f"{file} {reason}: kept as {copy}")
+        given.say("" if file in unnamed else f"{file} {reason}: kept as {copy}")
     if unnamed:
-        _say(f"Copies were also kept of {len(unnamed)} more in {folder}")
+        given.say(f"Copies were also kept of {len(unnamed)} more in {folder}")
     if copies.keys() & {given.places.gradebook, given.filled}:
-        _say(f"Grades entered by hand are not carried over: write them into {given.decisions_file}")
+        given.say(
+            f"Grades entered by hand are not carried over: write them into {given.decisions_file}"
+        )
 
 
 def _propose_decision(given: ClassInput, undecided: Sequence[str], lecture: int) -> None:
     """Print lines that can be pasted into the file of decisions, whatever is in it."""
     file = given.decisions_file
     new = [name for name in undecided if name not in given.decisions.students]
-    _say(
+    given.say(
         f"For those who need a look, write a total or a file into {file}, with your reason, "
         f"and give the same command again{':' if new else '.'}"
     )
     for name in new[:1]:
-        _say(
+        given.say(
             "" if file.exists() else f"  lecture = {lecture}",
             f"  {table_header(name, sys.stdout.encoding or 'utf-8')}",
             '  total = 0  # or: file = "NAME"',
@@ -86,24 +90,26 @@ def _write_gradebook(given: ClassInput, grades: Sequence[Grade], lecture: int) -
         )
     for grade in grades:
         if words := "; ".join(filter(None, (grade.note, grade.decision))):
-            _say(f"  {grade.student.submission}: {words}")
-    _say(
+            given.say(f"  {grade.student.submission}: {words}")
+    given.say(
         f"Taken for nobody's work: {listed(left_out)}" if left_out else "",
         about_copy,
         f"Grades: {places.gradebook}; a page for each student: {places.results}; "
         f"one for you: {places.overview}",
-        _summary(grades, given.download.system),
+        summary_of(grades, given.download.system),
     )
 
 
-def _write_sheet(filled: Filled, path: Path) -> None:
+def _write_sheet(given: ClassInput, filled: Filled, path: Path) -> None:
     if filled.changes:
-        _say(f"Uploading {path} changes what is there:", *(f"  {line}" for line in filled.changes))
+        given.say(
+            f"Uploading {path} changes what is there:", *(f"  {line}" for line in filled.changes)
+        )
     filled.write(path)
-    _say(*filled.lines, f"To upload: {path}")
+    given.say(*filled.lines, f"To upload: {path}")
 
 
-def _summary(grades: Sequence[Grade], system: System) -> str:
+def summary_of(grades: Sequence[Grade], system: System) -> str:
     """Return how many have handed in, and what became of them."""
     graded, empty, undecided, left = (_with_status(grades, status) for status in Status)
     need = "need" if undecided[1:] else "needs"
@@ -118,9 +124,3 @@ def _summary(grades: Sequence[Grade], system: System) -> str:
 
 def _with_status(grades: Sequence[Grade], status: Status) -> list[str]:
     return [grade.student.submission for grade in grades if grade.status is status]
-
-
-def _say(*lines: str) -> None:
-    """Print the lines that are not empty; students' text in them cannot steer the terminal."""
-    for line in filter(None, lines):
-        print(legible(line), flush=True)

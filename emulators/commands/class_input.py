@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 from collections.abc import Callable
+from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
 from typing import TypeVar
 
-from emulators.base.errors import UsageError
+from emulators.base.errors import UsageError, legible
 from emulators.base.usage_error import warn
+from emulators.commands.grade_request import ClassRequest
 from emulators.course.catalog import current_course
 from emulators.grading.downloads.download import read_download
 from emulators.grading.gradebook.decisions import (
@@ -39,8 +40,13 @@ class ClassInput:
     of the instructor. Every file is written within `written.replacing`.
     """
 
-    def __init__(self, options: argparse.Namespace, opened: contextlib.ExitStack) -> None:
-        self._options = options
+    def __init__(
+        self,
+        options: ClassRequest,
+        opened: contextlib.ExitStack,
+        tell: Callable[[str], object] = print,
+    ) -> None:
+        self._options, self._tell = options, tell
         self._questions: list[str] = []
         self._suite = suite(options.lecture, warns=True)
         self.places = places(options.lecture, self._suite, options.gradebook, options.results)
@@ -51,17 +57,22 @@ class ClassInput:
         named = filter(None, (options.fill, *filled, options.feedback, options.decisions))
         self.own_files: tuple[Path, ...] = (*vars(self.places).values(), *named)
         self.own_files += tuple(copy for file in self.own_files for copy in copies_of(file))
-        self.download = read_download(options.submissions, opened, self.own_files)
+        self.download = read_download(options.download, opened, self.own_files)
         self._students = [hand_in.student for hand_in in self.download.hand_ins]
-        self.sheet = self._asking(self._read_sheet) if options.fill else None
+        self.sheet = self._asking(partial(self._read_sheet, options.fill)) if options.fill else None
         self._asking(self._check_files)
         self.again = self._asking(self._named_again) or set()
         self.decisions = self._asking(self._read_decisions) or Decisions()
         self.cases = self.decisions.weighted(self._suite)
-        if options.feedback:
-            self._asking(lambda: check_feedback(options.feedback, self.download.system))
+        if feedback := options.feedback:
+            self._asking(lambda: check_feedback(feedback, self.download.system))
         if self._questions:
             raise UsageError(". Also, ".join(self._questions))
+
+    def say(self, *lines: str) -> None:
+        """Tell the lines that are not empty; students' text in them cannot steer a terminal."""
+        for line in filter(None, lines):
+            self._tell(legible(line))
 
     def _asking(self, read: Callable[[], Value]) -> Value | None:
         try:
@@ -104,11 +115,11 @@ class ClassInput:
             return Decisions()
         return read_decisions(file, lecture, self._suite, self._students)
 
-    def _read_sheet(self) -> Sheet:
+    def _read_sheet(self, file: Path) -> Sheet:
         options = self._options
         columns = (options.grade_column or "", options.comment_column or "")
         title = current_course()[options.lecture].title
-        sheet = read_sheet(options.fill, *columns, title, self._students)
+        sheet = read_sheet(file, *columns, title, self._students)
         self.filled = self.filled or sheet.usual_target
         sheet.check(self.filled, options.scale)
         return sheet

@@ -1,12 +1,12 @@
-"""Lists and ranges of values on the command line: ``3,6``, ``3:30``, ``0:1:0.25``, ``4:64:x2``."""
+"""Lists and ranges of values: ``3,6``, ``3:30``, ``0:1:0.25``, ``4:64:x2``."""
 
 from __future__ import annotations
 
 import re
-from argparse import ArgumentTypeError
 from decimal import Decimal
 
 from emulators.base import input_limits
+from emulators.options.values import BadValue
 
 _NUMBER = r"[-+]?(?:\d{1,30}(?:\.\d{0,30})?|\.\d{1,30})"
 _RANGE = re.compile(rf"({_NUMBER}):({_NUMBER})(?::(x?)({_NUMBER}))?")
@@ -28,17 +28,17 @@ def expanded(text: str, are_fractions: bool = False) -> list[str]:
     """Return the values of a range, both ends included; or else the text itself.
 
     Without a step, whole numbers rise by 1 unless they `are_fractions`.
-    Raises `ArgumentTypeError` for a range that goes nowhere, and `UsageError` for a huge one.
+    Raises `BadValue` for a range that goes nowhere, and `UsageError` for a huge one.
     """
     if (found := _RANGE.fullmatch(text.strip())) is None:
         return [text]
     first, last, is_factor = Decimal(found[1]), Decimal(found[2]), bool(found[3])
     if first > last:
-        raise ArgumentTypeError(f"{text!r}: the lowest comes first, as in {last}:{first}")
+        raise BadValue(f"{text!r}: the lowest comes first, as in {last}:{first}")
     usual = (last - first) / _STEPS if are_fractions or "." in text else Decimal(1)
     step = Decimal(found[4]) if found[4] else usual or Decimal(1)
     if step <= is_factor or (is_factor and first <= 0):
-        raise ArgumentTypeError(f"{text!r} does not rise, as 3:30:3 and 4:64:x2 do")
+        raise BadValue(f"{text!r} does not rise, as 3:30:3 and 4:64:x2 do")
     count = (last / first).ln() / step.ln() if is_factor else (last - first) / step
     input_limits.at_most(int(count) + 1, input_limits.SWEEP_ROWS, "rows in the table")
     values = (first * step**at if is_factor else first + step * at for at in range(int(count) + 2))

@@ -1,25 +1,23 @@
-"""Conversion of the options of `sweep` to a `Plan`. Each point is made from a command line."""
+"""The plan of a sweep: a point for each combination of the values in its request."""
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 import io
 import math
 import sys
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 from types import ModuleType
+from typing import Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match, warn
 from emulators.check.property_files import reference_in
-from emulators.cli.options import run_options
-from emulators.cli.options.options_to_config import config_from, prepare_data
-from emulators.cli.options.sweep_options import Choice
-from emulators.cli.options.value_lists import expanded, is_list_of_numbers
+from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.sweep_request import Choice, PointRequest, SweepRequest
 from emulators.experiments.measures import GENERAL, PER_ENTRY, ROUNDS, TIME
 from emulators.experiments.plan import (
     DEVICES,
@@ -31,6 +29,9 @@ from emulators.experiments.plan import (
 )
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
+from emulators.options import values as option_values
+from emulators.options.value_lists import expanded, is_list_of_numbers
+from emulators.options.values import BadValue
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.program import Misfit, UnknownAlgorithm, check, constant_of, load
 from emulators.start.file_locations import command
@@ -41,20 +42,20 @@ Axes = Sequence[Sequence[Choice]]
 """The values of each option."""
 
 
-def plan_from(options: argparse.Namespace, axes: Axes, is_playable: bool = True) -> Plan:
+def plan_for(request: SweepRequest, is_playable: bool = True) -> Plan:
     """Return the plan of a sweep whose runs can all begin. Raises `UsageError`."""
-    maker = _Points(options.checks)
+    maker = _Points(request.checks)
+    axes: Axes = request.axes
     with _warning_once():
         first = maker.point([axis[0] for axis in axes]).config
-        axes = [*axes, *_constants(options.settings, first, {axis[0].name for axis in axes})]
+        axes = [*axes, *_constants(request.settings, first, {axis[0].name for axis in axes})]
         count = math.prod(map(len, axes))
         input_limits.at_most(min(count, 10**100), input_limits.SWEEP_ROWS, "rows in the table")
         sizes = (choice.value for axis in axes for choice in axis if choice.name == DEVICES)
         input_limits.at_most(max(sizes, default=0), input_limits.DEVICES, "devices")
         with Progress("Preparing", count, "rows") as progress:
             points = maker.all(axes, progress)
-    typed = options.measures
-    measures = _usual_measures(points, maker.modules) if typed is None else typed.split(",")
+    measures = request.measures or _usual_measures(points, maker.modules)
     configs = [point.config for point in first_of_each_program(points).values()]
     own = {name: read for config in configs for name, read in config.declaration.measures.items()}
     names = [*dict.fromkeys(map(str.strip, measures))]
@@ -67,35 +68,33 @@ def plan_from(options: argparse.Namespace, axes: Axes, is_playable: bool = True)
         repr((point.config.lecture, point.config.settings)): point for point in points
     }.values():
         prepare_data(point.config)
-    seed = 1 if options.seed is None else options.seed
-    plan = Plan(points, range(seed, seed + options.seeds), measures, own)
-    return replace(plan, by=_axis(options.by, plan))
+    seed = 1 if request.seed is None else request.seed
+    plan = Plan(points, range(seed, seed + request.seeds), measures, own)
+    return replace(plan, by=_axis(request.by, plan))
 
 
 class _Points:
     """Makes points, and loads the program of each. `modules` has one for each lecture."""
 
     def __init__(self, checks: Sequence[str]) -> None:
-        self._parser, self._checks = run_options.parser(), checks
+        self._checks = checks
         self.modules: dict[int, ModuleType] = {}
 
     def point(self, choices: Sequence[Choice]) -> Point:
         """Return the point of some choices, with the number of devices in any case."""
-        options = self._parser.parse_args([word for choice in choices for word in choice.words])
-        options.checks = self._checks
-        config = config_from(options, None, "sweep")
+        request = PointRequest.of(choices, self._checks)
+        config = config_for(request)
         if config.type in ("stepping", "process", "zeromq"):
             raise UsageError("a sweep is simulated and runs by itself: --type sync or async")
         devices = Choice(DEVICES, config.devices, ("--devices", str(config.devices)))
-        given = [choice for choice in choices if "--set" not in choice.words]
+        given = [choice for choice in choices if choice.option != "settings"]
         choices = [*given, devices, *choices[len(given) :]]
-        values = {name: value for name, value, _ in choices}
+        values = {choice.name: choice.value for choice in choices}
         declared = config.declared
         figures = declared.published or (lambda *_: {})
         published = figures(config.devices, config.limits.rounds, config.settings)
-        return Point(
-            config, values, {name: words for name, _, words in choices}, declared, published
-        )
+        words = {choice.name: choice.words for choice in choices}
+        return Point(config, values, words, declared, published, given=request.given())
 
     def all(self, axes: Axes, progress: Progress) -> list[Point]:
         """Return the points of all combinations that can run; warn of the others."""
@@ -137,21 +136,42 @@ def _warning_once() -> Iterator[None]:
         print(line, file=sys.stderr)
 
 
-def _constants(settings: Sequence[str], config: RunConfig, options: set[str]) -> Axes:
-    """Return the values of each constant in some texts of ``--set``; the last text counts."""
-    axes = {}
-    for text in settings:
-        name, equals, typed = text.partition("=")
-        if not equals or not name.isidentifier() or not typed:
-            raise UsageError(f"--set {text}: NAME=VALUE is wanted, or NAME=VALUE,VALUE")
-        if ":" in typed and is_list_of_numbers(typed):
-            typed = _without_ranges(typed, name, constant_of(config, name))
-        values = input_limits.literal(f"({typed},)", typed.split(","), f"--set {name}")
-        label = f"set {name}" if name in (*options, *PROGRAM_OPTIONS, DEVICES, "load") else name
-        axes[name] = [
-            Choice(label, value, ("--set", f"{name}={value!r}")) for value in distinct(values)
-        ]
-    return [*axes.values()]
+def _constants(
+    settings: Mapping[str, Any] | Sequence[str], config: RunConfig, taken: set[str]
+) -> Axes:
+    """Return the values of each constant. Of several texts for one, the last counts."""
+    if isinstance(settings, Mapping):
+        listed = {name: _values_of_constant(given) for name, given in settings.items()}
+    else:
+        listed = dict(_typed_constant(text, config) for text in option_values.several(settings))
+    axes = []
+    for name, values in listed.items():
+        if not values:
+            raise UsageError(f"the constant {name} has no values")
+        label = f"set {name}" if name in (*taken, *PROGRAM_OPTIONS, DEVICES, "load") else name
+        axes.append(
+            [
+                Choice(label, value, ("--set", f"{name}={value!r}"), "settings", (name, value))
+                for value in distinct(values)
+            ]
+        )
+    return axes
+
+
+def _values_of_constant(given: object) -> list[Any]:
+    """Return the values that a script gives: a tuple or a dictionary is a single one."""
+    values = [given] if isinstance(given, (tuple, Mapping)) else option_values.several(given)
+    return [*map(option_values.plain, values)]
+
+
+def _typed_constant(text: str, config: RunConfig) -> tuple[str, list[Any]]:
+    """Return the name and the values in a text of ``--set``."""
+    name, equals, typed = text.partition("=")
+    if not equals or not name.isidentifier() or not typed:
+        raise UsageError(f"--set {text}: NAME=VALUE is wanted, or NAME=VALUE,VALUE")
+    if ":" in typed and is_list_of_numbers(typed):
+        typed = _without_ranges(typed, name, constant_of(config, name))
+    return name, [*input_limits.literal(f"({typed},)", typed.split(","), f"--set {name}")]
 
 
 def _without_ranges(typed: str, name: str, before: object) -> str:
@@ -160,7 +180,7 @@ def _without_ranges(typed: str, name: str, before: object) -> str:
         return typed
     try:
         return ",".join(value for part in typed.split(",") for value in expanded(part))
-    except argparse.ArgumentTypeError as error:
+    except BadValue as error:
         raise UsageError(f"--set {name}: {error}") from None
 
 

@@ -1,0 +1,29 @@
+"""For a lecture with a command of its own: its options, its runs, and its result."""
+
+from typing import TYPE_CHECKING
+
+from emulators.api.lazy_exports import lazy_exports
+
+if TYPE_CHECKING:
+    from emulators.commands.lecture_command import LectureCommand
+    from emulators.commands.listener import Listener
+    from emulators.commands.result import CommandResult, Row, Table
+    from emulators.commands.run_request import RunRequest
+    from emulators.options import values
+    from emulators.options.declaration import PathOption, option
+    from emulators.start.progress import Progress
+else:
+    __getattr__, __dir__ = lazy_exports()
+
+__all__ = [
+    "CommandResult",
+    "LectureCommand",
+    "Listener",
+    "PathOption",
+    "Progress",
+    "Row",
+    "RunRequest",
+    "Table",
+    "option",
+    "values",
+]

@@ -1,0 +1,73 @@
+"""The command of a lecture in a terminal: its flags and its output follow from its request."""
+
+from __future__ import annotations
+
+import argparse
+import inspect
+
+from emulators.base.usage_error import UsageError
+from emulators.cli.commands import run
+from emulators.cli.commands.listing import print_if_asked
+from emulators.cli.options.parser import Parser, request_from
+from emulators.cli.options.run_options import (
+    OF_ONE_RUN,
+    STATUSES,
+    UNUSED_BY_MANY,
+    add_request,
+    check_options_of_many,
+)
+from emulators.cli.terminal.presenter import Printer, conclude
+from emulators.commands.lecture_command import LectureCommand
+from emulators.commands.result import CommandResult
+from emulators.commands.run_request import RunRequest
+from emulators.options.declaration import options_of
+
+_REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html")
+
+
+class OfLecture:
+    """A command that is a `LectureCommand`, or a `RunRequest` with other defaults."""
+
+    def __init__(self, kind: type[LectureCommand | RunRequest]) -> None:
+        self._kind = kind
+
+    def parser(self) -> Parser:
+        """Return the parser for its command-line options."""
+        kind, about = self._kind, inspect.cleandoc(self._kind.__doc__ or "")
+        if issubclass(kind, RunRequest):
+            made = Parser(kind.command, about, STATUSES)
+            add_request(made, kind, "")
+            made.set_defaults(quiet=kind.is_quiet)
+        else:
+            made = Parser(kind.command, about, kind.statuses)
+            quiet = "no heading above the report"
+            add_request(
+                made, kind, f"options of {kind.command}", (*_REFUSED, *_IGNORED), quiet=quiet
+            )
+        return made
+
+    def show(self, options: argparse.Namespace) -> CommandResult | int:
+        """Do the command, and print its result."""
+        self._spare_arguments(options)
+        request = request_from(options, self._kind)
+        if isinstance(request, RunRequest):
+            return 0 if print_if_asked(options) else run.present(request, options)
+        if not options.list and print_if_asked(options):
+            return 0
+        check_options_of_many(options, request.what or request.command, _REFUSED, _IGNORED)
+        result = request.do(Printer(options))
+        for line in () if options.json else result.report:
+            print(line)
+        conclude(result, options)
+        return result
+
+    def _spare_arguments(self, options: argparse.Namespace) -> None:
+        """Raise `UsageError` if ``--json`` has taken the file that was meant as an argument."""
+        if options.json_file is None or options.json_file.suffix == ".json":
+            return
+        for name, known in options_of(self._kind).items():
+            if known.metavar and not known.flags and getattr(options, name) is None:
+                what = known.metavar.lower()
+                raise UsageError(
+                    f"--json would overwrite {options.json_file}; a {what} comes before it"
+                )

@@ -1,0 +1,129 @@
+"""The commands as a script calls them: a program and options, in place of a request."""
+
+from __future__ import annotations
+
+import inspect
+import sys
+import tempfile
+from collections.abc import Callable, Mapping
+from contextlib import AbstractContextManager, nullcontext, suppress
+from pathlib import Path
+from typing import Any, ParamSpec, Protocol, TypeVar
+
+from emulators.base.usage_error import UsageError, closest_match
+from emulators.commands.given_classes import options_for, scratch_folder
+from emulators.commands.request import ProgramRequest, Request
+from emulators.commands.result import CommandResult
+from emulators.course.catalog import default_exercises, using_course
+from emulators.course.roles import algorithms_and_parts, usual_algorithm
+from emulators.options.declaration import options_of
+from emulators.runs.config import RunConfig, exercise_file
+
+_Options = ParamSpec("_Options")
+_Request = TypeVar("_Request", bound=Request)
+_Result = TypeVar("_Result", bound=CommandResult)
+_Result_co = TypeVar("_Result_co", bound=CommandResult, covariant=True)
+Program = type | str | int | Request | None
+"""A device class, its name, the number of a lecture, or a whole request."""
+
+
+class Call(Protocol[_Options, _Result_co]):
+    """A command as a function of a program and of the options of its request."""
+
+    def __call__(
+        self, program: Program = None, /, *nothing: _Options.args, **options: _Options.kwargs
+    ) -> _Result_co:
+        """Do the command. Raises `UsageError` for wrong input."""
+
+
+def call_of(
+    kind: Callable[_Options, _Request], do: Callable[[_Request], _Result]
+) -> Call[_Options, _Result]:
+    """Return the function that makes a request of some `kind`, and lets `do` answer it."""
+
+    def call(
+        program: Program = None, /, *nothing: _Options.args, **given: _Options.kwargs
+    ) -> _Result:
+        if nothing:
+            raise UsageError("after the program, give each option by its name, as in seed=1")
+        try:
+            result = do(_request(kind, program, by_field(kind, given)))
+        except UsageError as error:
+            raise error.with_traceback(None) from None  # without the way through the framework
+        if result.status == 130:  # or a loop over many calls could not be ended
+            raise KeyboardInterrupt
+        return result
+
+    first, *_ = inspect.signature(call).parameters.values()
+    others = [
+        known for known in inspect.signature(kind).parameters.values() if known.name != "named"
+    ]
+    vars(call)["__signature__"] = inspect.Signature([first, *others])
+    call.__name__ = call.__qualname__ = do.__name__.lstrip("_")
+    call.__doc__ = do.__doc__
+    return call
+
+
+def by_field(kind: Any, given: Mapping[str, Any], *more: Any) -> dict[str, Any]:
+    """Return options by the names of their fields; a script may also name them as their flags."""
+    declared = {name: known for other in (*more, kind) for name, known in options_of(other).items()}
+    names = {flag[2:].replace("-", "_"): name for name in declared for flag in declared[name].flags}
+    names |= {name: name for name in declared}
+    for name in given.keys() - names.keys():
+        meant = closest_match(name, names)
+        hint = f"did you mean {meant}?" if meant else f"there are {', '.join(declared)}"
+        raise UsageError(f"{kind.command} has no option {name!r}; {hint}")
+    return {names[name]: value for name, value in given.items()}
+
+
+def _request(kind: Any, program: Program, options: dict[str, Any]) -> Any:
+    if isinstance(program, Request):
+        return kind(**program.given() | options)
+    with in_course(options):
+        options = _with_program(options, program)
+        if issubclass(kind, ProgramRequest) and "replay" not in options:
+            options = with_usual_algorithm(options)
+        return kind(**options, named=(*options,))
+
+
+def in_course(options: Mapping[str, Any]) -> AbstractContextManager[object]:
+    """Return a context manager in which the course that some options name is the current one."""
+    return using_course(options["course"]) if options.get("course") else nullcontext()
+
+
+def with_usual_algorithm(options: dict[str, Any]) -> dict[str, Any]:
+    """Return some options; if they name only a lecture, with the first algorithm of its file."""
+    if type(options.get("lecture")) is not int or options.get("algorithm"):
+        return options
+    place = options.get("file") or options.get("exercises") or default_exercises()
+    config = RunConfig(options["lecture"], "", exercises=Path(place))
+    with suppress(SyntaxError):  # the run says where
+        found, _ = algorithms_and_parts(config.declaration, exercise_file(config))
+        return {**options, "algorithm": usual_algorithm(config.declaration, found) or None}
+    return {**options, "algorithm": next(iter(config.declaration.algorithms), None)}
+
+
+def _with_program(options: dict[str, Any], program: object) -> dict[str, Any]:
+    if isinstance(program, type):
+        refuse_files(options)
+        return {**options_for([program]), "algorithm": program.__name__, **options}
+    if isinstance(program, str):
+        return {"algorithm": program, **options}
+    if type(program) is int:
+        return {"lecture": program, **options}
+    if program is not None:
+        raise UsageError(f"{program!r} is no device class, nor its name, nor a lecture's number")
+    return options
+
+
+def refuse_files(options: Mapping[str, Any]) -> None:
+    """Raise `UsageError` if a file is named beside a class."""
+    if not options.keys().isdisjoint(("file", "exercises")):
+        raise UsageError("a class brings its own file: leave out file and exercises")
+
+
+def scratch_recording() -> Path | None:
+    """Return where to record a run so that a notebook can play it; None outside a notebook."""
+    if "ipykernel" not in sys.modules:
+        return None
+    return Path(tempfile.mkdtemp(dir=scratch_folder()), "run.jsonl")

@@ -1,0 +1,307 @@
+"""Command `explore`: searches the schedules of an algorithm for a violated property."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from emulators.base import input_limits
+from emulators.base.usage_error import UsageError, closest_match
+from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.hints import used_up
+from emulators.commands.listener import Listener
+from emulators.commands.request import ProgramRequest
+from emulators.commands.result import CommandResult, RecordedRun
+from emulators.commands.run_request import OUTPUT, RECORD, RunRequest
+from emulators.explore import budget
+from emulators.explore.answer import (
+    UNKNOWN,
+    VIOLATED,
+    Answer,
+    Counterexample,
+    as_dict,
+    lines,
+    verdict_line,
+)
+from emulators.explore.counterexample.schedule_notation import parse_schedule
+from emulators.explore.counterexample.shrink import preventing_delay
+from emulators.explore.fault_model import Faults, with_byzantine_devices
+from emulators.explore.monitors.property_monitors import Predicate
+from emulators.explore.promises import with_promises
+from emulators.explore.search_options import GRAPH_CHECKS, STRATEGIES, SearchOptions, split_checks
+from emulators.explore.whole_answer import whole_answer
+from emulators.options import values
+from emulators.options.declaration import PathOption, option
+from emulators.runs.config import NO_CHECKS, RunConfig
+from emulators.runs.program import check
+from emulators.simulation.memory import install_psutil
+from emulators.simulation.timing.untimed import Bounds
+from emulators.start.progress import Progress
+
+_OF_A_SEARCH = ("budget", "strategy", "depth", "states")
+"""The options that mean nothing for a single schedule."""
+
+
+def _faults(flag: str, what: str) -> Any:
+    return option(0, what, values.natural_number, "N", flags=flag)
+
+
+def _conditions(flag: str, what: str) -> Any:
+    return option((), what, values.plain, "EXPR", flags=flag)
+
+
+@dataclass(frozen=True, kw_only=True, repr=False, eq=False)
+class ExploreRequest(ProgramRequest):
+    """A request for a search of all schedules. A condition is a text or a function of devices."""
+
+    command, what = "explore", "a search"
+    helps = {  # noqa: RUF012
+        "type": "async, or sync for rounds (default: what the algorithm is made for)",
+        "seed": "seed of the random runs",
+        "checks": "a property, as in mutual_exclusion; all: those of the algorithm; FILE.py:NAME: "
+        "one of your own; a condition over devices; none: deadlocks and failures only "
+        "(default: all)",
+    }
+
+    budget: float = option(
+        60.0,
+        "real time that it may take (default: 60; on the site 20)",
+        values.seconds,
+        "SECONDS",
+        flags="--budget --time",
+    )
+    strategy: str = option("auto", ", ".join(STRATEGIES), metavar="NAME")
+    depth: int | None = option(None, "at most D moves in a row", values.positive_number, "D")
+    states: int | None = option(None, "at most N different states", values.positive_number, "N")
+    jobs: int = option(1, "processes of a breadth-first search (1)", values.number_of_jobs, "K")
+    entries: int = option(
+        2,
+        "how often each device has work to do in the critical section (2)",
+        values.positive_number,
+        "N",
+    )
+    eager: bool = option(False, "every device wants to enter at once")
+    draws: int = option(4, "alternatives of a random draw (4)", values.positive_number, "N")
+    most_losses: int = _faults("--losses", "messages that may be lost")
+    most_duplicates: int = _faults("--duplicates", "messages that may come twice")
+    most_crashes: int = _faults("--crashes", "devices that may crash, at any moment")
+    most_restarts: int = _faults(
+        "--restarts", "times that a device may crash and begin anew, with what is stable"
+    )
+    victims: Sequence[int] | None = option(
+        None, "devices that may crash or restart, as in 0,1 (all)", values.devices, "DEVICES"
+    )
+    byzantine: Sequence[int] | None = option(
+        None,
+        "devices that may tell each device something else, as in 0,2",
+        values.devices,
+        "DEVICES",
+    )
+    symmetric: Sequence[int] | None = option(
+        None,
+        "devices that do the same but for their indices, as in 2,3,4",
+        values.devices,
+        "DEVICES",
+    )
+    invariants: Sequence[Predicate] = option(
+        (), "what holds in every state", values.plain, flags=""
+    )
+    goals: Sequence[str | Predicate] = _conditions(
+        "--goal", "a condition over devices: stop where it is met, with the run"
+    )
+    prunes: Sequence[str | Predicate] = _conditions(
+        "--prune", "do not go on from states in which it is met"
+    )
+    stages: Sequence[str | Predicate] = _conditions(
+        "--stage", "go on only from the first states in which it is met"
+    )
+    timeouts: bool = option(False, "timers may end before messages arrive")
+    schedule: str | None = option(
+        None, "this one schedule only, as a search has printed it", metavar="STEPS"
+    )
+    record: PathOption = option(
+        None,
+        "write a run that was found to a file",
+        values.output_path,
+        "FILE",
+        flags=RECORD,
+        group=OUTPUT,
+    )
+
+    def __post_init__(self) -> None:
+        if self.max_time:
+            raise UsageError("--max-time is for the clock of one run; --budget limits a search")
+        super().__post_init__()
+        if self.strategy not in STRATEGIES:
+            hint = closest_match(self.strategy, STRATEGIES)
+            raise UsageError(
+                f"--strategy: there is no {self.strategy!r}; there are {', '.join(STRATEGIES)}"
+                + (f"; did you mean {hint}?" if hint else "")
+            )
+
+
+class ExploreResult(CommandResult):
+    """The result of a search. Its `verdict` is one of a few words, such as ``violated``.
+
+    `counterexample` is the run that was found, or None. `answer` has all else, such as `states`.
+    """
+
+    def __init__(self, request: ExploreRequest, question: SearchOptions, answer: Answer) -> None:
+        self._request, self._question, self.answer = request, question, answer
+        self.verdict: str = answer.verdict
+        self.counterexample: Counterexample | None = answer.counterexample
+        super().__init__(verdict_line(answer), answer.tone, status=status(answer))
+        if (example := answer.counterexample) is not None:
+            self.hint = example.violation.hint
+            self.status = 1 if example.unsaved else self.status
+        elif answer.ended == "time":
+            self.hint = used_up(request.budget)
+        elif answer.verdict != UNKNOWN:
+            self.hint = "; ".join(answer.because)
+
+    @property
+    def report(self) -> Sequence[str]:
+        """The lines that come before the verdict."""
+        return [*self.lines()]
+
+    def lines(self, with_run: bool = True) -> Iterator[str]:
+        """Return the run that was found or the bounds of the search, and how to see more."""
+        example, request = self.counterexample, self._request
+        yield from lines(self.answer, with_run)
+        if example is not None and not example.lines and example.recording is None:
+            yield f"See it:\n  {self._one_run(example.config)}"
+        elif self.answer.unjudged:
+            yield f"  one run was right: {self._one_run(self._question.config)}"
+        if example and _is_one_run(example) and example.schedule and request.schedule is None:
+            again = request.without(*_OF_A_SEARCH, "record").command_line()
+            yield f'To run exactly this order again:\n  {again} --schedule "{example.schedule}"'
+
+    def _one_run(self, config: RunConfig) -> str:
+        """Return the command line of the ordinary run that has judged the end."""
+        chosen = {"type": config.type, "seed": config.seed or 0}
+        return RunRequest(**self._request.run_options() | chosen).command_line()
+
+    def as_dict(self) -> dict[str, Any]:
+        """Return what the command writes with ``--json``."""
+        return as_dict(self.answer)
+
+
+def explore(request: ExploreRequest, listener: Listener | None = None) -> ExploreResult:
+    """Search all schedules of an algorithm for one that breaks a promise, or one of `checks`.
+
+    Raises `UsageError`.
+    """
+    listener = listener or Listener()
+    install_psutil()
+    seconds = request.budget if request.schedule is None else None
+    with request.in_course(), budget.limited(seconds):
+        question = _question(request, request.record or listener.scratch)
+        config = question.config
+        needed = " (--type async: without)" if request.type is None else ""
+        rounds = f" in rounds{needed}" if question.in_rounds else ""
+        listener.announce(
+            f"{config.heading}: searching all orders of messages "
+            f"of {config.devices} devices{rounds}"
+        )
+        question, answer = _searched(question, request.schedule, seconds)
+        example, recorded = answer.counterexample, None
+        if example is not None:
+            if _is_one_run(example) and not (question.in_rounds or listener.is_confined):
+                _explain(example, question)
+            checks = _checks_that_show(example, question, request)
+            if example.recording is not None:
+                recorded = RecordedRun(example.recording, request.program, checks)
+            example.recording = example.recording if request.record else None
+        result = ExploreResult(request, question, answer)
+        result.recorded = recorded
+        return result
+
+
+def _searched(
+    question: SearchOptions, schedule: str | None, seconds: float | None
+) -> tuple[SearchOptions, Answer]:
+    with Progress("Searching", unit="states", budget=seconds) as progress:
+
+        def count(states: int, depth: int, frontier: int) -> None:
+            progress.n, progress.details = states, lambda: f"depth {depth:,}, frontier {frontier:,}"
+
+        return whole_answer(question, count, None if schedule is None else parse_schedule(schedule))
+
+
+def _explain(example: Counterexample, question: SearchOptions) -> None:
+    """Note which delay of a message would have prevented a violation."""
+    with Progress("Looking for what would have prevented it"):
+        prevention = preventing_delay(example, question.random_run_checks)
+    example.change = "" if prevention is None else prevention.change
+
+
+def _checks_that_show(
+    example: Counterexample, question: SearchOptions, request: ExploreRequest
+) -> list[str]:
+    """Return the properties by which to judge the replay of a counterexample, and note them."""
+    name = example.violation.property
+    typed = [text for text in question.run_properties if name in (text, text.partition("=")[0])]
+    checks = typed or [name] * (name in question.config.known_properties())
+    example.checks = () if name == "deadlock" else tuple(checks)
+    return checks or [NO_CHECKS] * (request.checks == (NO_CHECKS,))
+
+
+def _is_one_run(example: Counterexample) -> bool:
+    """Return whether one run shows a violation, and not only the graph of all states."""
+    return example.violation.property not in GRAPH_CHECKS
+
+
+def status(answer: Answer) -> int:
+    """Return the exit status for an answer of `explore`."""
+    if answer.verdict == VIOLATED:
+        return 1
+    if answer.interrupted:
+        return 130
+    return 3 if answer.verdict == UNKNOWN else 0
+
+
+def _question(request: ExploreRequest, record: Path | None) -> SearchOptions:
+    """Return the options of the search. Raises `UsageError` for what cannot be searched."""
+    if request.schedule is not None:
+        request.warn_of(_OF_A_SEARCH, "with --schedule")
+    if record is not None and not record.parent.is_dir():
+        raise UsageError(f"cannot write {record}: there is no folder {record.parent}")
+    config = config_for(request)
+    checks = tuple(name for text in config.checks for name in split_checks(text))
+    if NO_CHECKS in checks:
+        config.chosen_properties(checks)  # refuses others beside it
+    is_unasked = not (checks or request.goals or request.invariants or request.symmetric)
+    faults = Faults(*(getattr(request, f"most_{name}") for name in Faults._fields))
+    rounds = config.declared.in_rounds and not (faults or request.timeouts)
+    if request.schedule is not None:
+        rounds = bool(parse_schedule(request.schedule).rounds)
+    config = replace(config, type=request.type or ("sync" if rounds else "async"), checks=())
+    check(config)
+    prepare_data(config)
+    input_limits.at_most(config.devices, input_limits.SEARCHED_DEVICES, "devices for a search")
+    question = SearchOptions(
+        with_byzantine_devices(config, request.byzantine or ()),
+        checks=() if NO_CHECKS in checks else checks,
+        strategy=request.strategy,
+        depth=request.depth,
+        states=request.states,
+        seconds=request.budget,
+        bounds=Bounds(request.entries, request.eager, request.draws),
+        faults=faults,
+        timeouts=request.timeouts,
+        jobs=request.jobs,
+        save=record,
+        invariants=tuple(request.invariants),
+        goals=tuple(request.goals),
+        prunes=tuple(request.prunes),
+        stages=tuple(request.stages),
+        symmetric=tuple(request.symmetric or ()),
+        victims=tuple(request.victims or ()),
+        usual_delays=request.type is None and not request.timeouts,
+    )
+    if is_unasked:
+        return with_promises(question)
+    question.config.chosen_properties(question.run_properties)
+    return question

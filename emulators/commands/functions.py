@@ -1,0 +1,109 @@
+"""The commands as functions for scripts, tests and notebooks."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from typing import Any
+
+from emulators.base.usage_error import UsageError
+from emulators.commands import explore as exploring
+from emulators.commands import grade as grading
+from emulators.commands import grade_class as grading_a_class
+from emulators.commands import run as running
+from emulators.commands import stress as stressing
+from emulators.commands import sweep as sweeping
+from emulators.commands.calls import (
+    by_field,
+    call_of,
+    in_course,
+    refuse_files,
+    scratch_recording,
+    with_usual_algorithm,
+)
+from emulators.commands.given_classes import importing_file, is_at_top_level, options_for, own_file
+from emulators.commands.grade_request import ClassRequest, GradeRequest
+from emulators.commands.listener import Listener
+from emulators.commands.run_request import RunRequest
+from emulators.commands.run_result import RunResult
+from emulators.commands.stress_request import StressRequest
+from emulators.commands.sweep_request import SweepRequest, varied_options
+from emulators.kernel.decisions import ReplayDiverged
+from emulators.options.run_options import RunOptions
+from emulators.options.values import several
+
+
+def _run(request: RunRequest) -> RunResult:
+    """Run an algorithm once, and judge it by what it promises unless `checks` are given."""
+    try:
+        return running.run(request, running.RunListener(scratch_recording()))
+    except ReplayDiverged as departed:
+        raise UsageError(f"the recording cannot be replayed: {departed}") from None
+
+
+def _explore(request: exploring.ExploreRequest) -> exploring.ExploreResult:
+    """Search all schedules of an algorithm for one that breaks a promise, or one of `checks`."""
+    return exploring.explore(request, Listener(scratch_recording()))
+
+
+def _stress(request: StressRequest) -> stressing.StressResult:
+    """Let an adversary cause the faults that an algorithm must survive; shrink a run that fails."""
+    return stressing.stress(request, stressing.StressListener(scratch_recording()))
+
+
+run = call_of(RunRequest, _run)
+explore = call_of(exploring.ExploreRequest, _explore)
+stress = call_of(StressRequest, _stress)
+grade = call_of(GradeRequest, grading.grade)
+grade_class = call_of(ClassRequest, grading_a_class.grade_class)
+
+
+def sweep(
+    algorithm: Any = None, *, settings: Mapping[str, Any] | None = None, **options: Any
+) -> sweeping.SweepResult:
+    """Measure many runs of an algorithm, or of several. Raises `UsageError` for wrong input.
+
+    An algorithm is a class, its name, or the number of a lecture. `options` are those of the
+    command, and `settings` has the constants. A list or a range gives several values; a tuple is
+    one value of a constant, or one interval of ``latency``. After Ctrl-C, the result has the rows
+    that are finished.
+    """
+    given = {name: value for name, value in options.items() if value is not None}
+    given = {name: value for name, value in given.items() if value is not False or name == "fit"}
+    fit = {"fit": False} if given.pop("quiet", False) else {}
+    try:
+        with in_course(given):
+            given = {**fit, **by_field(SweepRequest, given, RunOptions)}
+            program, has_files = _program(algorithm, given, bool(settings))
+            vary = {name: given.pop(name) for name in varied_options() if name in given}
+            vary = {name: value for name, value in (program | vary).items() if value is not None}
+            request = SweepRequest(vary=vary, settings=settings or {}, **given)
+        result = sweeping.sweep(request, has_files=has_files)
+    except UsageError as error:
+        raise UsageError(str(error)) from None  # without the way through the framework
+    is_cut = not result.results.is_complete
+    for line in (*result.remarks, *[sweeping.interruption(result.results)] * is_cut):
+        print(line, file=sys.stderr)
+    sweeping.write_files(request, result)
+    return result
+
+
+def _program(
+    algorithm: Any, given: dict[str, Any], has_settings: bool
+) -> tuple[dict[str, Any], bool]:
+    """Return the options of a sweep that say what runs, and whether other processes can run it."""
+    if algorithm is None or type(algorithm) is int:
+        found = with_usual_algorithm({"lecture": algorithm, **given})
+        return {name: found.get(name) for name in ("lecture", "algorithm")}, True
+    algorithms = several(algorithm)
+    names = {"algorithm": [getattr(kind, "__name__", kind) for kind in algorithms]}
+    classes = [kind for kind in algorithms if not isinstance(kind, str)]
+    if not classes:
+        return names, True
+    refuse_files(given)
+    if others := [kind for kind in classes if not isinstance(kind, type)]:
+        raise UsageError(f"{others[0]!r} is no device class, nor its name")
+    needs_file = has_settings or not given.keys().isdisjoint(("cluster", "jobs"))
+    if own_file(classes) is None and all(map(is_at_top_level, classes)) and not needs_file:
+        return {**names, "file": importing_file(classes)}, False
+    return {**names, **options_for(classes)}, True

@@ -1,0 +1,218 @@
+"""Command `grade`: tests one submission by the cases of its lecture, and gives points."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import os
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from emulators.base.usage_error import UsageError, missing_folder, warn
+from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.commands.grade_request import GradeRequest
+from emulators.commands.listener import Listener
+from emulators.commands.result import CommandResult, RecordedRun, Row, Table
+from emulators.commands.run_request import RunRequest
+from emulators.course.catalog import LECTURES, current_course, using_course
+from emulators.grading.batch.isolated_process import Job, judge
+from emulators.grading.grader import Judging, Report, prepare_data
+from emulators.grading.parallel_judging import ParallelJudging
+from emulators.grading.reports import text_and_json as words
+from emulators.grading.reports.course_platforms import FORMS, write
+from emulators.grading.submission import Submission
+from emulators.grading.suites import Case, check_imports, names_for, suite
+from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
+from emulators.runs.signal_handlers import handling, suspend
+from emulators.runs.stuck_code import last_words, say
+from emulators.start.course_folders import brings_lectures
+from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS
+from emulators.start.progress import Progress
+
+_TONES = {Outcome.PASSED: GOOD, Outcome.FAILED: BAD, Outcome.COULD_NOT_RUN: BAD}
+
+
+class GradeResult(CommandResult):
+    """The grade of one submission: its `points` of the `most`, and the verdicts of its `cases`.
+
+    It has passed only if it has points, and lacks none but the bonus.
+    """
+
+    def __init__(self, graded: Report, program: Path, note: str = "") -> None:
+        self.graded, self.note = graded, note
+        self.points: float = graded.points
+        self.most: float = graded.most
+        self.cases: dict[str, Verdict] = {verdict.case.name: verdict for verdict in graded.verdicts}
+        rows = [_row(verdict, program) for verdict in graded.verdicts]
+        table = Table(("Case", "Result", "Points", "What happened"), rows)
+        super().__init__(words.summary(graded), _tone(graded), status=graded.status, table=table)
+        self._lines = [*(words.line(verdict, io.StringIO()) for verdict in graded.verdicts)]
+        self._lines += [note] * bool(note) + [*words.rest(graded, io.StringIO())]
+        failed = (verdict for verdict in graded.verdicts if _TONES.get(verdict.outcome) == BAD)
+        if first := next(failed, None):
+            self.hint, self.place = first.hint, first.place
+            self.recorded = _recorded(first, program)
+
+    @property
+    def report(self) -> Sequence[str]:
+        """A line for each case, and what went wrong."""
+        return [line for line in self._lines if line != self.summary]
+
+    def as_dict(self) -> dict[str, Any]:
+        """Return what the command writes with ``--json``."""
+        return words.as_dict(self.graded)
+
+    def save(self, file: Path | str, form: str) -> None:
+        """Write it in a form: json, junit, gradescope, classroom, classroom50 or html."""
+        if form not in FORMS:
+            raise UsageError(f"there is no form {form!r}; there are {', '.join(FORMS)}")
+        write(self.graded, form, Path(file))
+
+
+class GradeListener(Listener):
+    """Hears of the grading of one submission."""
+
+    def begin(self, judging: Judging, cases: Sequence[Case]) -> None:
+        """Hear which cases are going to be tested in this process."""
+
+    def judged(self, verdict: Verdict) -> None:
+        """Hear of a verdict, as soon as it is known."""
+
+
+class NotGraded(RuntimeError):
+    """Raised if an isolated submission has no grade, for a reason that is not its own."""
+
+
+def grade(request: GradeRequest, listener: GradeListener | None = None) -> GradeResult:
+    """Test a submission by the cases of its lecture. Raises `UsageError`, or `NotGraded`."""
+    listener = listener or GradeListener()
+    with request.in_course():
+        request.check()
+        program = request.program
+        if not program.exists():
+            raise missing_folder(program)
+        if request.isolated:
+            with _trusted_course(request.lecture, program):
+                return _isolated(request, program, listener)
+        with last_words(say), handling({"SIGTSTP": suspend}):
+            return GradeResult(_tested(request, program, listener), program)
+
+
+def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Report:
+    number = request.lecture
+    cases, lecture = suite(number, warns=True), current_course()[number]
+    submission = Submission(
+        number,
+        program,
+        seeds=request.seeds,
+        out=request.record or Path("grading"),
+        rests_on=request.template,
+        pages=request.pages,
+    )
+    try:
+        file = submission.file
+        if request.algorithm:
+            submission = submission.named(_names(request, cases, submission.algorithms()))
+    except CouldNotRun as error:
+        raise UsageError(str(error)) from None
+    listener.announce(f"Grading lecture {number}, {lecture.title}: {file}")
+    prepare_data(number)
+    judging = Judging(cases, submission, full=request.full or submission.is_own_solution())
+    chosen = [case for case in cases if judging.is_asked_for(case)]
+    listener.begin(judging, chosen)
+    tests = ParallelJudging(judging, chosen, request.jobs)
+    progress = Progress("Grading", len(chosen), "cases", details=lambda: _in_words(tests.at_work))
+    with progress, contextlib.closing(tests.verdicts()) as verdicts:
+        for verdict in verdicts:
+            progress.update()
+            listener.judged(verdict)
+    final = tuple(map(judging.verdict, chosen))
+    return Report(submission, final, judging.template, request.require_all)
+
+
+def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> GradeResult:
+    from emulators.commands.grade_class import prepare
+    from emulators.grading.downloads.paths import read
+    from emulators.grading.gradebook.rows import note
+
+    cases = suite(request.lecture, warns=True)
+    check_imports(request.lecture)
+    entry = read(program, current_course().template(request.lecture).name)
+    names = _names(request, cases, [])
+    job = Job(
+        request.lecture,
+        entry,
+        request.seeds,
+        request.limits,
+        names=tuple(names.items()),
+        rests_on=request.template,
+        full=request.full,
+    )
+    prepare([entry], listener.tell)
+    chosen = [case for case in cases if not names or case.algorithm in names]
+    with Progress("Grading", len(chosen), "cases") as progress:
+
+        def watch(done: int, at_work: str) -> None:
+            progress.n, progress.details = done, lambda: _in_words([at_work])
+
+        record = judge(replace(job, watch=watch))
+    if record.trouble:
+        raise NotGraded(note(record))
+    report = replace(record.report(chosen), require_all=request.require_all)
+    for verdict in report.verdicts:
+        listener.judged(verdict)
+    return GradeResult(report, program, note(record))
+
+
+def _trusted_course(lecture: int, program: Path) -> contextlib.AbstractContextManager[object]:
+    """Return a context manager for the course by which to grade for a platform.
+
+    Files that were handed in with the work never replace a lecture of ours.
+    """
+    course, submitted = current_course(), program.resolve()
+    is_handed_in = Path(course.folder).resolve() in (submitted, submitted.parent)
+    is_named = COURSE_VARIABLE in os.environ or len(course.homes) == 1
+    if is_named or not (is_handed_in and lecture in LECTURES):
+        return contextlib.nullcontext()
+    if brings_lectures(course.folder):
+        warn("graded by the framework's own suite; to use that of this folder, add --course .")
+    return using_course(ORIGINALS)
+
+
+def _names(request: GradeRequest, cases: list[Case], file_has: list[str]) -> dict[str, str]:
+    """Return which class stands for each algorithm that a request names."""
+    names: dict[str, str] = {}
+    for algorithm in request.algorithm:
+        names |= names_for(algorithm, cases, file_has)
+    return names
+
+
+def _in_words(names: Iterable[str]) -> str:
+    return ", ".join(names).replace("_", " ")
+
+
+def _tone(report: Report) -> str:
+    if report.status:
+        return BAD
+    is_full = all(verdict.earns or verdict.case.bonus for verdict in report.verdicts)
+    return GOOD if is_full and any(verdict.points for verdict in report.verdicts) else OPEN
+
+
+def _recorded(verdict: Verdict, program: Path) -> RecordedRun | None:
+    evidence = verdict.evidence
+    if evidence is None or evidence.recording is None:
+        return None
+    return RecordedRun(evidence.recording, program, evidence.checks)
+
+
+def _row(verdict: Verdict, program: Path) -> Row:
+    """Return the row of a case, with the request that replays its failed run."""
+    case, request = verdict.case, None
+    if run := _recorded(verdict, program):
+        named = None if program == current_course().exercises else program
+        request = RunRequest(replay=run.recording, exercises=named, checks=run.checks)
+    points = f"{verdict.points:g} of {case.points:g}"
+    cells = case.name, str(verdict.outcome), points, verdict.gist or verdict.happened
+    return Row(cells, _TONES.get(verdict.outcome, OPEN), request)

@@ -1,0 +1,206 @@
+"""Command `run`: one run of an algorithm, or the replay of a recording."""
+
+from __future__ import annotations
+
+import contextlib
+import signal
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from emulators.base.usage_error import UsageError
+from emulators.check.guard import raise_mistake
+from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.listener import Listener
+from emulators.commands.result import RecordedRun
+from emulators.commands.run_request import RunRequest
+from emulators.commands.run_result import RunResult
+from emulators.kernel.time_units import seconds
+from emulators.runs.config import NO_CHECKS, REAL, UNASKED, RunConfig
+from emulators.runs.default_checks import with_promises
+from emulators.runs.prepared_run import Result, Run, prepared
+from emulators.runs.recording_header import with_finding
+from emulators.runs.recording_reader import check_damage, read_recording
+from emulators.runs.signal_handlers import ENDINGS, handling, interruptible
+from emulators.runs.stuck_code import last_words, say, speaking
+from emulators.start.file_locations import command
+from emulators.start.progress import Progress
+from emulators.trace.console_and_log_files import Console, LogFiles
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from emulators.runs.run_in_processes import LocalDevice, RealRun
+    from emulators.trace.recording import Recorded
+
+
+class RunListener(Listener):
+    """Hears of a run. Unless it `is_quiet`, the run prints its messages, on a `console`."""
+
+    is_quiet = True
+    console: Console | None = None
+    observers: Sequence[object] = ()
+
+    def begin(self, config: RunConfig, recorded: Recorded | None) -> None:
+        """Hear which run it is, before its devices are constructed."""
+
+    def start(self, run: Run) -> None:
+        """Hear of a simulated run that has its devices, and is about to start."""
+
+    def end(self, result: RunResult) -> None:
+        """Hear the result, while the program is still loaded."""
+
+    def give_up(self, result: RunResult) -> None:
+        """Hear the result of a run whose code cannot be interrupted; then the process ends."""
+        print(result, flush=True)
+
+
+def run(request: RunRequest, listener: RunListener | None = None) -> RunResult:
+    """Run an algorithm, and judge it by what it promises unless `checks` are given.
+
+    Raises `UsageError`, and `ReplayDiverged` if a replay departs before its first event.
+    """
+    listener = listener or RunListener()
+    with request.in_course(), last_words(say), opened(request) as recorded:
+        config = config_for(request, recorded)
+        config = with_finding(config, recorded.header) if recorded else config
+        config = config if request.properties else with_promises(config)
+        prepare_data(config)
+        record = request.record or (None if _kept_replay(request) else listener.scratch)
+        if config.type in REAL and recorded is None:
+            result = _in_processes(request, config, record, listener)
+        else:
+            result = _simulated(request, config, record, recorded, listener)
+        raise_mistake(result.run.emulator.properties)
+        return result
+
+
+@contextlib.contextmanager
+def opened(request: RunRequest) -> Iterator[Recorded | None]:
+    """Context manager: the recording that a request replays, or None."""
+    if request.replay is None:
+        yield None
+        return
+    with Progress("Reading the recording"):
+        recorded = read_recording(request.replay, request.program)
+    with contextlib.closing(recorded):
+        yield recorded
+
+
+def _kept_replay(request: RunRequest) -> Path | None:
+    """Return the recording that is replayed, unless it is a pipe, which can be read only once."""
+    return request.replay if request.replay and request.replay.is_file() else None
+
+
+def _result(request: RunRequest, result: Result, record: Path | None) -> RunResult:
+    made = RunResult(result, is_replay=request.replay is not None)
+    if file := _kept_replay(request) or record:
+        made.recorded = RecordedRun(file, request.program, request.checks)
+    return made
+
+
+def _simulated(
+    request: RunRequest,
+    config: RunConfig,
+    record: Path | None,
+    recorded: Recorded | None,
+    listener: RunListener,
+) -> RunResult:
+    logs = [LogFiles(request.log)] if request.log else []
+    with prepared(
+        config,
+        observers=[*request.observers, *logs, *listener.observers],
+        quiet=listener.is_quiet,
+        record=record,
+        replay=recorded,
+        announce=lambda config: listener.begin(config, recorded),
+        console=listener.console,
+        properties=request.properties,
+        adversary=request.adversary,
+    ) as made:
+        listener.start(made)
+        stuck = speaking(made, lambda result: listener.give_up(_result(request, result, record)))
+        with interruptible(made), stuck:
+            ended = go(made, recorded)
+        if recorded is not None and ended.departure:
+            check_damage(config, recorded)
+        listener.end(result := _result(request, ended, record))
+    return result
+
+
+def go(made: Run, recorded: Recorded | None = None) -> Result:
+    """Do a run, and show how far it is. Only the status line looks, so that costs it nothing."""
+    emulator, limits = made.emulator, made.config.limits
+
+    def how_far() -> str:
+        messages = f"{_of_limit(emulator.statistics.sent, limits.messages)} messages"
+        if emulator.closed:
+            return "judging its end"
+        if recorded is not None and made.replay is not None:
+            return f"{made.replay.events:,} of {recorded.events:,} events"
+        if emulator.in_rounds:
+            return f"round {_of_limit(emulator.number_of_rounds, limits.rounds)}, {messages}"
+        now = seconds(emulator.scheduler.now)
+        return f"{_of_limit(now, limits.time)} virtual s, {messages}"
+
+    with Progress("Running" if recorded is None else "Replaying", details=how_far):
+        return made.go()
+
+
+def _of_limit(count: float, limit: float | None) -> str:
+    return f"{count:,.0f}" if limit is None else f"{count:,.0f}/{limit:,.10g}"
+
+
+def _in_processes(
+    request: RunRequest, config: RunConfig, record: Path | None, listener: RunListener
+) -> RunResult:
+    from emulators.runs import run_in_processes
+
+    if request.observers or request.properties or request.adversary:
+        raise UsageError("observers, properties and an adversary need a simulated network")
+    config, here = _here(request, config)
+
+    def announce(config: RunConfig) -> None:
+        listener.begin(config, None)
+        if here is not None:
+            address = here.hosts.addresses[here.index].removeprefix("tcp://")
+            listener.announce(f"Device {here.index} runs here, at {address}")
+
+    with (
+        handling(dict.fromkeys(ENDINGS, signal.default_int_handler)),
+        run_in_processes.prepared(
+            config, here, quiet=listener.is_quiet, record=record, log=request.log, announce=announce
+        ) as made,
+    ):
+        with Progress("Running", details=lambda: _reported(made)):
+            ended = made.go()
+        listener.end(result := _result(request, ended, record))
+    return result
+
+
+def _reported(made: RealRun) -> str:
+    """Return how many messages the processes of a run have reported."""
+    children = [*made.supervisor.children.values()]
+    sent = sum(child.counted.get("messages", 0) for child in children)
+    return "judging its end" if made.supervisor.elapsed else f"{sent:,} messages"
+
+
+def _here(request: RunRequest, config: RunConfig) -> tuple[RunConfig, LocalDevice | None]:
+    """Return the configuration, and the device that ``--hosts`` and ``--index`` name, or None."""
+    from emulators.processes.rendezvous import Hosts
+    from emulators.runs.run_in_processes import LocalDevice
+
+    if request.hosts is None or request.index is None:
+        return config, None
+    if config.checks not in ((UNASKED,), (NO_CHECKS,)):
+        raise UsageError(
+            "--check judges runs that are all on one machine: record this one with --record, join "
+            f"the parts with {command()} join, and judge the replay"
+        )
+    hosts = Hosts.load(request.hosts)
+    many = len(hosts.addresses)
+    if request.devices not in (None, many):
+        raise UsageError(f"{request.hosts} has {many} devices, not {request.devices}")
+    if not 0 <= request.index < many:
+        raise UsageError(f"--index: there is no device {request.index}; there are 0 to {many - 1}")
+    return replace(config, devices=many), LocalDevice(hosts, request.index)

@@ -1,0 +1,57 @@
+"""The options of `run`. The help and the lists need them before any package is installed."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, ClassVar
+
+from emulators.base.usage_error import UsageError
+from emulators.commands.request import ProgramRequest
+from emulators.options import values
+from emulators.options.declaration import PathOption, option
+
+if TYPE_CHECKING:
+    from emulators.check.property import Property
+    from emulators.simulation.faults.adversary import Adversary
+
+OUTPUT = "output"
+MACHINES = "several machines, with --type zeromq"
+RECORD = "--record --save --out"
+"""The flags of the option that says where runs are written."""
+
+
+@dataclass(frozen=True, kw_only=True, repr=False, eq=False)
+class RunRequest(ProgramRequest):
+    """A request for one run."""
+
+    command = "run"
+    is_quiet: ClassVar[bool] = False
+    """Whether a terminal leaves out the messages, as with ``--quiet``."""
+
+    record: PathOption = option(
+        None, "write the run to a file", values.output_path, "FILE", flags=RECORD, group=OUTPUT
+    )
+    replay: PathOption = option(None, "run a recording again", values.path, "FILE", group=OUTPUT)
+    log: PathOption = option(
+        None, "write what devices log to files", values.output_path, "DIR", group=OUTPUT
+    )
+    hosts: PathOption = option(
+        None, "where the devices are, in TOML", values.path, "FILE", group=MACHINES
+    )
+    index: int | None = option(
+        None, "which device runs here", values.whole_number, "I", group=MACHINES
+    )
+    observers: Sequence[object] = option(
+        (), "objects that hear of every event", values.plain, flags=""
+    )
+    properties: Sequence[Property] = option(
+        (), "objects that judge the run, in place of its promises", values.plain, flags=""
+    )
+    adversary: Adversary | None = option(None, "answers events with faults", values.plain, flags="")
+
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        given = (self.hosts is not None) + (self.index is not None)
+        if given and not self.replay and (given < 2 or self.type != "zeromq"):
+            raise UsageError("--hosts FILE and --index I belong together, with --type zeromq")

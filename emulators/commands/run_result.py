@@ -1,0 +1,147 @@
+"""The result of the command `run`: verdict, devices, statistics and failures of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cached_property
+from typing import Any
+
+from emulators.base.errors import Failure, devices, group_reports
+from emulators.check.describe_violations import report_lines, verdict_as_dict
+from emulators.check.judgement import Judgement
+from emulators.commands.result import CommandResult
+from emulators.course.declaration import NO_LECTURE, Score
+from emulators.runs.advice import advice_on
+from emulators.runs.config import REAL
+from emulators.runs.prepared_run import Result
+from emulators.runs.results import marked, printed_results
+from emulators.runs.verdict import Verdict, is_stuck, verdict_of
+from emulators.simulation.deadlock import explain_standstill
+from emulators.trace.statistics import Statistics
+
+_MANY = 90
+"""Messages of a device that receives next to nothing, from which on it sends without end."""
+
+
+class RunResult(CommandResult):
+    """The result of one run. Making it lets the devices print their `results`.
+
+    `devices` have all their attributes, and `seed` repeats the run. `properties` says what each
+    property has found, `failures` what else went wrong, and `todos` what is not implemented yet.
+    """
+
+    def __init__(self, run: Result, verdict: Verdict | None = None, is_replay: bool = False):
+        self.run, self._is_replay = run, is_replay
+        self._printed = [*printed_results(run.emulator)]
+        self._verdict = verdict = verdict or verdict_of(run)
+        self.devices: Sequence[Any] = run.devices
+        self.seed: int = run.seed
+        self.results: list[str] = [line for line, _ in self._printed]
+        self.statistics: Statistics = run.statistics
+        self.properties: Sequence[Judgement] = verdict.judgements
+        self.failures: Sequence[Failure] = run.failures
+        self.observers: Sequence[object] = [*run.emulator.observers]
+        self.todos: Sequence[str] = run.todos
+        hint, place = advice_on(run.emulator)
+        super().__init__(str(verdict), verdict.tone, status=status_of(run), hint=hint, place=place)
+
+    @cached_property
+    def score(self) -> Score | None:  # type: ignore[override]
+        """What the run has achieved, in a lecture that is a game."""
+        from emulators.course.layout import Layout
+
+        return Layout(self.run.config.declaration.picture).score(self.run.devices)
+
+    @property
+    def report(self) -> Sequence[str]:
+        """The lines that come before the verdict."""
+        statistics = [f"\t{line}" for line in self.statistics.lines()]
+        parts = {
+            "Results": self.result_lines(),
+            "Statistics": statistics,
+            "Properties": self.property_lines(),
+        }
+        lines = (line for title, lines in parts.items() if lines for line in (title, *lines))
+        departure = [f"Replay: {self.run.departure}"] * bool(self.run.departure)
+        reports = group_reports([*self.run.emulator.warnings, *self.failures])
+        return [*lines, *departure, *reports, *self.why_without_end(), *self.how_to_repeat()]
+
+    def result_lines(self) -> list[str]:
+        """Return what the devices have printed; each line of a byzantine one ends with a mark."""
+        return marked(self._printed)
+
+    def property_lines(self) -> list[str]:
+        """Return what each property has found; unasked, only what the summary has no room for."""
+        run, shown = self.run, self.properties
+        if run.config.is_unasked:
+            is_reported = "deadlock" if run.failures else ""
+            shown = [
+                judgement
+                for judgement in shown
+                if (judgement.violation or judgement.hint) and judgement.name != is_reported
+            ]
+        return [f"\t{line}" for line in report_lines(shown, run.witness, run.emulator.liars)]
+
+    def why_without_end(self) -> list[str]:
+        """Return in words why a run has hit its limit: all devices wait, or some send for ever."""
+        emulator, counted = self.run.emulator, self.statistics
+        if not self.run.ended.startswith("limit") or self.run.config.type in REAL:
+            return []
+        if emulator.standstill:
+            return [f"Nothing happens any more: {explain_standstill(emulator)[0]}"]
+        pairs = enumerate(zip(counted.sent_by, counted.received_by, strict=True))
+        senders = [index for index, (sent, received) in pairs if sent > max(_MANY, 10 * received)]
+        if not senders:
+            return []
+        last, place = emulator.findings.last_sender or (None, None)
+        where = f" ({place.file}, line {place.line})" if place and last in senders else ""
+        ends = "sends" if len(senders) == 1 else "send"
+        return [f"{devices(senders).capitalize()} {ends} without end{where}"]
+
+    def how_to_repeat(self) -> list[str]:
+        """Return the line that names the seed of a run that went wrong, if that repeats it."""
+        run, config = self.run, self.run.config
+        is_repeatable = not (self._is_replay or config.actions or config.type in REAL)
+        is_wrong = run.failures or (run.violations and not config.is_unasked)
+        return [f"Repeat this run with --seed {self.seed}"] if is_repeatable and is_wrong else []
+
+    def as_dict(self) -> dict[str, Any]:
+        """Return what the command writes with ``--json``."""
+        run, config, liars = self.run, self.run.config, self.run.emulator.liars
+        return {
+            "lecture": None if config.lecture == NO_LECTURE else config.lecture,
+            "algorithm": config.algorithm,
+            "type": config.type,
+            "devices": config.devices,
+            "seed": self.seed,
+            "ended": run.ended,
+            "results": self.results,
+            "statistics": self.statistics.as_dict(),
+            "todos": self.todos,
+            "failures": [
+                {
+                    "device": failure.device,
+                    "when": failure.when,
+                    "problem": failure.problem,
+                    "file": failure.place.file if failure.place else None,
+                    "line": failure.place.line if failure.place else None,
+                    "hint": failure.hint,
+                }
+                for failure in self.failures
+            ],
+            "properties": [verdict_as_dict(found, run.witness, liars) for found in self.properties],
+            "byzantine": sorted(liars),
+            "verdict": self._verdict.as_dict(),
+            "departure": run.departure,
+        }
+
+
+def status_of(run: Result) -> int:
+    """Return the exit status of a run: only properties that were asked for, or recorded, count."""
+    if run.ended == "interrupted":
+        return 130
+    is_refuted = (run.violations or run.faults) and not run.config.is_unasked
+    is_as_found = run.config.finding is not None and run.properties[0].violation
+    has_failed = run.failures or run.departure or is_as_found
+    is_deadlock = run.emulator.stopped_by == "moves" and is_stuck(run)
+    return 1 if has_failed or is_refuted or is_deadlock else 0

@@ -1,0 +1,262 @@
+"""Command `stress`: an adversary looks for a run that breaks a promise, and shrinks it."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from emulators.base.errors import SourceLocation
+from emulators.base.usage_error import UsageError, warn
+from emulators.check.judgement import BAD, OPEN
+from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.hints import used_up
+from emulators.commands.listener import Listener
+from emulators.commands.result import CommandResult, RecordedRun
+from emulators.commands.stress_request import StressRequest
+from emulators.explore.answer import commands
+from emulators.network.fault_kinds import FAULTS
+from emulators.processes.child_process import cores
+from emulators.runs.config import RunConfig
+from emulators.runs.recording_reader import following, read_recording
+from emulators.runs.signal_handlers import ENDINGS, handling, suspend
+from emulators.runs.stuck_code import last_words
+from emulators.start.progress import Progress
+from emulators.stress import answer as words
+from emulators.stress import search
+from emulators.stress.finds import Find, made_short, shorten
+from emulators.stress.model import Model, models_of
+from emulators.stress.search import Answer
+from emulators.stress.series import Attacker
+from emulators.stress.story import Story, save, story_of
+
+_SHRINKING = "Making it short"
+_STATUSES = {words.UNBROKEN: 0, words.BROKEN: 1, words.UNKNOWN: 3}
+_NOT_DETERMINISTIC = (
+    "look for the order of a set of objects, id(), os.urandom, a real clock, or a file"
+)
+
+
+class StressResult(CommandResult):
+    """The result of `stress`. Its `verdict` is ``broken``, ``not broken`` or ``cannot tell``.
+
+    `counterexample` is the failing run after shrinking, or None; `answer` says what was tried.
+    `scope` has the devices and faults in words, and `unsaved` why a recording was not written.
+    """
+
+    def __init__(self, verdict: str, summary: str, tone: str) -> None:
+        super().__init__(summary, tone, status=_STATUSES[verdict])
+        self.verdict, self.scope, self.unsaved, self.is_interrupted = verdict, "", "", False
+        self.answer: Answer | None = None
+        self.counterexample: Find | None = None
+        self.story: Story | None = None
+        self.recording: Path | None = None
+        self.advice: list[str] = []
+
+    @property
+    def report(self) -> Sequence[str]:
+        """The lines that come before the verdict."""
+        return self.lines()
+
+    def lines(self, is_brief: bool = False, in_full: bool = False) -> list[str]:
+        """Return the run that was found, and what to do next; in brief, only what is violated."""
+        find, story = self.counterexample, None if is_brief else self.story
+        found = words.find_lines(find, story, in_full) if find else ()
+        return [*found, *(() if is_brief else self.advice)]
+
+    def as_dict(self) -> dict[str, Any]:
+        """Return what the command writes with ``--json``."""
+        find = None
+        if self.counterexample and self.story:
+            recording = str(self.recording) if self.recording else None
+            find = {**words.find_as_dict(self.counterexample, self.story), "recording": recording}
+        return {
+            "verdict": self.verdict,
+            **(words.as_dict(self.answer) if self.answer else {}),
+            "find": find,
+            "interrupted": self.is_interrupted,
+            "text": self.summary,
+            "tone": self.tone,
+        }
+
+
+class StressListener(Listener):
+    """Hears of a search by an adversary."""
+
+    def give_up(self, result: StressResult) -> None:
+        """Hear the result for code that cannot be interrupted; then the process ends."""
+        print(result, flush=True)
+
+
+def stress(request: StressRequest, listener: StressListener | None = None) -> StressResult:
+    """Let an adversary cause the faults that an algorithm must survive; shrink a run that fails.
+
+    Raises `UsageError`.
+    """
+    request.check()
+    work = _Stress(request, listener or StressListener())
+    with request.in_course(), last_words(work.give_up), handling({"SIGTSTP": suspend}):
+        result = work.shrink() if request.is_of_one_run else work.search()
+    result.is_interrupted = work.is_interrupted
+    return result
+
+
+class _Stress:
+    """The work on one request. Ctrl-C ends it after the present run; a second one at once."""
+
+    def __init__(self, request: StressRequest, listener: StressListener) -> None:
+        self._request, self._listener = request, listener
+        self.is_interrupted = False
+
+    def give_up(self, place: SourceLocation) -> None:
+        """Tell the listener of code that catches even what ends an endless loop."""
+        self._listener.give_up(StressResult(words.BROKEN, words.endless_line(place), BAD))
+
+    def search(self) -> StressResult:
+        """Search for a failing run, and shrink it."""
+        request, models = self._request, _models(self._request)
+        for line in _heading(models, request):
+            self._listener.announce(line)
+        answer = self._answer(models)
+        if self.is_interrupted and not answer.tally.runs:
+            raise KeyboardInterrupt
+        result = StressResult(
+            words.verdict_of(answer), words.last_line(answer), words.tone_of(answer)
+        )
+        result.answer, result.scope = answer, _scope(models)
+        runs = answer.found.number if answer.found else answer.tally.runs
+        again = replace(request.without("budget", "jobs", "cluster"), seed=answer.seed, runs=runs)
+        if answer.find is not None:
+            self._show(result, answer.find, again)
+        elif answer.found is not None:
+            result.hint, result.advice = _NOT_DETERMINISTIC, [f"  try: {_NOT_DETERMINISTIC}"]
+        elif not answer.tally.todos:
+            same = ["The same runs again:", f"  {again.command_line()}"] if runs else []
+            result.advice = [*words.tried_lines(answer), *same]
+            if request.seconds is not None and runs != request.runs:
+                result.hint = used_up(request.seconds)
+        if self.is_interrupted and answer.found is None:
+            result.status = 130
+        return result
+
+    def _answer(self, models: Sequence[Model]) -> Answer:
+        request = self._request
+        with self._counting("Searching", request.runs, request.seconds) as go_on:
+            answer = search.stress(
+                models,
+                seed=request.seed or 0,
+                runs=request.runs,
+                seconds=request.seconds,
+                effort=0,
+                jobs=request.jobs or cores(),
+                cluster=request.cluster or "",
+                go_on=go_on,
+            )
+        if answer.found is not None:
+            with self._counting(_SHRINKING) as go_on:
+                answer.find = made_short(answer.found, Attacker(models), go_on=go_on)
+        return answer
+
+    def shrink(self) -> StressResult:
+        """Shrink the run of a seed or of a recording."""
+        config = _given_run(self._request)
+        prepare_data(config)
+        self._listener.announce(f"{config.heading}: making a run of {config.devices} devices short")
+        with self._counting(_SHRINKING) as go_on:
+            find = shorten(config, go_on=go_on, **self._request.bounds())
+        if find is None:
+            text = "That run does not fail, so there is nothing to make short."
+            if not config.checks:
+                text += " A property that its lecture does not promise needs --check."
+            return StressResult(words.UNBROKEN, text, OPEN)
+        result = StressResult(words.BROKEN, words.find_line(find), BAD)
+        self._show(result, find, self._request)
+        return result
+
+    def _show(self, result: StressResult, find: Find, again: StressRequest) -> None:
+        """Add a counterexample to a result, and record it. `again` finds it once more."""
+        request, config = self._request, find.run.config
+        record = request.record or self._listener.scratch
+        result.counterexample, result.hint = find, find.run.flaw.violation.hint
+        with Progress("Repeating the run that was found"), self._deferring():
+            result.story = story_of(config)
+            try:
+                if record is not None:
+                    save(replace(config, checks=find.checks), record)
+                    result.recorded = RecordedRun(record, request.program, find.checks)
+                    result.recording = request.record
+            except UsageError as error:
+                result.unsaved = str(error)
+        if result.recording is not None:
+            result.advice = [*commands(result.recording, config.exercises, find.checks)]
+        else:
+            keep = f"{again.without('record').command_line()} --save run.jsonl"
+            result.advice = ["To keep it as a recording:", f"  {keep}"]
+
+    def _deferring(self) -> contextlib.AbstractContextManager[None]:
+        """Return a context manager in which the first Ctrl-C is only noted."""
+
+        def interrupt(number: int, frame: object) -> None:
+            if self.is_interrupted:
+                raise KeyboardInterrupt
+            self.is_interrupted = True
+
+        return handling(dict.fromkeys(ENDINGS, interrupt))
+
+    @contextlib.contextmanager
+    def _counting(
+        self, title: str, total: int | None = None, budget: float | None = None
+    ) -> Iterator[Callable[..., bool]]:
+        """Context manager: yield what counts runs (or one more), and says whether to go on."""
+        progress = Progress(title, total, "runs", budget=budget)
+
+        def go_on(runs: int | None = None) -> bool:
+            progress.n = progress.n + 1 if runs is None else min(runs, total or runs)
+            return not self.is_interrupted
+
+        with progress, self._deferring():
+            yield go_on
+
+
+def _given_run(request: StressRequest) -> RunConfig:
+    if request.replay is None:
+        return config_for(request)
+    with contextlib.closing(read_recording(request.replay, request.program)) as recorded:
+        return following(config_for(request, recorded), recorded)
+
+
+def _models(request: StressRequest) -> list[Model]:
+    """Return the models in which to attack the algorithm. Raises `UsageError`."""
+    config = config_for(replace(request, type=request.type or "async"))
+    if request.type is None and config.declared.in_rounds:
+        config = config_for(replace(request, type="sync"))
+    prepare_data(config)
+    models = models_of(config, devices=request.sizes, types=[config.type], **request.bounds())
+    most, last = models[-1].config.devices, max(request.victims or [0])
+    if last >= most:
+        raise UsageError(f"--victims: there is no device {last}; there are 0 to {most - 1}")
+    if "byzantine" in models[0].faults and not any(model.most_liars for model in models):
+        warn("no device may lie with so few victims: --most-liars allows it")
+    return models
+
+
+def _heading(models: Sequence[Model], request: StressRequest) -> Iterator[str]:
+    """Return what is going to be tried, and what is missing for that."""
+    config = models[0].config
+    yield f"{config.heading}: {_scope(models)}"
+    if not models[0].faults and request.faults is None:
+        yield f"{config.algorithm} is not declared to survive any fault; --faults names some"
+    if not config.checks:
+        yield f"{config.algorithm} promises nothing; --check names properties"
+
+
+def _scope(models: Sequence[Model]) -> str:
+    """Return in words how many devices are tried, and against which faults."""
+    config, allowed = models[0].config, models[0].faults
+    sizes = words.span(model.config.devices for model in models)
+    rounds = " in rounds" * (config.type == "sync")
+    faults = ", ".join(fault for fault in FAULTS if fault in allowed)
+    against = f"against {faults}" if faults else "without faults"
+    return f"{sizes} devices{rounds}, {against}"

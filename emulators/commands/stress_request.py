@@ -1,0 +1,172 @@
+"""The options of `stress`: which faults its adversary may cause, and how long it searches."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from emulators.base import input_limits
+from emulators.base.files import Replacement
+from emulators.base.usage_error import UsageError
+from emulators.commands.request import ProgramRequest
+from emulators.commands.run_request import OUTPUT, RECORD
+from emulators.network.fault_kinds import FAULTS
+from emulators.options import values
+from emulators.options.declaration import PathOption, option
+from emulators.options.run_options import PROGRAM
+from emulators.options.values import BadValue
+from emulators.runs.prepared_run import open_for_writing
+
+_BUDGET = 30.0
+
+
+def _sizes(text: object) -> range:
+    numbers = values.several(text)
+    low, colon, high = values.text_of(numbers[:1] + numbers[1:][-1:], True).partition(":")
+    first, last = map(values.whole_number, (low, high if colon else low))
+    if first > last:
+        raise BadValue(f"{text!r}: the lowest comes first, as in 3:5")
+    if first < 2:
+        raise BadValue(f"a network needs at least 2 devices, not {first}")
+    if last > input_limits.SEARCHED_DEVICES:
+        raise BadValue(f"at most {input_limits.SEARCHED_DEVICES:,} devices")
+    return range(first, last + 1)
+
+
+def _faults(text: object) -> tuple[str, ...]:
+    names = tuple(name.strip() for name in values.text_of(values.several(text)).split(","))
+    if "none" in names and len(names) > 1:
+        raise BadValue("none cannot be combined with a fault")
+    return () if "none" in names else names
+
+
+@dataclass(frozen=True, kw_only=True, repr=False, eq=False)
+class StressRequest(ProgramRequest):
+    """A request for runs against an adversary. `sizes` are several numbers of `devices`."""
+
+    command = "stress"
+    helps = {  # noqa: RUF012
+        "type": "async, or sync for rounds (default: what the algorithm is made for)",
+        "seed": "the same seed gives the same runs (default: 0)",
+        "checks": "a property, as in mutual_exclusion; FILE.py:NAME: one of your own; "
+        "none: deadlocks and failures only (default: all that the algorithm promises)",
+    }
+
+    sizes: range | None = option(
+        None,
+        "how many, or LOW:HIGH (default: what the algorithm is meant for)",
+        _sizes,
+        "N",
+        flags="--devices",
+        group=PROGRAM,
+    )
+    faults: Sequence[str] | None = option(
+        None,
+        f"{', '.join(FAULTS)}, or none (default: what the algorithm is to survive)",
+        _faults,
+        "NAME,NAME…",
+    )
+    victims: Sequence[int] | None = option(
+        None,
+        "devices that may crash, lie or be cut off (default: as declared, or all)",
+        values.devices,
+        "I,I…",
+    )
+    most_crashes: int | None = option(
+        None, "victims that are down at one time", values.natural_number, "N"
+    )
+    most_liars: int | None = option(None, "victims that lie", values.natural_number, "N")
+    longest_delay: float | None = option(
+        None, "how long a message may be held back, in virtual time", values.seconds, "SECONDS"
+    )
+    runs: int | None = option(None, "at most N runs", values.positive_number, "N")
+    budget: float | None = option(
+        None,
+        f"real time for the search (default: {_BUDGET:g}, or no limit with --runs; on the site 20)",
+        values.seconds,
+        "SECONDS",
+        flags="--budget --time",
+    )
+    jobs: int | None = option(
+        None, "processes (default: one for each core)", values.number_of_jobs, "K"
+    )
+    cluster: str | None = option(
+        None, "search on the workers of this Dask scheduler", metavar="ADDRESS"
+    )
+    shorten: bool = option(
+        False, "do not search: make the failing run of --seed short; give the options of that run"
+    )
+    record: PathOption = option(
+        None,
+        "write a run that was found to a file",
+        values.output_path,
+        "FILE",
+        flags=RECORD,
+        group=OUTPUT,
+    )
+    replay: PathOption = option(
+        None,
+        "do not search: make this recording of a failing run short",
+        values.path,
+        "FILE",
+        group=OUTPUT,
+    )
+
+    def __post_init__(self) -> None:
+        if self.sizes is None and self.devices is not None:
+            self._set("sizes", self.devices)
+        self._set("devices", None)
+        super().__post_init__()
+        if self.type not in (None, "async", "sync"):
+            raise UsageError(f"stress runs in the simulator: --type async or sync, not {self.type}")
+        if self.shorten and self.seed is None and self.replay is None:
+            raise UsageError(
+                "--shorten needs the --seed of a failing run, or --replay with its recording"
+            )
+        if self.is_of_one_run and len(self.sizes or ()) > 1:
+            raise UsageError("--devices: the run that is made short has one number of devices")
+
+    @property
+    def is_of_one_run(self) -> bool:
+        """Whether a given run is to be shrunk, without a search."""
+        return self.shorten or self.replay is not None
+
+    @property
+    def seconds(self) -> float | None:
+        """The real time of the search, or None if only its runs are limited."""
+        return _BUDGET if self.runs is None and self.budget is None else self.budget
+
+    def run_options(self) -> dict[str, Any]:
+        """Return the options of a run that it has; the number of devices only for a given run."""
+        devices = self.sizes[0] if self.sizes and self.is_of_one_run else None
+        return super().run_options() | {"devices": devices}
+
+    def bounds(self) -> dict[str, Any]:
+        """Return the faults and bounds that are given, as `models_of` takes them."""
+        names = ("faults", "victims", "most_crashes", "most_liars", "longest_delay")
+        return {name: value for name, value in self.given().items() if name in names}
+
+    def check(self) -> None:
+        """Warn of options without an effect. Raises `UsageError` if it could not be recorded."""
+        if self.is_of_one_run:
+            self.warn_of(("runs", "budget", "jobs", "cluster"), "where one run is made short")
+        elif self.cluster:
+            self.warn_of(["jobs"], "with --cluster")
+        if self.record is not None:
+            check_writable(self.record, is_recording=True)
+
+
+def check_writable(path: Path, is_recording: bool = False) -> None:
+    """Raise `UsageError` now for a file that could not be written after the search."""
+    if path.is_dir():
+        raise UsageError(f"cannot write {path}: it is a folder")
+    if not path.parent.is_dir():
+        raise UsageError(f"cannot write {path}: there is no folder {path.parent}")
+    try:
+        if path.is_file() or not path.exists():  # else it is a pipe, which is opened once
+            with open_for_writing(path) if is_recording and path.exists() else Replacement(path):
+                pass
+    except OSError as error:
+        raise UsageError(f"cannot write {path}: {error.strerror}") from None

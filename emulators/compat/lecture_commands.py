@@ -1,0 +1,75 @@
+"""For a lecture's command that has a function ``main(arguments)`` and reads its own options."""
+
+from __future__ import annotations
+
+import argparse
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, NamedTuple
+
+from emulators.cli.options.parser import request_from
+from emulators.commands.configuration import config_for
+from emulators.commands.request import ProgramRequest
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from emulators.base.errors import SourceLocation
+    from emulators.runs.config import RunConfig
+    from emulators.trace.recording import Recorded
+
+
+@dataclass(frozen=True, kw_only=True, repr=False, eq=False)
+class _AnyRequest(ProgramRequest):
+    command = "run"
+
+
+def config_from(
+    options: argparse.Namespace, recorded: Recorded | None, called: str = ""
+) -> RunConfig:
+    """Return the configuration of a run, from the options that a parser has read."""
+    return config_for(request_from(options, _AnyRequest), recorded)
+
+
+def run(options: argparse.Namespace) -> int:
+    """Run an algorithm with the options that were typed; return the exit status."""
+    from emulators.cli.commands.run import show
+    from emulators.cli.main import status_of
+
+    return status_of(show(options))
+
+
+class TableRow(NamedTuple):
+    """A row of a table, with the words of the command that shows a run of it."""
+
+    cells: Sequence[str]
+    tone: str
+    command: Sequence[str] = ()
+
+
+# The site shows what such a command prints. A `LectureCommand` also gives it a verdict and a table.
+
+
+def hand_over_verdict(
+    text: str, tone: str, hint: str = "", place: SourceLocation | None = None
+) -> None:
+    """Do nothing."""
+
+
+def hand_over_score(text: str, tone: str) -> None:
+    """Do nothing."""
+
+
+def hand_over_table(columns: Sequence[str], rows: Iterable[TableRow]) -> None:
+    """Do nothing."""
+
+
+def hand_over_run(
+    recording: Path | None, exercises: Path | None = None, checks: Sequence[str] = ()
+) -> None:
+    """Do nothing."""
+
+
+def has_caller() -> bool:
+    """Return False, so that the command prints all that it has found."""
+    return False
