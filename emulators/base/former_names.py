@@ -44,7 +44,7 @@ FORMER = {
     "check.snapshot": "course.bank_snapshot_properties",
     "check.value_snapshot": "check.snapshots.value_snapshot",
     "check.words": "check.describe_violations",
-    "cli.bank": "lectures.lecture13_bank.command",
+    "cli.bank": "lectures.lecture13_bank.command compat.command_functions",
     "cli.caller": "compat.lecture_commands commands.result browser.verdicts",
     "cli.case_crew": "grading.parallel_judging",
     "cli.case_worker": "grading.case_worker",
@@ -77,7 +77,7 @@ FORMER = {
     "cli.run": "cli.commands.run",
     "cli.run_options": "cli.options.run_options",
     "cli.run_processes": "commands.run",
-    "cli.run_replication_game": "lectures.lecture15_game.command",
+    "cli.run_replication_game": "lectures.lecture15_game.command compat.command_functions",
     "cli.run_summary": "cli.commands.run_summary",
     "cli.setup": "cli.commands.setup",
     "cli.signal_handlers": "runs.signal_handlers",
@@ -247,10 +247,15 @@ MOVED = {
     "compat.envelope_readers",
     "check.violation": "base.cannot_tell",
     "cli.commands": "cli.commands.table",
-    "cli.commands.explore": "commands.explore",
-    "cli.commands.grade": "cli.commands.grade_mutants commands.grade_class",
+    "cli.commands.explore": "commands.explore compat.command_functions",
+    "cli.commands.grade": "cli.commands.grade_mutants commands.grade_class "
+    "compat.command_functions",
     "cli.commands.run": "compat.lecture_commands commands.determinism",
-    "cli.commands.sweep": "commands.sweep",
+    "cli.commands.run_summary": "compat.command_functions",
+    "cli.commands.stress": "compat.command_functions",
+    "cli.commands.sweep": "commands.sweep compat.command_functions",
+    "cli.commands.watch": "compat.command_functions",
+    "cli.options.parser": "compat.lecture_commands",
     "cli.options.suggestions": "commands.hints",
     "commands.configuration": "compat.lecture_commands",
     "course.declaration": "network.fault_kinds",
@@ -268,8 +273,7 @@ MOVED = {
     "handout.missing_files": "workers.worker",
     "inspection.own_attributes": "inspection.attributes",
     "monitor.zeromq_sockets": "",
-    "page.export_formats": "page.html_page page.notebook_cell page.repeated_run "
-    "page.text_formats",
+    "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
     "page.run_data": "picture.sentences check.describe_violations page.event_table runs.verdict",
     "runs.config": "runs.program runs.run_network runs.schedule",
     "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
@@ -312,6 +316,13 @@ RENAMED = {
     "Storm": "TimedAdversary",
     "asctime": "_Time.asctime",
     "beside": "ring_neighbors",
+    "cli.bank.main": "bank_main",
+    "cli.commands.explore.main": "explore_main",
+    "cli.commands.grade.main": "grade_main",
+    "cli.commands.stress.main": "stress_main",
+    "cli.commands.sweep.main": "sweep_main",
+    "cli.commands.watch.main": "watch_main",
+    "cli.run_replication_game.main": "game_main",
     "constant_of": "constant",
     "ctime": "_Time.ctime",
     "debug": "BuiltIns.breakpoint",
@@ -335,4 +346,6 @@ RENAMED = {
     "time_ns": "_Time.time_ns",
     "zmq_module": "import_zmq",
 }
-"""By former name of a function, class or constant: its name today, for the modules above."""
+"""By former name of a function, class or constant: its name today, for the modules above.
+
+A key that begins with one of those modules holds only there."""

@@ -19,12 +19,13 @@ from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import LECTURES, current_course, using_course
 from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.grader import Judging, Report, prepare_data
+from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel_judging import ParallelJudging
 from emulators.grading.reports import text_and_json as words
 from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, check_imports, names_for, suite
-from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
+from emulators.grading.verdict import Verdict
 from emulators.runs.signal_handlers import handling, suspend
 from emulators.runs.stuck_code import last_words, say
 from emulators.start.course_folders import brings_lectures

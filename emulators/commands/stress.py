@@ -26,7 +26,7 @@ from emulators.runs.stuck_code import last_words
 from emulators.start.progress import Progress
 from emulators.stress import answer as words
 from emulators.stress import search
-from emulators.stress.finds import Find, made_short, shorten
+from emulators.stress.finds import Find, shrink_find, shrink_run
 from emulators.stress.model import Model, models_of
 from emulators.stress.search import Answer
 from emulators.stress.series import Attacker
@@ -156,7 +156,7 @@ class _Stress:
             )
         if answer.found is not None:
             with self._counting(_SHRINKING) as go_on:
-                answer.find = made_short(answer.found, Attacker(models), go_on=go_on)
+                answer.find = shrink_find(answer.found, Attacker(models), go_on=go_on)
         return answer
 
     def shrink(self) -> StressResult:
@@ -165,7 +165,7 @@ class _Stress:
         prepare_data(config)
         self._listener.announce(f"{config.heading}: making a run of {config.devices} devices short")
         with self._counting(_SHRINKING) as go_on:
-            find = shorten(config, go_on=go_on, **self._request.bounds())
+            find = shrink_run(config, go_on=go_on, **self._request.bounds())
         if find is None:
             text = "That run does not fail, so there is nothing to make short."
             if not config.checks:

@@ -55,7 +55,7 @@ class _Search:
     """The search for a former name of one module, among its own `names` and its successors'."""
 
     def __init__(self, names: "dict[str, object]", spec: ModuleSpec) -> None:
-        inner = spec.name.partition(".")[2]
+        self._inner = inner = spec.name.partition(".")[2]
         self._names, self._folders = names, spec.submodule_search_locations or []
         self._successors = (FORMER.get(inner) or MOVED[inner]).split()
 
@@ -64,8 +64,9 @@ class _Search:
         if name == "__all__":  # for `import *`
             return [known for names in self._namespaces() for known in names if known[0] != "_"]
         is_of_python = name[:2] == "__" or PathFinder.find_spec(name, self._folders) is not None
-        for wanted in () if is_of_python else (name, RENAMED.get(name, name)):
-            owner, _, member = wanted.partition(".")
+        only_here = RENAMED.get(f"{self._inner}.{name}")
+        candidates = [only_here] if only_here else [name, RENAMED.get(name, name)]
+        for wanted in () if is_of_python else candidates:
             for names in self._namespaces():
                 if owner in names:
                     return getattr(names[owner], member) if member else names[owner]

@@ -5,16 +5,19 @@ from __future__ import annotations
 import argparse
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.cli.options.parser import request_from
+from emulators.cli.options.parser import add_spelled, request_from
 from emulators.commands.configuration import config_for
 from emulators.commands.request import ProgramRequest
+from emulators.commands.run_request import RECORD
+from emulators.options.values import output_path
 
 if TYPE_CHECKING:
     from pathlib import Path
 
     from emulators.base.errors import SourceLocation
+    from emulators.cli.options.parser import Options
     from emulators.runs.config import RunConfig
     from emulators.trace.recording import Recorded
 
@@ -37,6 +40,16 @@ def run(options: argparse.Namespace) -> int:
     from emulators.cli.main import status_of
 
     return status_of(show(options))
+
+
+def add_record(group: Options, what: str, metavar: str = "FILE", **more: Any) -> None:
+    """Add ``--record``: where runs are written."""
+    add_spelled(group, *RECORD.split(), type=output_path, metavar=metavar, help=what, **more)
+
+
+def add_budget(group: Options, what: str, **more: Any) -> None:
+    """Add ``--budget``: the real time that something may take."""
+    add_spelled(group, "--budget", "--time", metavar="SECONDS", help=what, **more)
 
 
 class TableRow(NamedTuple):
