@@ -67,6 +67,7 @@ class _Search:
         only_here = RENAMED.get(f"{self._inner}.{name}")
         candidates = [only_here] if only_here else [name, RENAMED.get(name, name)]
         for wanted in () if is_of_python else candidates:
+            owner, _, member = wanted.partition(".")
             for names in self._namespaces():
                 if owner in names:
                     return getattr(names[owner], member) if member else names[owner]

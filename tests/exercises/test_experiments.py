@@ -6,9 +6,8 @@ import re
 import pytest
 
 from docs.lectures.pictures.draw_experiments import GIVEN, HERE, SOLVED, sweeps
-from emulators.cli.caller import Caller
 from emulators.course.catalog import LECTURES
-from tests.framework.commands import command
+from tests.framework.commands import in_one_process
 
 SWEEPS = sweeps()
 TEXTS = {int(path.stem): path.read_text("utf-8") for path in HERE.parent.glob("[0-9][0-9].md")}
@@ -26,8 +25,7 @@ def measured(*words):
     for name, value in zip(words[::2], words[1::2], strict=True):
         options[name, value if name == "--set" else ""] = value
     given = (word for (name, _), value in options.items() for word in (name, value))
-    with Caller().listening():  # so that no other process starts
-        _, out, err = command("sweep", *given, "--json")
+    _, out, err = in_one_process("sweep", *given, "--json")
     assert out, err
     return json.loads(out)
 

@@ -16,6 +16,7 @@ from emulators.runs.default_checks import with_promises
 from emulators.runs.run import RunConfig, prepared
 from emulators.stdlib.loader import PROJECT
 from exercises.exercise15 import LEVELS, ClientWriteRequest
+from tests.framework.browser.page import ask
 from tests.running import run
 
 READ = 'todo("find out the value, with the help of the other nodes, and return it")'
@@ -160,9 +161,7 @@ def test_a_row_of_the_game_leads_to_its_run(program):
     assert "Not linearizable on levels 1, 2" in outcome["verdict"]["text"]
     row = outcome["table"]["rows"][1]
     assert (row["cells"][0], row["tone"]) == ("2 delays", "bad")
-    assert outcome_of(*row["command"])["verdict"]["text"].startswith(
-        "Score 0 of 100. Finished, but"
-    )
+    assert ask(**row["request"])["verdict"]["text"].startswith("Score 0 of 100. Finished, but")
 
 
 @pytest.mark.slow

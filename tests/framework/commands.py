@@ -12,7 +12,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
+from emulators.cli.host import Host
 from emulators.cli.main import main
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -60,6 +62,12 @@ def command(*arguments: object) -> Answer:
         except SystemExit as left:  # after --help
             status = int(left.code or 0)
     return Answer(status, out.getvalue(), err.getvalue())
+
+
+def in_one_process(*arguments: object) -> Answer:
+    """Do a command without workers and without a journal, as the site does: that is quicker."""
+    with mock.patch.object(Host, "is_confined", True):
+        return command(*arguments)
 
 
 def words_of(line: str) -> list[str]:

@@ -1,7 +1,10 @@
 """Commands on the site: each is answered with a verdict, and a run or a table, as data."""
 
+import json
+
 import pytest
 
+from emulators.browser import answer
 from tests.framework.browser.page import PING_PONG, ask, do, said, story
 
 LARGEST = "--lecture 42 --algorithm Largest"
@@ -43,7 +46,7 @@ def test_a_search_shows_the_run_that_it_has_found(write, search):
     ("search", "searched"), [("explore", "Searched a part"), ("stress --runs 999999", "Tried: 9")]
 )
 def test_a_search_ends_with_its_budget_and_says_what_was_searched(monkeypatch, search, searched):
-    monkeypatch.setattr("emulators.browser.site_host.SiteCaller.budget", 0.3)
+    monkeypatch.setattr("emulators.browser.site_host.SiteHost.budget", 0.3)
     words = said(do(f"{search} {PING_PONG} --devices 9"))[1]
     assert searched in words
     assert "its time of 0.3 s is used up" in words.lower()
@@ -56,7 +59,7 @@ def test_grade_has_a_row_for_each_case_and_a_failed_one_opens_its_run(write):
     first = outcome["table"]["rows"][0]
     assert said(outcome)[0] == first["tone"] == "bad"
     assert first["cells"][:3] == ["all_learn_the_largest", "failed", "0 of 2"]
-    assert story(ask(kind="command", words=first["command"])).steps[-1].tone == "bad"
+    assert story(ask(**first["request"])).steps[-1].tone == "bad"
 
 
 @pytest.mark.slow
@@ -110,7 +113,7 @@ def test_a_long_run_is_judged_whole_and_drawn_in_part(monkeypatch):
 
 @pytest.mark.slow
 def test_explore_shows_what_it_has_found_without_a_further_search(write, monkeypatch):
-    monkeypatch.delattr("emulators.cli.commands.explore.preventing_delay")
+    monkeypatch.delattr("emulators.commands.explore.preventing_delay")
     write(*WRONG)
     assert story(do(f"explore {LARGEST} --type async")).steps[-1].tone == "bad"
 
@@ -130,3 +133,20 @@ def test_a_violated_property_has_the_last_line_of_the_guilty_device(write, cours
     place = do(f"{command} {LARGEST}")["verdict"]["place"]
     lines = (course / place["file"]).read_text("utf-8").splitlines()
     assert "self.medium." in lines[place["line"] - 1]
+
+
+def test_the_form_gives_options_and_is_told_what_one_would_type():
+    options, news = {"lecture": 0, "algorithm": "PingPong", "seed": "1", "crashes": ["0@3"]}, []
+    request = json.dumps({"kind": "options", "command": "run", "options": options})
+    outcome = json.loads(answer(request, news.append))
+    typed = " ".join(json.loads(news[0])["words"])
+    assert typed == "--lecture 0 --algorithm PingPong --seed 1 --crash 0@3"
+    assert outcome["verdict"] == do(typed)["verdict"]
+
+
+def test_a_wrong_value_in_the_form_gets_one_sentence():
+    outcome = ask(kind="options", command="stress", options={"lecture": 0, "devices": "1"})
+    assert said(outcome) == (
+        "bad",
+        "argument --devices: a network needs at least 2 devices, not 1 | ",
+    )

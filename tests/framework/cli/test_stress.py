@@ -283,7 +283,7 @@ def test_ctrl_c_gives_the_answer_so_far(monkeypatch):
 
 
 def test_ctrl_c_while_a_find_is_shrunk_gives_the_find(monkeypatch):
-    monkeypatch.setattr("emulators.cli.commands.stress.Attacker", interrupted(Attacker))
+    monkeypatch.setattr("emulators.commands.stress.Attacker", interrupted(Attacker))
     answer = stress("Toggling --faults duplicate --runs 500")
     assert answer.status == 1
     assert "The run has" in last(answer)

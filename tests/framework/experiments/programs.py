@@ -2,8 +2,7 @@
 
 import json
 
-from emulators.cli.caller import Caller
-from tests.framework.commands import command
+from tests.framework.commands import in_one_process
 
 PING = ("--lecture", 0, "--algorithm", "PingPong")
 SOURCE = '''
@@ -110,8 +109,7 @@ class Interrupts(Noisy):
 
 def sweep(*arguments):
     """Do a sweep in this process, which is quicker than with workers."""
-    with Caller().listening():
-        return command("sweep", *arguments)
+    return in_one_process("sweep", *arguments)
 
 
 def tree(*arguments):

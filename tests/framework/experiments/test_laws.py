@@ -139,7 +139,7 @@ def test_a_law_can_be_in_a_constant(program):
 
 
 def test_without_numpy_there_is_still_the_table(program, monkeypatch):
-    monkeypatch.setattr("emulators.cli.commands.sweep.IN_BROWSER", True)
+    monkeypatch.setattr("emulators.commands.sweep.IN_BROWSER", True)
     status, out, err = sweep(*program("Copies"), "--devices", "3:9", "--seeds", 1)
     assert (status, len(out.splitlines())) == (0, 9)
     assert "no law is fitted" in err

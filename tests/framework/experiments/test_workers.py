@@ -5,8 +5,8 @@ import os
 
 import pytest
 
-from emulators.cli.options import sweep_options
-from emulators.commands.sweep_plan import plan_from
+from emulators.cli.commands.sweep import parser, request_of
+from emulators.commands.sweep_plan import plan_for
 from emulators.experiments.journal import Journal
 from emulators.experiments.sampler import Sample
 from emulators.start import bootstrap
@@ -123,8 +123,8 @@ def test_a_journal_ends_with_a_change_of_a_file_that_its_scenario_names(program,
 
     def resumed(edges):
         (tmp_path / "edges.txt").write_text(edges)
-        options = sweep_options.parser().read([*words, "--devices", "3"])
-        journal = Journal(plan_from(options, sweep_options.take_choices(options), True))
+        options = parser().read([*words, "--devices", "3"])
+        journal = Journal(plan_for(request_of(options)))
         finished = journal.begin(anew=False)
         journal.add((0, 1, Sample(uses=[(str(tmp_path / "none"), "")])))
         return len(finished)
