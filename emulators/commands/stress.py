@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from emulators.start.file_locations import command
 from emulators.base.errors import SourceLocation
 from emulators.base.usage_error import UsageError, warn
 from emulators.check.judgement import BAD, OPEN
@@ -127,13 +128,14 @@ class _Stress:
         )
         result.answer, result.scope = answer, _scope(models)
         runs = answer.found.number if answer.found else answer.tally.runs
-        again = replace(request.without("budget", "jobs", "cluster"), seed=answer.seed, runs=runs)
+        others = request.without("budget", "jobs", "cluster", "seed", "runs").words()
+        again = command(*others, "--seed", answer.seed, "--runs", runs)
         if answer.find is not None:
             self._show(result, answer.find, again)
         elif answer.found is not None:
             result.hint, result.advice = _NOT_DETERMINISTIC, [f"  try: {_NOT_DETERMINISTIC}"]
         elif not answer.tally.todos:
-            same = ["The same runs again:", f"  {again.command_line()}"] if runs else []
+            same = ["The same runs again:", f"  {again}"] if runs else []
             result.advice = [*words.tried_lines(answer), *same]
             if request.seconds is not None and runs != request.runs:
                 result.hint = used_up(request.seconds)
@@ -172,10 +174,10 @@ class _Stress:
                 text += " A property that its lecture does not promise needs --check."
             return StressResult(words.UNBROKEN, text, OPEN)
         result = StressResult(words.BROKEN, words.find_line(find), BAD)
-        self._show(result, find, self._request)
+        self._show(result, find, self._request.command_line())
         return result
 
-    def _show(self, result: StressResult, find: Find, again: StressRequest) -> None:
+    def _show(self, result: StressResult, find: Find, again: str) -> None:
         """Add a counterexample to a result, and record it. `again` finds it once more."""
         request, config = self._request, find.run.config
         record = request.record or self._listener.scratch
@@ -192,8 +194,7 @@ class _Stress:
         if result.recording is not None:
             result.advice = [*commands(result.recording, config.exercises, find.checks)]
         else:
-            keep = f"{again.without('record').command_line()} --save run.jsonl"
-            result.advice = ["To keep it as a recording:", f"  {keep}"]
+            result.advice = ["To keep it as a recording:", f"  {again} --save run.jsonl"]
 
     def _deferring(self) -> contextlib.AbstractContextManager[None]:
         """Return a context manager in which the first Ctrl-C is only noted."""

@@ -44,7 +44,9 @@ def parser() -> Parser:
     )
     made.allow_abbrev = False
     own, files, *_ = map(made.group, (OWN, "reports", CLASS, BACK, LIMITS))
-    made.declare((options_of(GradeRequest) | options_of(ClassRequest)).values(), own)
+    declared = options_of(GradeRequest) | options_of(ClassRequest)
+    first = {name: declared[name] for name in ("lecture", "algorithm", "exercises")}
+    made.declare((first | declared).values(), own)
     add_quiet(own, "no line for each case: what went wrong, and the points")
     made.add_help_option(own)
     add_json(files, "the verdicts")

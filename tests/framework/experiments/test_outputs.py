@@ -106,8 +106,8 @@ def test_a_script_gives_options_as_values(program):
     }
 
 
-def test_wrong_input_in_a_script_raises_what_the_command_says():
-    with pytest.raises(UsageError, match="Did you mean --devices"):
+def test_wrong_input_in_a_script_says_what_may_be_meant():
+    with pytest.raises(UsageError, match="did you mean devices"):
         measure("PingPong", lecture=0, devises=3)
 
 
