@@ -8,7 +8,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from emulators.start.file_locations import command
 from emulators.base.errors import SourceLocation
 from emulators.base.usage_error import UsageError, warn
 from emulators.check.judgement import BAD, OPEN
@@ -24,6 +23,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import following, read_recording
 from emulators.runs.signal_handlers import ENDINGS, handling, suspend
 from emulators.runs.stuck_code import last_words
+from emulators.start.file_locations import command
 from emulators.start.progress import Progress
 from emulators.stress import answer as words
 from emulators.stress import search

@@ -19,7 +19,6 @@ from emulators.inspection.device_classes import title_of
 from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenRandom
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ROUND, Limits, seconds
-from emulators.network.actions import Action
 from emulators.network.scenario import Network
 from emulators.options.declaration import options_of
 from emulators.options.run_options import PROCESSES, ConfigOptions
@@ -37,6 +36,7 @@ from emulators.stdlib.loader import PROJECT
 
 if TYPE_CHECKING:
     from emulators.check.factories import ChosenProperty, PropertyFactory
+    from emulators.network.actions import Action
     from emulators.network.attack import Attack
     from emulators.trace.header_shape import Finding
 
