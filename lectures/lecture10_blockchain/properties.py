@@ -172,7 +172,7 @@ class OfMiners(Property):
     def on_receive(self, event: Event) -> None:
         """Store the messages that a device receives at the same time."""
         latest = self._latest.setdefault(event.device, [])
-        if latest and latest[-1][1] != event.time:
+        if latest and latest[-1].time != event.time:
             latest.clear()
         latest.append(event)
 
