@@ -2,7 +2,9 @@
 
 Each folder uses only those below it:
 
-cli, window      people: the command line, the window
+api              the public API: all that students, scripts, lectures and suites import
+cli, window      ways in for people; `browser` answers the web site
+commands         run, grade, explore, stress, sweep: each from a request to a result
 grading          judges submissions
 stress           an adversary for every algorithm; makes failing runs short
 explore, page    model checker: searches all schedules; a run as an HTML page
@@ -12,6 +14,7 @@ check            properties
 simulation       devices, channels, timing, faults
 stdlib, network, trace   stand-ins for `time`, `random` …; scenarios; events and recordings
 kernel           coroutines, scheduler, decisions
+options, inspection, base   options of a run; reads students' programs; errors and files
 
 `monitor` is a library of its own, `start` installs missing packages. The lectures are outside, in
 the folder `lectures`.

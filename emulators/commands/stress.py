@@ -134,7 +134,7 @@ class _Stress:
             self._show(result, answer.find, again)
         elif answer.found is not None:
             result.hint, result.advice = _NOT_DETERMINISTIC, [f"  try: {_NOT_DETERMINISTIC}"]
-        elif not answer.tally.todos:
+        elif not (answer.tally.todos or answer.lost):
             same = ["The same runs again:", f"  {again}"] if runs else []
             result.advice = [*words.tried_lines(answer), *same]
             if request.seconds is not None and runs != request.runs:

@@ -20,11 +20,6 @@ ENTRIES = [f"emulators.api.{file.stem}" for file in sorted(API.glob("[a-z]*s.py"
 ENTRIES.remove("emulators.api.lazy_exports")
 PAGE = (ROOT / "docs" / "api.md").read_text("utf-8")
 BLOCK = re.compile(r"^```python\n(.*?)^```$", re.MULTILINE | re.DOTALL)
-NOT_YET_CONVERTED = {
-    *("scripting", "design", "exploring", "stress", "experiments", "stepping", "networks"),
-    *("properties", "device", "notebooks-and-debuggers", "determinism", "starting"),
-}
-"""They wait for the entry module of scripts."""
 
 
 def texts(*patterns):
@@ -125,7 +120,7 @@ def test_manual_and_scaffold_import_only_the_entry_modules():
         f"{file}: {module}"
         for file, code in shown_code()
         for module in re.findall(r"^\s*(?:from|import) (emulators\S*)", code, re.MULTILINE)
-        if module not in (*ENTRIES, "emulators.monitor") and file.stem not in NOT_YET_CONVERTED
+        if module not in (*ENTRIES, "emulators.monitor")
     ]
     assert found == []
 

@@ -1,0 +1,106 @@
+"""Every way in gives the same answer: command, function, pytest and site."""
+
+import json
+import re
+
+import pytest
+
+from emulators.api import scripts
+from emulators.browser import answer
+from emulators.course.declaration import NO_LECTURE
+from emulators.explore.whole_answer import explore as search
+from tests.framework.browser.conftest import course, write  # noqa: F401
+from tests.framework.browser.page import ask, do
+from tests.framework.commands import command, process
+
+PROGRAMS = {
+    "right": ("", ""),
+    "wrong": ("max(self.largest, self.med", "min(self.largest, self.med"),
+}
+TONES = {"right": "good", "wrong": "bad"}
+QUESTIONS = {
+    "run": {"seed": 1, "checks": "all"},
+    "explore": {"devices": 3},
+    "stress": {"runs": 10, "devices": 3, "jobs": 1},
+}
+COUNTING = """
+from emulators.api.students import Device, MessageStub
+
+class Count(MessageStub):
+    def __init__(self, source, destination, number):
+        super().__init__(source, destination)
+        self.number = number
+
+class Counter(Device):
+    def run(self):
+        if self.index == 0:
+            self.medium.send(Count(0, 1, 0))
+        while True:
+            count = self.medium.wait_for_message()
+            self.medium.send(Count(self.index, count.source, count.number + 1))
+"""
+
+
+@pytest.fixture(params=PROGRAMS)
+def program(request, write):  # noqa: F811
+    write(*PROGRAMS[request.param])
+    return request.param
+
+
+def timeless(text):
+    return re.sub(r" in [\d.]+ s", "", text)
+
+
+@pytest.mark.parametrize("name", QUESTIONS)
+def test_a_run_or_a_search_has_one_verdict(program, name):
+    options = {"lecture": 42, "algorithm": "Largest", **QUESTIONS[name]}
+    words = [
+        name,
+        *(f"--{key.removesuffix('s' * (key == 'checks'))}={options[key]}" for key in options),
+    ]
+    result, typed = getattr(scripts, name)(**options), command(*words)
+    assert (result.tone, result.status) == (TONES[program], typed.status)
+    assert timeless(typed.out.splitlines()[-1]) == timeless(result.summary)
+    for outcome in (do(" ".join(words)), ask(kind="options", command=name, options=options)):
+        assert outcome["verdict"]["tone"] == result.tone
+        assert timeless(outcome["verdict"]["text"]).startswith(timeless(result.summary))
+
+
+def test_a_submission_has_one_grade(program, course):  # noqa: F811
+    result = scripts.grade(42, jobs=1)
+    outcomes = {name: str(verdict.outcome) for name, verdict in result.cases.items()}
+    assert result.tone == TONES[program]
+
+    typed = json.loads(command("grade", "--lecture", 42, "--jobs", 1, "--json").out)
+    assert {case["name"]: case["outcome"] for case in typed["cases"]} == outcomes
+
+    news = []
+    answer(json.dumps({"kind": "check", "lecture": 42, "cases": [*outcomes]}), news.append)
+    told = {case["name"]: case["result"] for case in map(json.loads, news)}
+    assert {name for name in told if told[name]["state"] == "passed"} == passed(outcomes)
+    assert do("grade --lecture 42")["verdict"]["text"] == result.summary
+
+    suite = course / "tests/lectures/test_lecture42.py"
+    tested = process(
+        "-m", "pytest", "-p", "emulators.pytest_entry", "-rp", suite, "--course", course
+    )
+    assert set(re.findall(r"^PASSED \S+::test_(\w+)", tested.stdout, re.MULTILINE)) == passed(
+        outcomes
+    )
+    assert tested.returncode == result.status
+
+
+def passed(outcomes):
+    return {name for name, outcome in outcomes.items() if outcome == "passed"}
+
+
+def test_a_program_that_never_ends_gets_one_answer_from_every_search(tmp_path):
+    (file := tmp_path / "counting.py").write_text(COUNTING)
+    bounds = {"states": 50, "strategy": "bfs"}
+    options = {"file": file, "devices": 2, "type": "async", "check": "termination", **bounds}
+    flags = (f"--{name}={value}" for name, value in options.items())
+    typed = json.loads(command("explore", "--algorithm", "Counter", *flags, "--json").out)
+    config = scripts.RunConfig(NO_LECTURE, "Counter", "async", 2, exercises=file)
+    of_a_suite = search(config, checks=("termination",), **bounds)
+    verdicts = typed["verdict"], scripts.explore("Counter", **options).verdict, of_a_suite.verdict
+    assert verdicts == ("violated",) * 3

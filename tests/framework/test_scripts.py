@@ -1,0 +1,152 @@
+"""The commands as functions: what they take as a program, and what their results have."""
+
+import inspect
+import json
+import random
+import sys
+import time
+from types import ModuleType
+
+import pytest
+
+from emulators.api.scripts import Trace, UsageError, explore, grade, run, stress, sweep
+from emulators.api.students import Device, MessageStub
+from exercises.demo import PingPong
+from tests.framework.commands import PING, ROOT, command, process
+from tests.solutions.exercise1 import Gossip
+
+SCRIPT = """\
+import random
+from emulators.api.scripts import explore, run, stress
+from emulators.api.students import Device
+
+seen = []
+
+
+class Failing(Device):
+    LIMIT = 0
+
+    def run(self):
+        seen.append(random.random())
+        assert len(seen) <= self.LIMIT + MORE
+
+
+for MORE in (2, 3):
+    print(run(Failing, seed=1).failed, run(Failing, seed=1).failed)
+Failing.LIMIT = -1
+print(run(Failing).place, stress(Failing, runs=2, jobs=2).verdict)
+"""
+
+
+def test_a_class_a_name_and_a_lecture_mean_the_same_run():
+    runs = run(PingPong, seed=1), run("PingPong", lecture=0, seed=1), run(0, seed=1)
+    assert {result.summary for result in runs} == {command(*PING).out.splitlines()[-1]}
+
+
+def test_a_result_has_what_the_command_writes_as_json():
+    typed, called = json.loads(command(*PING, "--json").out), run(PingPong, seed=1).as_dict()
+    assert {**called, "statistics": [*called["statistics"]]} == {
+        **typed,
+        "statistics": [*typed["statistics"]],
+    }
+
+
+def test_a_function_prints_nothing_but_its_result_has_the_report(capsys):
+    result = run(PingPong, seed=1)
+    assert capsys.readouterr() == ("", "")
+    assert str(result).startswith("Results\nDevice 0: got 2 of 2 pongs")
+
+
+def test_only_a_result_that_has_passed_is_true():
+    assert run(PingPong)
+    assert not run(PingPong, loss=1)
+    assert not run(PingPong, checks="none")
+
+
+def test_a_subclass_has_the_promises_of_its_lecture():
+    class Mine(Gossip):
+        pass
+
+    assert run(Mine, seed=1).summary == run(Gossip, seed=1).summary
+
+
+def test_a_class_in_a_function_has_its_variables_and_a_virtual_clock():
+    divisor = 0
+
+    class Divider(Device):
+        def run(self):
+            time.sleep(3)
+            self.medium.send(MessageStub(self.index, random.randrange(3) // divisor))
+
+    line = inspect.getsourcelines(Divider.run)[1] + 2
+    for result in (run(Divider), explore(Divider, devices=2), stress(Divider, runs=1, jobs=1)):
+        assert "ZeroDivisionError" in result.summary
+    assert (run(Divider).place.file.endswith("test_scripts.py"), run(Divider).place.line) == (
+        True,
+        line,
+    )
+
+
+@pytest.mark.slow
+def test_a_class_of_a_script_begins_anew_in_each_run_with_the_present_constants(tmp_path):
+    (tmp_path / "mine.py").write_text(SCRIPT)
+    done = process(str(tmp_path / "mine.py"), environment={"PYTHONPATH": str(ROOT)})
+    first, second, third = done.stdout.splitlines()
+    assert (first, second) == ("True True", "False False"), done.stderr
+    assert third.endswith("mine.py, line 13, in run broken")
+
+
+def test_a_class_of_a_notebook_is_found_in_its_cells_and_its_run_is_played(monkeypatch):
+    cells = ["from emulators.api.students import Device", "class Mine(Device):\n  pass", "def ("]
+    cells += ["class Mine(Device):\n    def run(self):\n        self.mark = 7"]
+    notebook = ModuleType("cells")
+    exec("\n".join([*cells[:2], cells[3]]), vars(notebook))
+    notebook._ih = cells
+    monkeypatch.setitem(sys.modules, "cells", notebook)
+    monkeypatch.setitem(sys.modules, "ipykernel", ModuleType("ipykernel"))
+    result = run(notebook.Mine)
+    assert result.devices[0].mark == 7
+    assert "<iframe" in result._repr_html_()
+
+
+def test_a_class_without_a_source_is_refused():
+    with pytest.raises(UsageError, match="the definition of Made is not found"):
+        run(type("Made", (Device,), {"__module__": __name__}))
+
+
+def test_an_observer_hears_of_the_run():
+    run(PingPong, observers=[trace := Trace()])
+    assert len([*trace.of("send")]) == 4
+
+
+@pytest.mark.parametrize(
+    ("call", "options", "error"),
+    [
+        (run, {"device": 3}, "run has no option 'device'; did you mean devices"),
+        (run, {"loss": 2}, "--loss: 2 is not a probability"),
+        (run, {"devices": 2.5}, "--devices: 2.5 is not a whole number"),
+        (run, {"fifo": "no"}, "--fifo: 'no' is neither True nor False"),
+        (run, {"file": "other.py"}, "a class brings its own file"),
+        (explore, {"load": "low"}, "--load is for one run, not for a search"),
+        (stress, {"faults": ["none", "loss"]}, "none cannot be combined"),
+        (sweep, {"devices": []}, "--devices: there are no values"),
+        (grade, {"seeds": 0}, "--seeds: 0 is not positive"),
+    ],
+)
+def test_wrong_input_is_refused_in_the_words_of_the_command(call, options, error):
+    with pytest.raises(UsageError, match=error):
+        call(PingPong, **options)
+
+
+def test_ctrl_c_ends_a_loop_over_runs():
+    class Impatient:
+        def on_send(self, event):
+            raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        run(PingPong, observers=[Impatient()])
+
+
+def test_the_row_of_a_bad_run_can_be_run():
+    row = sweep(PingPong, loss=[0, 1], seeds=1, checks="all", jobs=1).table.rows[1]
+    assert (row.tone, run(row.request).failed) == ("bad", True)
