@@ -6,7 +6,6 @@ import linecache
 import os
 import re
 import sys
-import sysconfig
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import islice
@@ -20,9 +19,8 @@ from emulators.start.file_locations import COPIES, COURSE, IN_BROWSER, PACKAGE
 from emulators.start.required_packages import PACKAGES
 
 _OWN = PACKAGE + os.sep
-_STANDARD = os.path.dirname(linecache.__file__) if IN_BROWSER else sysconfig.get_paths()["stdlib"]
-_LIBRARY = os.path.abspath(_STANDARD) + os.sep
-"""The folder of the standard library; in a browser it is an archive unknown to `sysconfig`."""
+_LIBRARY = os.path.dirname(os.path.abspath(linecache.__file__)) + os.sep
+"""The folder of the standard library; in a browser it is an archive."""
 _SITE = ("site-packages", "dist-packages")
 _PORT = re.compile(r"\b\w*Port\.(?=(send|receive|wait_for_next_round)\()")
 """How Python names the methods of a medium during a run."""
@@ -383,15 +381,13 @@ def file_hiding_a_library(error: BaseException) -> str:
     return shown_path(file) if hides and is_student_file else ""
 
 
-_UNSEEN = re.compile(
-    "[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff\ufffe\uffff]"
-)
+_UNSEEN = "[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff\ufffe\uffff]"
 """What terminals obey, XML cannot write, UTF-8 has not, or what turns the direction of reading."""
 
 
 def legible(text: str) -> str:
     """Replace invisible characters in a text by visible signs."""
-    return _UNSEEN.sub("\N{REPLACEMENT CHARACTER}", text)
+    return text if text.isprintable() else re.sub(_UNSEEN, "\N{REPLACEMENT CHARACTER}", text)
 
 
 def safe_str(value: object) -> str:

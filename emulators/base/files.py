@@ -7,7 +7,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import os
-import shutil
+import stat
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -38,7 +38,7 @@ class Replacement:
             raise
         if is_replaced and self._partial is not None:
             with contextlib.suppress(OSError):  # a file system without permissions
-                shutil.copymode(target, self._partial)
+                os.chmod(self._partial, stat.S_IMODE(os.stat(target).st_mode))
 
     def finish(self) -> None:
         """Close the file, and let it take the place of the old one."""

@@ -275,7 +275,7 @@ MOVED = {
     "monitor.zeromq_sockets": "",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
     "page.run_data": "picture.sentences check.describe_violations page.event_table runs.verdict",
-    "runs.config": "runs.program runs.run_network runs.schedule",
+    "runs.config": "runs.program runs.run_network runs.schedule runs.run",
     "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
     "runs.stepper": "runs.action_syntax",
     "simulation.faults.cues": "network.actions",

@@ -8,7 +8,7 @@ from pathlib import Path
 from emulators.base.usage_error import UsageError, warn
 from emulators.cli.host import Host
 from emulators.runs.config import REAL
-from emulators.runs.schedule import EMULATORS
+from emulators.runs.schedule import SIMULATED
 
 _EDITOR = "here you write in the editor, and the menu File saves your program"
 _SIMULATED = "here the devices are simulated, with --type sync or async"
@@ -100,7 +100,7 @@ class SiteHost(Host):
 def _refuse(command: str, options: argparse.Namespace) -> None:
     if getattr(options, "type", None) in REAL:
         raise _needs_installation(f"--type {options.type}", _SIMULATED)
-    if command == "run" and options.type not in (None, *EMULATORS):
+    if command == "run" and options.type not in (None, *SIMULATED):
         raise UsageError(f"there is no network type {options.type!r}; {_SIMULATED}")
     for name, typed in options.typed.items():
         if name in _INSTEAD_OF_OPTIONS and getattr(options, name) is not False:

@@ -17,9 +17,9 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.network.scenario import Network, network_from_options
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions, RunOptions
-from emulators.runs.config import exercise_file
+from emulators.runs.config import RunConfig, digest, exercise_file
 from emulators.runs.program import usual_devices, usual_type
-from emulators.runs.run import RunConfig, config_of, digest
+from emulators.runs.recording_header import config_of
 from emulators.runs.unsuitable_runs import lack_of_rounds, only_a_role
 from emulators.start.file_locations import command
 

@@ -24,6 +24,13 @@ if TYPE_CHECKING:
 
 _ROOTS = frozenset({"Device", "WorkerDevice"})
 _SYSTEM = "System"
+_OF_THE_FRAMEWORK = {
+    "": (_SYSTEM,),
+    "Device": _ROOTS,
+    "System": (_SYSTEM,),
+    "api.students": (*_ROOTS, _SYSTEM),
+}
+"""The base classes of devices that each module of the framework offers."""
 _LECTURES = "lectures."
 _IMPORT = re.compile(rb"(from|import)\b")
 _OPENS_BODY = re.compile(rb":[ \t]*(#.*)?$")
@@ -147,12 +154,9 @@ def _devices_of(module: str, files: tuple[str, ...]) -> Iterable[str]:
 
     It is of the framework or a lecture, an exercise, or a file beside; none if it does not parse.
     """
-    if module == "emulators.Device":
-        return _ROOTS
-    if module == "emulators.api.students":
-        return (*_ROOTS, _SYSTEM)
-    if module in ("emulators.System", "emulators"):
-        return (_SYSTEM,)
+    package, _, inner = module.partition(".")
+    if package == "emulators" and inner in _OF_THE_FRAMEWORK:
+        return _OF_THE_FRAMEWORK[inner]
     for path in (*files_of_module(module, files[0]), *_files_of_lecture(module)):
         if os.path.abspath(path) not in files:
             try:

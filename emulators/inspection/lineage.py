@@ -13,7 +13,7 @@ from emulators.inspection.source import source_of_file, syntax_tree
 if TYPE_CHECKING:
     from pathlib import Path
 
-_WITH_DEVICES = ("emulators.Device", "emulators.api.students")
+_WITH_DEVICES = tuple(f"emulators.{name}" for name in ("Device", "api.students"))
 _OF_FRAMEWORK = {"WorkerDevice": ["WorkerDevice", "Device"]}
 
 

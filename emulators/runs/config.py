@@ -23,7 +23,7 @@ from emulators.network.scenario import Network
 from emulators.options.declaration import options_of
 from emulators.options.run_options import PROCESSES, ConfigOptions
 from emulators.runs.schedule import (
-    EMULATORS,
+    SIMULATED,
     Constructor,
     OnOwnClocks,
     RealRunRecord,
@@ -31,13 +31,13 @@ from emulators.runs.schedule import (
     Timed,
     Untimed,
 )
-from emulators.simulation.timing.untimed import ScheduleOptions
 from emulators.stdlib.loader import PROJECT
 
 if TYPE_CHECKING:
     from emulators.check.factories import ChosenProperty, PropertyFactory
     from emulators.network.actions import Action
     from emulators.network.attack import Attack
+    from emulators.simulation.timing.untimed import ScheduleOptions
     from emulators.trace.header_shape import Finding
 
 REAL = ("process", "zeromq")
@@ -245,7 +245,7 @@ def options_for(exercises: Path) -> list[str]:
 
 def check_options(config: RunConfig) -> None:
     """Raise `UsageError` for the mistakes in a configuration that no exercise file can cause."""
-    if config.type not in (types := (*EMULATORS, *REAL)):
+    if config.type not in (types := (*SIMULATED, *REAL)):
         hint = closest_match(config.type, types)
         raise UsageError(
             f"there is no network type {config.type!r}; there are {', '.join(types)}"

@@ -11,13 +11,11 @@ from emulators.base.errors import legible
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE, Lecture
-from emulators.network.actions import Action
 from emulators.network.scenario import Network
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions
 from emulators.runs.config import NO_CHECKS, RunConfig, digest
 from emulators.runs.schedule import RealRunRecord
-from emulators.simulation.timing.untimed import ScheduleOptions
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.trace.recording import Header
@@ -151,7 +149,9 @@ def with_finding(config: RunConfig, header: Header) -> RunConfig:
 
 def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
     """Return the configuration of the run that a recording contains."""
+    from emulators.network.actions import Action
     from emulators.network.attack import Attack
+    from emulators.simulation.timing.untimed import ScheduleOptions
     from emulators.trace.header_shape import recorded_options
 
     options = header.options

@@ -5,7 +5,7 @@ from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.program import check, load
 from emulators.runs.recording_header import config_of, header_of
 from emulators.runs.run_in_steps import in_steps, open_recording, save_recording
-from emulators.runs.schedule import EMULATORS
+from emulators.runs.schedule import SIMULATED, emulator_of
 
 __all__ = [
     "EMULATORS",
@@ -23,3 +23,5 @@ __all__ = [
     "prepared",
     "save_recording",
 ]
+
+EMULATORS = {kind: emulator_of(kind) for kind in SIMULATED}

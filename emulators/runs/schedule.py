@@ -11,23 +11,24 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.simulation import Simulation
-from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.simulation.timing.untimed import (
-    ScheduleOptions,
-    UntimedScheduler,
-    scheduled_emulator,
-)
 from emulators.SyncEmulator import SyncEmulator
 
 if TYPE_CHECKING:
     from emulators.network.attack import Attack, Step
+    from emulators.simulation.timing.untimed import ScheduleOptions
 
 Constructor = Callable[..., Simulation]
-EMULATORS: dict[str, type[Simulation]] = {
-    "sync": SyncEmulator,
-    "async": AsyncEmulator,
-    "stepping": SteppingEmulator,
-}
+SIMULATED = ("sync", "async", "stepping")
+"""Types of networks that are simulated."""
+
+
+def emulator_of(kind: str) -> type[Simulation]:
+    """Return the emulator of a type of network. Most runs need none that steps."""
+    if kind != "stepping":
+        return {"sync": SyncEmulator, "async": AsyncEmulator}[kind]
+    from emulators.simulation.stepping_emulator import SteppingEmulator
+
+    return SteppingEmulator
 
 
 class Schedule(Protocol):
@@ -48,7 +49,7 @@ class Timed:
 
     def emulator(self, kind: str) -> Constructor:
         """Return the constructor of the ordinary emulator."""
-        return partial(EMULATORS[kind], attack=self._attack)
+        return partial(emulator_of(kind), attack=self._attack)
 
     def scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a scheduler on virtual time."""
@@ -63,10 +64,14 @@ class Untimed:
 
     def emulator(self, kind: str) -> Constructor:
         """Return the constructor of an emulator without time."""
+        from emulators.simulation.timing.untimed import scheduled_emulator
+
         return partial(scheduled_emulator, plan=self._plan)
 
     def scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a scheduler without time."""
+        from emulators.simulation.timing.untimed import UntimedScheduler
+
         return UntimedScheduler(choices)
 
 
@@ -80,7 +85,7 @@ class OnOwnClocks:
         """Return the constructor of an emulator that follows the steps."""
         from emulators.simulation.timing.own_clocks import StepTiming
 
-        return partial(EMULATORS[kind], timing=partial(StepTiming, steps=self._steps))
+        return partial(emulator_of(kind), timing=partial(StepTiming, steps=self._steps))
 
     def scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a scheduler with a clock for each device."""

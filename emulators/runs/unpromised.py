@@ -9,7 +9,6 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.network.fault_kinds import FAULT_KINDS, OF_ATTACK, OF_EVENT
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
-from emulators.simulation.timing.untimed import ScheduleOptions
 from emulators.trace.statistics import Statistics
 
 
@@ -41,11 +40,16 @@ def _faults(config: RunConfig, counted: Statistics) -> Iterator[str]:
 
     Those of a lecture's own network are what its algorithms are made for.
     """
-    network, plan = config.network or Network(), config.plan or ScheduleOptions()
+    network, plan = config.network or Network(), config.plan
     links, actions = network.links, {action.fault for action in config.actions}
-    loses = network.loss or plan.losses or "loss" in actions or any(link.loss for link in links)
-    doubles = network.duplicate or plan.duplicates or "duplicate" in actions
-    crashes = network.crashes or plan.crashes or "crash" in actions
+    loses = (
+        network.loss
+        or (plan and plan.losses)
+        or "loss" in actions
+        or any(link.loss for link in links)
+    )
+    doubles = network.duplicate or (plan and plan.duplicates) or "duplicate" in actions
+    crashes = network.crashes or (plan and plan.crashes) or "crash" in actions
     is_slow = network.latency or "delay" in actions or any(link.latency for link in links)
     found = {
         "loss": counted.lost and loses,
@@ -53,7 +57,8 @@ def _faults(config: RunConfig, counted: Statistics) -> Iterator[str]:
         "delay": counted.rounds and (is_slow or network.pauses),
         "partition": "partition" in actions or (counted.partitions and network.partitions),
         "crash": counted.crashes and crashes,
-        "restart": counted.restarts and (crashes or plan.restarts or "restart" in actions),
+        "restart": counted.restarts
+        and (crashes or (plan and plan.restarts) or "restart" in actions),
         "byzantine": counted.corrupted,
     }
     return (fault for fault, has_happened in found.items() if has_happened)

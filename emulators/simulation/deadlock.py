@@ -2,27 +2,15 @@
 
 from __future__ import annotations
 
-import io
-import pickle
 from collections.abc import Callable, Iterator, Mapping
-from types import (
-    BuiltinFunctionType,
-    CodeType,
-    FrameType,
-    FunctionType,
-    GetSetDescriptorType,
-    MemberDescriptorType,
-    ModuleType,
-)
+from types import FrameType
 from typing import Any
 
 from emulators.base.errors import DEADLOCK, Failure, SourceLocation, is_framework_file, wait
 from emulators.base.errors import devices as named
-from emulators.EmulatorStub import EmulatorStub
 from emulators.kernel.coroutines import Coroutine
-from emulators.kernel.scheduler import Scheduler, Task
+from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import NEVER, ticks
-from emulators.Medium import Medium
 from emulators.simulation.hints.suspicious_lines import hidden_errors
 from emulators.simulation.reporting import Reporting
 
@@ -161,12 +149,11 @@ class DeadlockDetector:
         }
         shared = [_values(home) for home in (*homes.values(), *map(vars, classes))]
         inboxes = [len(port.inbox) for port in run.ports.values()]
-        file = io.BytesIO()
-        try:
-            _StateWriter(file, pickle.HIGHEST_PROTOCOL).dump((code, shared, run.devices, inboxes))
-        except Exception:  # a value hides its state
+        from emulators.simulation.state_bytes import state_bytes  # few runs come this far
+
+        if (state := state_bytes((code, shared, run.devices, inboxes))) is None:
             return None
-        return scheduler.next_serial() if serial is None else serial, file.getvalue()
+        return scheduler.next_serial() if serial is None else serial, state
 
 
 def _frames(coroutine: Coroutine) -> Iterator[FrameType]:
@@ -179,20 +166,6 @@ def _frames(coroutine: Coroutine) -> Iterator[FrameType]:
 def _values(names: Mapping[str, Any]) -> list[Any]:
     """Return the values of a module or class, without what Python itself puts there."""
     return [value for name, value in names.items() if not name.startswith("__")]
-
-
-class _StateWriter(pickle.Pickler):
-    """Writes values; what cannot change, or belongs to the framework, by its address."""
-
-    _fixed = (
-        *(type, ModuleType, CodeType, FunctionType, BuiltinFunctionType, MemberDescriptorType),
-        *(GetSetDescriptorType, property, classmethod, staticmethod),
-        *(EmulatorStub, Medium, Scheduler, Task),
-    )
-
-    def persistent_id(self, value: Any) -> int | None:
-        """Return the address of such a value."""
-        return id(value) if isinstance(value, self._fixed) else None
 
 
 def explain_standstill(run: Reporting) -> tuple[str, list[str], str]:

@@ -65,17 +65,17 @@ def growth_of_memory() -> Iterator[Callable[[], int]]:
     with ExitStack() as stack:
         in_use: Callable[[], int]
         try:
-            in_use = partial(_resident, stack.enter_context(_OF_LINUX.open("rb", 0)))
-        except OSError:
+            in_use = partial(_resident, os.pread, stack.enter_context(_OF_LINUX.open("rb", 0)))
+        except (OSError, AttributeError):  # Wine shows the files of Linux, and lacks its calls
             process = psutil.Process() if (psutil := load_psutil()) else None
             in_use = (lambda: process.memory_info().rss) if process else peak_memory
         before = in_use()
         yield lambda: in_use() - before
 
 
-def _resident(file: FileIO) -> int:
+def _resident(read: Callable[[int, int, int], bytes], file: FileIO) -> int:
     try:
-        return int(os.pread(file.fileno(), 200, 0).split()[1]) * os.sysconf("SC_PAGE_SIZE")
+        return int(read(file.fileno(), 200, 0).split()[1]) * os.sysconf("SC_PAGE_SIZE")
     except (OSError, ValueError, IndexError):  # another thread asks just as it is closed
         return 0
 

@@ -27,6 +27,8 @@ PUT_TOGETHER = re.compile(
 """A call that imports a module of ours whose layer cannot be read in it."""
 IMPORT_BY_TABLE = {"former_names.py", "import_hook.py"}
 """It stands for the modules of earlier releases, whatever their layer."""
+LOADS_NOTHING = "api"
+"""Importing an entry module imports no layer; test_api.py shows that."""
 SOLVED = ["--config", f"extend-exclude = {[f'exercises/{name}' for name in changed()]}"]
 """A student writes as a student likes."""
 
@@ -89,7 +91,8 @@ def hidden_imports(source, layer):
         if isinstance(node, ast.Constant) and node not in docstrings:
             named = NAMES_A_LAYER.findall(str(node.value))
             names = [name for text in named for name in re.findall(r"\w+", text)]
-            found += [node.lineno for name in names if layer_of(name) > layer]
+            higher = {name for name in names if layer_of(name) > layer} - {LOADS_NOTHING}
+            found += [node.lineno] * len(higher)
         elif isinstance(node, ast.Call) and PUT_TOGETHER.match(ast.unparse(node)):
             found.append(node.lineno)
     return found

@@ -56,7 +56,7 @@ def test_a_recording_keeps_it(option, tmp_path):
 def test_a_sweep_varies_it(option):
     flags = option.words(other_value(option))
     swept = in_one_process("sweep", *PING, "--type", "async", "--seeds", 1, *flags, "--json")
-    assert option.flag.removeprefix("--") in json.loads(swept.out)["rows"][0]["parameters"]
+    assert option.flag.removeprefix("--") in json.loads(swept.out)["rows"][0]["options"]
 
 
 def test_a_captioned_run_can_have_it(option, tmp_path):

@@ -51,7 +51,7 @@ _JUDGING_PACKAGES = (
 _JUDGING_MODULES = (
     *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),
     *("emulators.trace.recording", "emulators.simulation.faults.attack_injector"),
-    "emulators.grading.schedules",
+    *("emulators.grading.schedules", "emulators.simulation.state_bytes"),
 )
 _STACK = 16 * 2**20
 STUCK = "an endless loop that cannot be interrupted, at "
