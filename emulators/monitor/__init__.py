@@ -18,3 +18,4 @@ from emulators.monitor.distributed_monitor import DistributedMonitor as Distribu
 from emulators.monitor.zeromq_sockets import MonitorClosed as MonitorClosed
 from emulators.monitor.zeromq_sockets import MonitorError as MonitorError
 from emulators.monitor.zeromq_sockets import UpdateLost as UpdateLost
+from emulators.monitor.zeromq_sockets import import_zmq as import_zmq

@@ -9,6 +9,7 @@ from emulators.api.lectures import Event, Missing, required
 from lectures.lecture12_aodv import original
 
 if TYPE_CHECKING:
+    from emulators.api.scripts import Trace
     from emulators.api.suites import GradedRun
 
 
@@ -42,12 +43,12 @@ def hops(run: GradedRun, kind: str, of: str) -> list[Hop]:
 
 
 @lru_cache(maxsize=6)  # the judgements of one run ask again and again
-def _events(trace: Any, kind: str, of: str) -> list[Event]:
+def _events(trace: Trace, kind: str, of: str) -> list[Event]:
     return [event for event in trace.of(kind) if event.envelope.is_a(of)]
 
 
 @lru_cache(maxsize=4)
-def _read(trace: Any, kind: str, of: str, first: str, last: str) -> list[Hop]:
+def _read(trace: Trace, kind: str, of: str, first: str, last: str) -> list[Hop]:
     return [
         Hop(event, event.envelope.required(first), event.envelope.required(last))
         for event in _events(trace, kind, of)

@@ -33,8 +33,8 @@ def run(processes: int, part: Callable[[int, list[str]], None]) -> int:
     The example starts itself again for each of them, with the index and the addresses behind its
     name. Returns the exit status.
     """
-    from emulators.monitor.zeromq_sockets import MonitorError, import_zmq
-    from emulators.start.bootstrap import ensure
+    from emulators.api.scripts import ensure
+    from emulators.monitor import MonitorError, import_zmq
 
     ensure()  # the packages of the framework are there, or are set up now
     try:
