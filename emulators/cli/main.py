@@ -239,9 +239,13 @@ def _run(
     """Print a list, for which no package has to be installed, or run an algorithm."""
     from emulators.cli.commands import listing
 
-    if given == ["--list"]:  # what is mostly asked for without options needs no parser of them
-        listing.print_lectures()
-        return 0
+    match given:  # the usual lists need no parser, which takes longer than they do
+        case ["--list"]:
+            listing.print_lectures()
+            return 0
+        case ["--list", "--lecture", number] if number.isdecimal():
+            listing.print_lectures(number=int(number))
+            return 0
     from emulators.cli.options.run_options import parser
 
     options = _read("run", parser(), given, host, more)

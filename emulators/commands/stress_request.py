@@ -15,7 +15,6 @@ from emulators.commands.run_request import OUTPUT, RECORD
 from emulators.network.fault_kinds import FAULTS
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
-from emulators.options.run_options import PROGRAM
 from emulators.options.values import BadValue
 from emulators.runs.prepared_run import open_for_writing
 
@@ -60,7 +59,6 @@ class StressRequest(ProgramRequest):
         _sizes,
         "N",
         flags="--devices",
-        group=PROGRAM,
     )
     faults: Sequence[str] | None = option(
         None,
