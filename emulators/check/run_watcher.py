@@ -14,15 +14,13 @@ from emulators.base.errors import Unresponsive
 from emulators.check.rest import Rest
 from emulators.check.snapshots.plain_snapshot import Lens, PlainSnapshot
 from emulators.kernel.scheduler import Resumable, Task
-from emulators.trace.events import CHANGE, QUIET, Observer, RawEvent
+from emulators.trace.events import CHANGE, FAULTS_OF_CHANNELS, QUIET, Observer, RawEvent
 
 if TYPE_CHECKING:
     from emulators.check.snapshots.value_snapshot import Snapshot
     from emulators.simulation.simulation import Simulation
 
 Tell = Callable[[RawEvent], object]
-FAULTS_OF_CHANNELS = frozenset({"lose", "duplicate", "corrupt", "delay", "pick"})
-"""Kinds of events that name a device, although it does nothing."""
 
 
 class RunWatcher:

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import UsageError, shown_path
 from emulators.kernel.decisions import Seeded
-from emulators.network.actions import Action
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.loaded_run import LoadedRun, with_seed
 from emulators.runs.prepared_run import prepared
@@ -21,6 +20,7 @@ from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.network.actions import Action
     from emulators.runs.stepper import Stepper
     from emulators.trace.recording import Recorded
 

@@ -228,7 +228,7 @@ class DeviceLifecycle:
         port.waiters = []
         for task in [task for task in simulation.scheduler.tasks if task.owner is port]:
             simulation.scheduler.kill(task)
-        self._forget_the_dead()
+        self._dequeue_killed_tasks()
         self.crashes[port.index] += 1
         simulation.critical_section.inside.discard(port.index)
         simulation.observers.emit("crash", port.index)
@@ -284,7 +284,7 @@ class DeviceLifecycle:
                 place = location_of_function(type(port.device).run)
                 self._simulation.findings.report_error(port, unfit, place=place)
 
-    def _forget_the_dead(self) -> None:
+    def _dequeue_killed_tasks(self) -> None:
         """Remove the tasks of crashed devices from the queues of the scheduler."""
         scheduler = self._simulation.scheduler
         queued = [item for _, _, item in scheduler.timers] + [*scheduler.ready]

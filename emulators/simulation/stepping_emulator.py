@@ -17,7 +17,6 @@ from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import LATENCY, ROUND, ticks
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
-from emulators.network.actions import Action
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import EventTiming
@@ -26,6 +25,7 @@ from emulators.simulation.timing.round_timing import RoundTiming
 from emulators.trace.events import Envelope, RawEvent
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.network.actions import Action
     from emulators.simulation.faults.interventions import Interventions
 
 _MOST_HELD = 10_000
@@ -196,6 +196,8 @@ class SteppingEmulator(Simulation):
 
         Raises `UsageError` if it is impossible.
         """
+        from emulators.network.actions import Action
+
         action = Action.asked_for(self.steps, kind, subject, **details)
         if self.timing.is_scheduled and kind == "pick":
             action = replace(action, kind="deliver")
@@ -209,6 +211,8 @@ class SteppingEmulator(Simulation):
 
     def carry_out(self, kind: str, subject: int) -> None:
         """Carry out one of `ACTIONS` that a schedule has decided on."""
+        from emulators.network.actions import Action
+
         self._do(Action(self.steps, kind, subject))
 
     def _do(self, action: Action) -> None:

@@ -167,10 +167,11 @@ is the `Failure`. It is no event of the run, and no trace keeps it."""
 CHANGE, QUIET = "change", "quiet"
 """Kinds that only a property is told of: attributes of a device have other values than before;
 nothing is in transit, and no device can act without a timeout."""
-MESSAGE_KINDS = frozenset(
-    {"send", "receive", "undeliverable", "pick"}
-    | {event for event, fault in OF_EVENT.items() if fault.hits_message}
+FAULTS_OF_CHANNELS = frozenset(
+    {"pick", *(event for event, fault in OF_EVENT.items() if fault.hits_message)}
 )
+"""The kinds of events that happen to a message on its way, and that no device takes part in."""
+MESSAGE_KINDS = FAULTS_OF_CHANNELS | {"send", "receive", "undeliverable"}
 """The kinds of events whose subject is an envelope."""
 
 

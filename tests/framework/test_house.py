@@ -159,7 +159,7 @@ def test_only_inspection_reads_a_programs(reading):
 def test_no_modules_import_each_other_in_a_circle():
     import grimp
 
-    graph = grimp.build_graph("emulators", exclude_type_checking_imports=True, cache_dir=None)
+    graph = grimp.build_graph("emulators", cache_dir=None)
     imports = {one: graph.find_modules_directly_imported_by(one) for one in graph.modules}
     assert set(TopologicalSorter(imports).static_order()) == graph.modules
 

@@ -16,7 +16,6 @@ from emulators.base.blame import raise_if_ours
 from emulators.base.errors import SourceLocation, UsageError, location_of_method
 from emulators.check.describe_violations import describe_event
 from emulators.check.guard import raise_mistake
-from emulators.check.run_watcher import FAULTS_OF_CHANNELS
 from emulators.check.violation import Violation
 from emulators.course.given_code import GivenCode
 from emulators.explore.answer import Counterexample, Line
@@ -39,7 +38,7 @@ from emulators.simulation.timing.untimed import (
     representative,
 )
 from emulators.stdlib.loader import Program
-from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
+from emulators.trace.events import FAULTS_OF_CHANNELS, MESSAGE_KINDS, Observer, RawEvent
 
 ROUNDS = 200
 """Rounds of a run without a given length."""

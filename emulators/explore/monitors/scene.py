@@ -13,11 +13,10 @@ from typing import Any
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.check.rest import Rest
-from emulators.check.run_watcher import FAULTS_OF_CHANNELS
 from emulators.check.snapshots.value_snapshot import Snapshot, snapshot_of
 from emulators.explore.transition import Numbering, Output, Unsupported
 from emulators.kernel.scheduler import Task
-from emulators.trace.events import CHANGE, QUIET, RawEvent
+from emulators.trace.events import CHANGE, FAULTS_OF_CHANNELS, QUIET, RawEvent
 
 LOOK, REST = "look", "rest"
 """Kinds of outputs: the attributes of a device have other values, whose number is the subject; the

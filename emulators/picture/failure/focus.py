@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from emulators.kernel.time_units import ROUND
 from emulators.picture.description import EventRow, Focus
+from emulators.trace.events import FAULTS_OF_CHANNELS
 
 MOST_ROWS, MOST_LANES = 24, 8
 _DEPTH = 3
@@ -23,7 +24,6 @@ _MOST_FAULTS = 2
 _MOST_CLASSES, _MOST_LETTERS = 2, 20
 """Classes of messages that the count of the rest names, and letters of their names together."""
 _OF_ARROW = frozenset({"send", "undeliverable", "duplicate", "corrupt", "receive", "lose"})
-_AT_CHANNELS = frozenset({"lose", "duplicate", "delay", "corrupt", "pick"})
 _BEGINS_ANEW = frozenset({"ask", "leave", "invoke", "restart"})
 """Events after which a device acts of its own accord, whatever it has received before."""
 _WORD = re.compile(r"[^\W\d]*")
@@ -47,7 +47,7 @@ class Past:
         for row in self.rows:
             if row.kind in _OF_ARROW:
                 self._arrows[row.message].append(row)
-            if row.kind not in _AT_CHANNELS:
+            if row.kind not in FAULTS_OF_CHANNELS:
                 self.lanes[row.device].append(row)
 
     def has(self, device: int) -> bool:
@@ -195,7 +195,7 @@ def focus_on(
     if chosen[0].kind != "respond":
         # a guilty message without a note speaks for itself
         noted = {row.row for row, note in guilty or beside if note or not (guilty and row.message)}
-        deeds = [event for event in chosen if event.kind not in _AT_CHANNELS]
+        deeds = [event for event in chosen if event.kind not in FAULTS_OF_CHANNELS]
         unseen = [lane for lane in named if lane not in {event.device for event in chosen}]
         choice.add_faults(("lose",), {event.device for event in chosen})
         if is_missing:

@@ -39,11 +39,10 @@ from emulators.picture.telling.student_calls import StudentCalls, beside_run, of
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.start.file_locations import IN_BROWSER
-from emulators.trace.events import Observer, RawEvent
+from emulators.trace.events import FAULTS_OF_CHANNELS, Observer, RawEvent
 
 _MOST_HANDLED = 40
 """Steps of one device in a row up to which it is traced."""
-_AT_CHANNELS = frozenset({"lose", "duplicate", "delay", "corrupt", "pick"})
 _LEFT_OUT = "Marks, state and code are left out this late in a run" + (
     "" if IN_BROWSER else "; the window shows them"
 )
@@ -174,7 +173,7 @@ class Narrator(Observer):
                 kind == "send" and self._open is not None and self._open.event.device == device
             )
             self.count += 1
-        if type(device) is int and kind not in _AT_CHANNELS:
+        if type(device) is int and kind not in FAULTS_OF_CHANNELS:
             self.scene.note(kind, device)
         if self._skipped:
             self._skipped -= 1
@@ -190,7 +189,7 @@ class Narrator(Observer):
             row = self.rows[-1]
             if kind in STEPS:
                 self._open = self._opened(row, frames)
-        if row.device is not None and kind not in _AT_CHANNELS:
+        if row.device is not None and kind not in FAULTS_OF_CHANNELS:
             self._last[row.device] = row
         if kind == "enter":
             self._close()

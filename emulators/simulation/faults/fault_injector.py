@@ -155,7 +155,7 @@ class Split:
 class FaultInjector:
     """The network of one run: applies the topology and the faults of its scenario.
 
-    `barriers` tells whether anything but the channels themselves stops messages just now.
+    `barriers` tells whether a partition or a crash stops messages at present.
     `detained` are the messages that an adversary or a person holds back, by their numbers.
     `entrance` takes the messages that are sent; it is `transmit`, unless a person has set rules.
     `halted` are the devices that a person has paused.
