@@ -144,7 +144,6 @@ def _deeds(run: GradedRun) -> Iterator[tuple[object, ...]]:
 
 
 def _text(event: Event) -> str:
-
     return repr(event.envelope.required("data"))
 
 

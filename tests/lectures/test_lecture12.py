@@ -8,8 +8,7 @@ from dataclasses import replace
 from functools import wraps
 from itertools import combinations, product
 
-from emulators.api.lectures import Liar, attribute, frozen
-from emulators.api.lectures import words as named
+from emulators.api.lectures import Liar, attribute, frozen, words
 from emulators.api.suites import Adversary, CouldNotRun, Failed, case
 from lectures.lecture12_aodv import original
 from lectures.lecture12_aodv.hops import hops, neighbors, requests, returned
@@ -100,7 +99,7 @@ def requests_arrive(run):
     for event, first, last in lost:
         reason = f"the request of {first} for {last} does not reach device {last}"
         if early := sorted(returned(run)):
-            reason += f"; {named(early)} ended without a QuitMessage"
+            reason += f"; {words.devices(early)} ended without a QuitMessage"
             hint = "does handle_ingoing return True in every other case?"
             return run.wrong(reason, event, hint=hint, at_end=True)
         for hop in dead_ends(run, first, last):
@@ -177,7 +176,7 @@ def the_run_ends(run):
         return None
     if run.is_original and original.need_not_end(run, left):
         return None
-    return f"{named(sorted(left))} had not ended when the run was over"
+    return f"{words.devices(sorted(left))} had not ended when the run was over"
 
 
 def somebody_else_answers(run):

@@ -4,8 +4,7 @@ from collections import Counter
 from dataclasses import replace
 from functools import partial
 
-from emulators.api.lectures import Missing, index_of, peek, required, table, textbook, ticks
-from emulators.api.lectures import words as named
+from emulators.api.lectures import Missing, index_of, peek, required, table, textbook, ticks, words
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case, graded_run
 from lectures.lecture02_routing import original
 from lectures.lecture02_routing.properties import (
@@ -336,7 +335,7 @@ def the_link_has_worked(run):
     ):
         return None
     return run.wrong(
-        f"no table ever goes between {named(ends)}",
+        f"no table ever goes between {words.devices(ends)}",
         hint="the devices begin as a ring, and the link fails after a while",
     )
 

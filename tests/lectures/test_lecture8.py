@@ -9,8 +9,7 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 from itertools import combinations, islice, pairwise
 
-from emulators.api.lectures import Liar, attribute, index_of, required, seconds, table
-from emulators.api.lectures import words as named
+from emulators.api.lectures import Liar, attribute, index_of, required, seconds, table, words
 from emulators.api.suites import Adversary, CouldNotRun, Failed, NotYetImplemented, case
 from lectures.lecture08_gfs import original
 from lectures.lecture08_gfs.properties import as_text, content, in_one_line
@@ -167,7 +166,7 @@ def there_is_one_chunk(run):
         return f"chunk servers are asked for space for {len(places)} chunks, not for {len(wanted)}"
     for planned in places.values():
         if len(planned) < 2:
-            return f"only {named(planned)} gets the chunk: one copy is no replica"
+            return f"only {words.devices(planned)} gets the chunk: one copy is no replica"
     told = {
         event.device: required(message, "locations")
         for event, message in run.messages("receive", of="File2ChunkRspMessage")
