@@ -146,7 +146,7 @@ def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
     for name, value in given.items():
         if getattr(config, name) != value:
             raise UsageError(
-                f"{recorded.path} was recorded with {name} {getattr(config, name)}, "
+                f"{recorded.path} was recorded with {name.replace('_', '-')} {getattr(config, name)}, "
                 f"not {value}: leave {options_of(RunOptions)[name].flag} out"
             )
     if recorded.is_cut:

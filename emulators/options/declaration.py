@@ -113,9 +113,9 @@ def option(
     `metavar` are for ``--help``, which lists it in a `group`. Its `flags` are by default its name,
     as ``--max-time``; without any it is an argument with that `metavar`, or else for scripts only.
 
-    The rest concerns the options of a run. It is `not_for` some commands, or for ``processes``.
-    A sweep has a `column` for it, the lowest first; with None it takes no list of values. `key` is
-    its name in a recording, if that is another one.
+    The rest concerns the options of a run. It is `not_for` some commands, or some networks:
+    ``sync``, ``async``, ``processes``. A sweep has a `column` for it, the lowest first; with None
+    it takes no list of values. `key` is its name in a recording, if that is another one.
     """
     named = (_BY_NAME,) if flags is None else tuple(flags.split())
     metadata = {_DECLARED: (help, convert, metavar, named, group, not_for, column, key)}

@@ -258,15 +258,23 @@ def check_options(config: RunConfig) -> None:
             f"a network has at most {input_limits.DEVICES:,} devices, not {config.devices}"
         )
     input_limits.check_memory(config.devices)
-    for option in options_of(ConfigOptions).values() if config.type in REAL else ():
-        if (
-            PROCESSES in option.not_for
-            and (value := getattr(config, option.name)) != option.default
-        ):
-            typed = " ".join(option.words(value))
-            raise UsageError(f"{typed} needs a simulated network: choose --type sync or async")
+    _check_network_type(config)
     if config.network is not None:
         config.network.check(config.devices)
+
+
+def _check_network_type(config: RunConfig) -> None:
+    """Raise `UsageError` for an option that is not for this type of network."""
+    kind = PROCESSES if config.type in REAL else config.type
+    for option in options_of(ConfigOptions).values():
+        if kind in option.not_for and not option.is_default(value := getattr(config, option.name)):
+            fitting = " or ".join(
+                other for other in ("sync", "async") if other not in option.not_for
+            )
+            needed = "a simulated network" if kind == PROCESSES else "another type of network"
+            raise UsageError(
+                f"{' '.join(option.words(value))} needs {needed}: choose --type {fitting}"
+            )
 
 
 def digest(config: RunConfig) -> str:

@@ -80,10 +80,10 @@ class LoadedRun:
             network=self._network,
             within=self._loader.in_sys_modules,
             console=console,
+            run_options=config,
             **options,
         )
         emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
-        emulator.critical_section.is_low_load = config.load == "low"
         return emulator
 
 

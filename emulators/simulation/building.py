@@ -19,6 +19,7 @@ from emulators.kernel.time_units import Limits
 from emulators.Medium import CallMedium, Medium
 from emulators.network.clocks import draw_clocks
 from emulators.network.scenario import Network, fifo_channels
+from emulators.options.run_options import ConfigOptions
 from emulators.simulation import watchdog
 from emulators.simulation.critical_section import CriticalSection
 from emulators.simulation.deadlock import DeadlockDetector
@@ -67,7 +68,8 @@ class Building(MediumCalls, Reporting):
     judge the run. `network` is what happens to messages and devices; None and an empty one cost
     nothing. Code of devices runs `within` a context. `timing` makes the timing model. Reports name
     the student's own lines rather than those of code that `is_given`. An `adversary` causes faults
-    as it sees fit; an `attack` repeats those of an earlier run.
+    as it sees fit; an `attack` repeats those of an earlier run. Every part may read the
+    `run_options` of the command.
     """
 
     def __init__(
@@ -95,7 +97,9 @@ class Building(MediumCalls, Reporting):
         is_given: IsGiven = nothing_given,
         adversary: _Attacker[Self] | None = None,
         attack: Attack | None = None,
+        run_options: ConfigOptions | None = None,
     ) -> None:
+        self.run_options = run_options or ConfigOptions()
         self.seed = draw_seed() if seed is None else seed
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
         self.limits = limits or Limits()
@@ -117,6 +121,7 @@ class Building(MediumCalls, Reporting):
         self.findings = Findings(self.scheduler, self.observers, self.when, is_given)
         self.wrong_addresses = WrongAddresses(self.findings, self.ports, self.neighbors)
         self.critical_section = CriticalSection(self.observers)
+        self.critical_section.is_low_load = self.run_options.load == "low"
         self.watchdog = watchdog.Watchdog(self)
         self.deadlock_detector = DeadlockDetector(self)
         self.statistics = Statistics(number_of_devices)

@@ -127,7 +127,7 @@ class Parser(argparse.ArgumentParser):
 
     @property
     def _help(self) -> str:
-        return f"; {self.prog.replace(PROGRAM, command(), 1)} --help shows all options"
+        return f"; {command(self._command)} --help shows all options"
 
     def format_help(self) -> str:
         """Return the help text, with examples first."""
