@@ -144,10 +144,11 @@ def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
             "--loss, --duplicate, --crash and --latency out"
         )
     for name, value in given.items():
-        if getattr(config, name) != value:
+        if (then := getattr(config, name)) != value:
+            flag = options_of(RunOptions)[name].flag
             raise UsageError(
-                f"{recorded.path} was recorded with {name.replace('_', '-')} {getattr(config, name)}, "
-                f"not {value}: leave {options_of(RunOptions)[name].flag} out"
+                f"{recorded.path} was recorded with {flag.removeprefix('--')} {then}, "
+                f"not {value}: leave {flag} out"
             )
     if recorded.is_cut:
         words = f"{recorded.path} was cut off after {recorded.events} events: so far it is replayed"
