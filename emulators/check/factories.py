@@ -85,17 +85,14 @@ def _complete(kind: type[Property]) -> type[Property]:
     name = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "_", kind.__name__).lower()
     paragraph = " ".join(cleandoc(kind.__doc__ or "").partition("\n\n")[0].split())
     sentence = paragraph or f"{name.replace('_', ' ').strip().capitalize()}."
+    derived = dict(getattr(kind, "_derived", {}))  # a class does not pass on what it does not state
     for attribute, text in (("name", name), ("sentence", sentence)):
         present = getattr(kind, attribute)
-        if not present or (isinstance(present, _Derived) and attribute not in vars(kind)):
-            setattr(kind, attribute, _Derived(text))
+        if not present or (present == derived.get(attribute) and attribute not in vars(kind)):
+            setattr(kind, attribute, text)
+            derived[attribute] = text
+            kind._derived = derived  # type: ignore[attr-defined]
     return kind
-
-
-class _Derived(str):
-    """A name or a sentence that its class does not state, and so does not pass on."""
-
-    __slots__ = ()
 
 
 GENERAL_PROPERTIES: dict[str, PropertyFactory] = by_name(
