@@ -185,7 +185,7 @@ def _command(
             return int(found(words) or 0)
         from emulators.cli.commands.of_lecture import OfLecture
 
-        found = OfLecture(found)
+        found = OfLecture(found, name)
     with _working():
         if not hasattr(found, "show"):  # it only writes files
             return int(found.main(words))

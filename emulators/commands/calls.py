@@ -11,18 +11,26 @@ from pathlib import Path
 from typing import Any, ParamSpec, Protocol, TypeVar
 
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.commands.given_classes import options_for, scratch_folder
+from emulators.commands.given_classes import (
+    GivenClasses,
+    published_name,
+    refuse_stale,
+    scratch_folder,
+)
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.result import CommandResult
 from emulators.course.catalog import default_exercises, using_course
 from emulators.course.roles import algorithms_and_parts, usual_algorithm
 from emulators.options.declaration import options_of
-from emulators.runs.config import RunConfig, exercise_file
+from emulators.options.values import several
+from emulators.runs.config import REAL, RunConfig, exercise_file
 
 _Options = ParamSpec("_Options")
 _Request = TypeVar("_Request", bound=Request)
 _Result = TypeVar("_Result", bound=CommandResult)
 _Result_co = TypeVar("_Result_co", bound=CommandResult, covariant=True)
+_JUDGES = ("observers", "properties", "adversary", "invariants", "goals", "prunes", "stages")
+"""The options that have code of the script."""
 Program = type | str | int | Request | None
 """A device class, its name, the number of a lecture, or a whole request."""
 
@@ -47,7 +55,7 @@ def call_of(
         if nothing:
             raise UsageError("after the program, give each option by its name, as in seed=1")
         try:
-            result = do(_request(kind, program, by_field(kind, given)))
+            result = do(_request(kind, program, by_field(kind, given), sys._getframe(1).f_globals))
         except UsageError as error:
             raise error.with_traceback(None) from None  # without the way through the framework
         if result.status == 130:  # or a loop over many calls could not be ended
@@ -60,8 +68,17 @@ def call_of(
     ]
     vars(call)["__signature__"] = inspect.Signature([first, *others])
     call.__name__ = call.__qualname__ = do.__name__.lstrip("_")
-    call.__doc__ = do.__doc__
+    call.__doc__ = documented(do.__doc__, kind)
     return call
+
+
+def documented(about: str | None, *kinds: Any) -> str:
+    """Return a docstring, with a line for each option of some kinds of request."""
+    declared = {name: known for kind in kinds for name, known in options_of(kind).items()}
+    helps = getattr(kinds[-1], "helps", {})
+    taken = (pair for pair in declared.items() if kinds[-1].command not in pair[1].not_for)
+    lines = (f"{name}: {helps.get(name, known.help)}" for name, known in taken)
+    return "\n".join([inspect.cleandoc(about or ""), "", *lines])
 
 
 def by_field(kind: Any, given: Mapping[str, Any], *more: Any) -> dict[str, Any]:
@@ -76,14 +93,43 @@ def by_field(kind: Any, given: Mapping[str, Any], *more: Any) -> dict[str, Any]:
     return {names[name]: value for name, value in given.items()}
 
 
-def _request(kind: Any, program: Program, options: dict[str, Any]) -> Any:
+def _request(kind: Any, program: Program, options: dict[str, Any], caller: dict[str, Any]) -> Any:
     if isinstance(program, Request):
         return kind(**program.given() | options)
+    copied: list[type] = []
     with in_course(options):
-        options = _with_program(options, program)
+        if isinstance(program, type):
+            options, copied = _with_class(kind, options, program, caller.get("__name__", ""))
+        else:
+            options = _with_name(options, program)
         if issubclass(kind, ProgramRequest) and "replay" not in options:
             options = with_usual_algorithm(options)
-        return kind(**options, named=(*options,))
+        request = kind(**options, named=(*options,))
+    script = caller.get("__file__") or ""
+    is_program = script and Path(script).resolve() == Path(options.get("file") or "").resolve()
+    judges = (judge for name in _JUDGES for judge in several(getattr(request, name, None) or ()))
+    refuse_stale(judges, copied, "" if is_program else script)
+    return request
+
+
+def _with_class(
+    kind: Any, options: dict[str, Any], program: type, caller: str
+) -> tuple[dict[str, Any], list[type]]:
+    """Return the options for a device class, and the classes of the script that are copied."""
+    refuse_files(options)
+    elsewhere = [name for name in ("cluster", "isolated") if options.get(name)]
+    elsewhere += ["type"] * (options.get("type") in REAL) + ["jobs"] * (
+        options.get("jobs") not in (None, 1)
+    )
+    given = GivenClasses([program], caller, kind.command in ("run", "explore") and not elsewhere)
+    if given.is_confined and elsewhere:
+        problem = f"{program.__name__} uses an object that only this process has"
+        raise UsageError(f"{problem}: leave out {elsewhere[0]}")
+    name = program.__name__
+    if kind.command == "grade" and (published := published_name(program)) != name:
+        name = f"{published}={name}"
+    alone = {"jobs": 1} if given.is_confined and "jobs" in options_of(kind) else {}
+    return {**given.options(), "algorithm": name, **options, **alone}, given.copied
 
 
 def in_course(options: Mapping[str, Any]) -> AbstractContextManager[object]:
@@ -103,14 +149,12 @@ def with_usual_algorithm(options: dict[str, Any]) -> dict[str, Any]:
     return {**options, "algorithm": next(iter(config.declaration.algorithms), None)}
 
 
-def _with_program(options: dict[str, Any], program: object) -> dict[str, Any]:
-    if isinstance(program, type):
-        refuse_files(options)
-        return {**options_for([program]), "algorithm": program.__name__, **options}
-    if isinstance(program, str):
-        return {"algorithm": program, **options}
-    if type(program) is int:
-        return {"lecture": program, **options}
+def _with_name(options: dict[str, Any], program: object) -> dict[str, Any]:
+    """Return the options for the name of an algorithm, or for the number of a lecture."""
+    if name := {str: "algorithm", int: "lecture"}.get(type(program)):
+        if options.get(name) not in (None, program):
+            raise UsageError(f"the {name} is given twice: as {program!r} and as {options[name]!r}")
+        return {**options, name: program}
     if program is not None:
         raise UsageError(f"{program!r} is no device class, nor its name, nor a lecture's number")
     return options

@@ -14,7 +14,7 @@ from emulators.commands.hints import first_runs, options_that_run
 from emulators.commands.request import ProgramRequest
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE
-from emulators.network.scenario import Network, network_from_options
+from emulators.network.scenario import Network, network_from_options, scenario_of
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions, RunOptions
 from emulators.runs.config import RunConfig, digest, exercise_file
@@ -121,7 +121,7 @@ def _network(
     """Return the network that the options describe, or None."""
     kind = given.get("type") or ("sync" if recorded is None else recorded.header.type)
     rounds = given.pop("latency", None) if kind == "sync" else None
-    if request.network is not None and not Network.load(request.network):
+    if request.network is not None and not scenario_of(request.network):
         warn(f"the scenario {request.network} changes nothing: the network is a reliable one")
     return network_from_options(
         request.network,
@@ -146,10 +146,9 @@ def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
     for name, value in given.items():
         if (then := getattr(config, name)) != value:
             flag = options_of(RunOptions)[name].flag
-            raise UsageError(
-                f"{recorded.path} was recorded with {flag.removeprefix('--')} {then}, "
-                f"not {value}: leave {flag} out"
-            )
+            how = f"with {flag.removeprefix('--')} {then}, not {value}"
+            how = f"without {flag}" if then is None else how
+            raise UsageError(f"{recorded.path} was recorded {how}: leave {flag} out")
     if recorded.is_cut:
         words = f"{recorded.path} was cut off after {recorded.events} events: so far it is replayed"
         print(words, file=sys.stderr)

@@ -16,12 +16,13 @@ from emulators.commands import sweep as sweeping
 from emulators.commands.calls import (
     by_field,
     call_of,
+    documented,
     in_course,
     refuse_files,
     scratch_recording,
     with_usual_algorithm,
 )
-from emulators.commands.given_classes import importing_file, is_at_top_level, options_for, own_file
+from emulators.commands.given_classes import GivenClasses, importing_file, is_at_top_level, own_file
 from emulators.commands.grade_request import ClassRequest, GradeRequest
 from emulators.commands.listener import Listener
 from emulators.commands.run_request import RunRequest
@@ -88,6 +89,9 @@ def sweep(
     return result
 
 
+sweep.__doc__ = documented(sweep.__doc__, RunOptions, SweepRequest)
+
+
 def _program(
     algorithm: Any, given: dict[str, Any], has_settings: bool
 ) -> tuple[dict[str, Any], bool]:
@@ -106,4 +110,7 @@ def _program(
     needs_file = has_settings or not given.keys().isdisjoint(("cluster", "jobs"))
     if own_file(classes) is None and all(map(is_at_top_level, classes)) and not needs_file:
         return {**names, "file": importing_file(classes)}, False
-    return {**names, **options_for(classes)}, True
+    program = GivenClasses(classes)
+    if program.is_confined and "cluster" in given:
+        raise UsageError("a class uses an object that only this process has: leave out cluster")
+    return {**names, **program.options()}, not program.is_confined

@@ -10,30 +10,96 @@ import builtins
 import hashlib
 import sys
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Collection, Iterable, Sequence
+from enum import Enum
 from functools import cache
 from pathlib import Path
 from typing import Any
 
+from emulators.base.errors import is_framework_file, is_library_file
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
+from emulators.Device import Device
 from emulators.inspection.definitions import NoDefinition, definitions_for
+from emulators.inspection.references import classes_used_by
+from emulators.MessageStub import MessageStub
 from emulators.start.file_locations import COPIES
 
 
-def options_for(classes: Sequence[type]) -> dict[str, Any]:
-    """Return the options `lecture` and `file` for some classes. Raises `UsageError`."""
-    lecture, file = lecture_of(classes[0]), own_file(classes) or _copy_of(classes)
-    course = current_course()
-    if lecture is not None and file == course.exercise_file(course[lecture], course.exercises):
-        return {"lecture": lecture}
-    return {"lecture": lecture, "file": file}
+class GivenClasses:
+    """Some classes that the module `caller` has given, and the `file` from which runs load them.
+
+    That is their own file, or else one with the `copied` classes. If it `is_confined`, only this
+    process can load it; where it `may_share`, that is accepted, so that the script can compare
+    messages and enums with its own classes. Raises `UsageError`.
+    """
+
+    def __init__(self, classes: Sequence[type], caller: str = "", may_share: bool = False) -> None:
+        for kind in classes:
+            if issubclass(kind, MessageStub):
+                raise UsageError(f"{kind.__name__} is a message, and no device")
+        self.lecture = lecture_of(classes[0])
+        self.copied: list[type] = []
+        self.is_confined = False
+        own = None if classes[0].__module__ == caller else own_file(classes)
+        self.file = own or self._copy_of(classes, may_share)
+
+    def options(self) -> dict[str, Any]:
+        """Return the options `lecture` and `file` that name the program."""
+        if self.lecture is None:
+            return {"file": self.file}
+        course = current_course()
+        is_usual = self.file == course.exercise_file(course[self.lecture], course.exercises)
+        return {"lecture": self.lecture} | ({} if is_usual else {"file": self.file})
+
+    def _copy_of(self, classes: Sequence[type], may_share: bool) -> Path:
+        """Return a file with the definitions that some classes of a script need."""
+        script, names = _file_of(classes[0]), ", ".join(kind.__name__ for kind in classes)
+        if {kind.__module__ for kind in classes} != {classes[0].__module__} & sys.modules.keys():
+            raise UsageError(f"put {names} into one file")
+        try:
+            source, self.copied, self.is_confined = definitions_for(classes, may_share)
+        except NoDefinition as missing:
+            raise UsageError(
+                f"each run loads its program anew, and the definition of {missing} is not found: "
+                "write it with `class`, in a file or in a cell of a notebook"
+            ) from None
+        file = _written(f"{Path(script).stem or 'notebook'}.py", source)
+        if script:
+            COPIES[str(file)] = script
+        return file
 
 
-def lecture_of(kind: type) -> int | None:
-    """Return the lecture whose exercise file has a class, or one that it extends."""
+def refuse_stale(judges: Iterable[object], copied: Collection[type], script: str) -> None:
+    """Raise `UsageError` if one of the `judges` compares with a class that each run defines anew.
+
+    Those are the `copied` ones, and the devices, messages and enums of files other than `script`.
+    """
+    for judge in judges:
+        for kind in classes_used_by(judge):
+            file = _file_of(kind)
+            is_own = file not in ("", script) and not (
+                is_library_file(file) or is_framework_file(file)
+            )
+            if kind in copied or (is_own and issubclass(kind, (Device, MessageStub, Enum))):
+                who = getattr(judge, "__name__", type(judge).__name__)
+                raise UsageError(
+                    f"{who} uses {kind.__name__}, but each run has its own copy of that class: "
+                    'compare names, as in event.envelope.is_a("Vote") or role.name == "LEADER"'
+                )
+
+
+def published_name(kind: type) -> str:
+    """Return the name of the nearest class of an exercise file that a class is or extends."""
+    return next(
+        (base for base in kind.__mro__ if lecture_of(base, False) is not None), kind
+    ).__name__
+
+
+def lecture_of(kind: type, or_base: bool = True) -> int | None:
+    """Return the lecture whose exercise file has a class, `or_base` class of it."""
     files = {f"{lecture.file}.py": lecture.number for lecture in current_course().usable()}
-    names = (Path(_file_of(base)).name for base in kind.__mro__)
+    names = (Path(_file_of(base)).name for base in (kind.__mro__ if or_base else [kind]))
     return next((files[name] for name in names if name in files), None)
 
 
@@ -57,24 +123,6 @@ def importing_file(classes: Sequence[type]) -> Path:
     """Return a file that imports some classes as they are, with their variables and modules."""
     lines = (f"from {kind.__module__} import {kind.__name__}\n" for kind in classes)
     return _written("classes.py", "".join(lines))
-
-
-def _copy_of(classes: Sequence[type]) -> Path:
-    """Return a file with the definitions that some classes of a script need."""
-    script, names = _file_of(classes[0]), ", ".join(kind.__name__ for kind in classes)
-    if {kind.__module__ for kind in classes} != {classes[0].__module__} & sys.modules.keys():
-        raise UsageError(f"put {names} into one file")
-    try:
-        source = definitions_for(classes)
-    except NoDefinition as missing:
-        raise UsageError(
-            f"each run loads {names} anew, and the definition of {missing} is not found: "
-            "write it as a statement of its own, in a file or in a cell of a notebook"
-        ) from None
-    file = _written(f"{Path(script).stem or 'notebook'}.py", source)
-    if script:
-        COPIES[str(file)] = script
-    return file
 
 
 def _file_of(kind: type) -> str:

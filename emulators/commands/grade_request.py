@@ -67,7 +67,7 @@ class _GradingOptions(Request):
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        if "lecture" not in self.given():
+        if self.lecture == NO_LECTURE:
             raise UsageError(f"--lecture is missing; there are suites for {known_suites()}")
 
     @property

@@ -84,7 +84,11 @@ class CommandResult:
 
     def as_dict(self) -> Any:
         """Return what the command writes with ``--json``."""
-        return {"text": self.summary, "tone": self.tone} if self._data is None else self._data
+        if self._data is not None:
+            return self._data
+        columns, rows = self.table or ((), ())
+        records = [dict(zip(columns, row.cells, strict=False)) for row in rows]
+        return {"text": self.summary, "tone": self.tone, **({"rows": records} if records else {})}
 
     def __bool__(self) -> bool:
         return self.passed

@@ -4,21 +4,38 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
+from emulators.options.values import BadValue
 
 if TYPE_CHECKING:
-    from emulators.check.property import Property
     from emulators.simulation.faults.adversary import Adversary
 
 OUTPUT = "output"
 MACHINES = "several machines, with --type zeromq"
 RECORD = "--record --save --out"
 """The flags of the option that says where runs are written."""
+
+
+def _object(value: object) -> object:
+    if isinstance(value, type):
+        raise BadValue(f"{value.__name__} is a class: give an object, as in {value.__name__}()")
+    return value
+
+
+def _property(value: Any) -> object:
+    """Return a property for one that is given as an object, a class, or a function of devices."""
+    from emulators.check.factories import factory_of
+    from emulators.check.property import Property
+
+    if isinstance(value, str):
+        raise BadValue(f"a name belongs into checks=[{value!r}]")
+    factory = factory_of(type(value) if isinstance(value, Property) else value)  # names it
+    return value if isinstance(value, Property) else factory.make({})
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
@@ -42,13 +59,11 @@ class RunRequest(ProgramRequest):
     index: int | None = option(
         None, "which device runs here", values.whole_number, "I", group=MACHINES
     )
-    observers: Sequence[object] = option(
-        (), "objects that hear of every event", values.plain, flags=""
+    observers: Sequence[object] = option((), "objects that hear of every event", _object, flags="")
+    properties: Sequence[Any] = option(
+        (), "objects that judge the run, in place of its promises", _property, flags=""
     )
-    properties: Sequence[Property] = option(
-        (), "objects that judge the run, in place of its promises", values.plain, flags=""
-    )
-    adversary: Adversary | None = option(None, "answers events with faults", values.plain, flags="")
+    adversary: Adversary | None = option(None, "answers events with faults", _object, flags="")
 
     def __post_init__(self) -> None:
         super().__post_init__()

@@ -128,10 +128,11 @@ class _Stress:
         )
         result.answer, result.scope = answer, _scope(models)
         runs = answer.found.number if answer.found else answer.tally.runs
-        others = request.without("budget", "jobs", "cluster", "seed", "runs").words()
-        again = command(*others, "--seed", answer.seed, "--runs", runs)
+        others = request.without("budget", "jobs", "cluster", "seed", "runs")
+        limits = ("--seed", str(answer.seed), "--runs", str(runs))
+        again = command(*others.words(), *limits)
         if answer.find is not None:
-            self._show(result, answer.find, again)
+            self._show(result, answer.find, command(*others.without("record").words(), *limits))
         elif answer.found is not None:
             result.hint, result.advice = _NOT_DETERMINISTIC, [f"  try: {_NOT_DETERMINISTIC}"]
         elif not (answer.tally.todos or answer.lost):
@@ -174,7 +175,7 @@ class _Stress:
                 text += " A property that its lecture does not promise needs --check."
             return StressResult(words.UNBROKEN, text, OPEN)
         result = StressResult(words.BROKEN, words.find_line(find), BAD)
-        self._show(result, find, self._request.command_line())
+        self._show(result, find, self._request.without("record").command_line())
         return result
 
     def _show(self, result: StressResult, find: Find, again: str) -> None:

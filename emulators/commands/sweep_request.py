@@ -19,7 +19,7 @@ from emulators.options.value_lists import expanded
 from emulators.options.values import BadValue
 
 _SEEDS = 10
-_TEXTS = (None, values.path, values.python_file)
+_TEXTS = (None, values.scenario, values.path, values.python_file)
 """The kinds of options whose values have no ranges."""
 
 
@@ -58,6 +58,8 @@ def choices_of(known: Option, given: object) -> list[Choice]:
 def _text_of(value: object) -> str:
     if isinstance(value, bool):
         return "yes" if value else "no"
+    if isinstance(value, Path):
+        return str(value)
     return "none" if value is None else values.text_of(value, is_interval=True)
 
 
@@ -82,7 +84,7 @@ def _choice(known: Option, text: str) -> Choice:
     if known.is_switch:
         is_on = values.one_of("no", "yes")(text) == "yes"
         return Choice(name, text, (*known.words(is_on),), known.name, is_on)
-    if text == "none" and known.convert is None and known.group != PROGRAM:
+    if text == "none" and known.default in (None, ()) and known.group != PROGRAM:
         return Choice(name, text, ())
     value = given = (known.convert or str)(text)
     if isinstance(value, tuple):  # an interval

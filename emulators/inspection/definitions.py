@@ -6,99 +6,201 @@ A script cannot be executed anew for each run, since it would start its runs aga
 from __future__ import annotations
 
 import ast
-import contextlib
 import math
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from enum import Enum
+from pathlib import Path, PurePath
+from traceback import walk_stack
 from types import FunctionType
-from typing import Any
+from typing import Any, NamedTuple
 
+from emulators.base.errors import is_framework_file, is_library_file
+from emulators.inspection.references import enclosed
 from emulators.inspection.source import symbols_of, text_of, tree_or_empty
+from emulators.start.file_locations import FOLDERS
 
 _Definition = ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef
 _Assignment = ast.Assign | ast.AnnAssign
 
 
+_PURE_MODULES = ("__future__", "abc", "collections", "dataclasses", "emulators", "enum", "typing")
+"""Modules that are the same in every run."""
+_IMMUTABLE = (bool, int, float, str, bytes, type(None), range, Enum, PurePath)
+_UNKNOWN = object()
+_shared: dict[int, object] = {}
+
+
 class NoDefinition(Exception):
-    """Raised for a name whose definition is not in the source."""
+    """Raised for a class whose definition is not in the source."""
 
 
-def definitions_for(classes: Sequence[type]) -> str:
-    """Return the source that defines some classes of one module, each on its own lines.
+class Definitions(NamedTuple):
+    """The `source` that defines some classes anew, among them the `copied` ones.
 
-    A constant has the value that it has now. Raises `NoDefinition`.
+    If it `shares` objects with the script, only this process can execute it.
     """
-    module = vars(sys.modules[classes[0].__module__])
-    cells = (cell for cell in module.get("_ih", ()) if tree_or_empty(cell).body)  # of IPython
-    source = "\n".join(cells) or text_of(module.get("__file__") or "")
-    needed = _Needed(source, classes, module)
-    for kind in classes:
-        needed.add(kind.__name__)
-    return needed.source()
+
+    source: str
+    copied: list[type]
+    shares: bool
+
+
+def definitions_for(classes: Sequence[type], may_share: bool = False) -> Definitions:
+    """Return the definitions of some classes of one module, each on the lines that it has there.
+
+    A constant has the value that it has now. Classes without a state of their own, such as enums
+    and messages, stay those of the script if it `may_share` them, or must. Raises `NoDefinition`.
+    """
+    needed = _Needed(classes, may_share)
+    return definitions_for(classes, True) if needed.shares and not may_share else needed.result()
+
+
+def shared(key: int) -> object:
+    """Return an object of the script, for the source of some definitions."""
+    return _shared[key]
 
 
 class _Needed:
     """The statements that some classes need, found by following the names in them."""
 
-    def __init__(self, source: str, classes: Sequence[type], module: dict[str, Any]) -> None:
-        self._lines = source.splitlines()
+    def __init__(self, classes: Sequence[type], may_share: bool) -> None:
+        module = vars(sys.modules[classes[0].__module__])
+        cells = (cell for cell in module.get("_ih", ()) if tree_or_empty(cell).body)  # of IPython
+        source = "\n".join(cells) or text_of(module.get("__file__") or "")
         around = {name for kind in classes for name in kind.__qualname__.split(".")[:-1]}
+        self._lines, self._may_share, self.shares = source.splitlines(), may_share, False
         self._statements = [*_statements(tree_or_empty(source).body, around)]
-        self._values = {**module, **{kind.__name__: kind for kind in classes}}
-        self._values |= {name: value for kind in classes for name, value in _enclosed(kind)}
-        self._wanted = {kind.__name__ for kind in classes}
+        self._values = {**_locals_of(around, module), **{kind.__name__: kind for kind in classes}}
+        self._values |= (
+            pair for kind in classes for own in _functions(kind) for pair in enclosed(own)
+        )
         self._seen: set[str] = set()
         self._kept: list[ast.stmt] = []
+        self._copied: list[type] = []
         self._first = [ast.unparse(node) for node in self._statements if _is_always_kept(node)]
         self._last: list[str] = []
+        always = (node for node in self._statements if isinstance(node, ast.ImportFrom))
+        self._imported = {node.module for node in always if _is_always_kept(node)}
+        for kind in classes:
+            if not isinstance(self._statement_for(kind.__name__), ast.ClassDef):
+                raise NoDefinition(kind.__name__)
+            self._add(kind.__name__)
 
-    def add(self, name: str) -> None:
+    def _add(self, name: str) -> None:
         """Add what defines a name, and all that this needs."""
-        if name in self._seen:
+        if name in self._seen or name.startswith("__"):
             return
         self._seen.add(name)
-        value = self._values.get(name, _UNKNOWN)
-        if _is_literal(value) and not name.startswith("__"):
+        value, statement = self._values.get(name, _UNKNOWN), self._statement_for(name)
+        if _is_literal(value):
             self._first.append(f"{name} = {value!r}")
-        elif statement := self._statement_for(name, value):
+        elif isinstance(statement, (ast.Import, ast.ImportFrom)):
+            self._first.append(ast.unparse(statement))
+            self._imported |= {*_modules_of(statement)}
+        elif statement and not (self._may_share and self._is_stateless(name, set())):
             self._keep(statement, name, value)
-        elif name in self._wanted or (value is not _UNKNOWN and not self._may_be_imported(name)):
-            raise NoDefinition(name)
+        elif value is not _UNKNOWN and (statement or not self._is_imported_by_star(name, value)):
+            _shared[id(value)], self.shares = value, True
+            self._first += [f"from {__name__} import shared", f"{name} = shared({id(value)})"]
 
-    def _may_be_imported(self, name: str) -> bool:
-        return name.startswith("__") or any(line.endswith("*") for line in self._first)
-
-    def _statement_for(self, name: str, value: object) -> ast.stmt | None:
+    def _statement_for(self, name: str) -> ast.stmt | None:
         found = [node for node in self._statements if name in _bound_by(node)]
-        lines = [function.__code__.co_firstlineno for function in _functions(value)]
-        own = [node for node in found if any(line in _span(node) for line in lines)]
+        lines = [own.__code__.co_firstlineno for own in _functions(self._values.get(name))]
+        exact = [node for node in found if any(line in _span(node) for line in lines)]
         is_in_file = "_ih" not in self._values  # a cell counts its lines from 1
-        return next(reversed(own if own and is_in_file else found), None)
+        return next(reversed(exact if exact and is_in_file else found), None)
+
+    def _is_imported_by_star(self, name: str, value: object) -> bool:
+        modules = (sys.modules.get(module or "") for module in self._imported)
+        return any(getattr(module, name, _UNKNOWN) is value for module in modules)
+
+    def _is_stateless(self, name: str, asked: set[str]) -> bool:
+        """Return whether a name has a value that is the same in every run."""
+        value, statement = self._values.get(name, _UNKNOWN), self._statement_for(name)
+        if name in asked or value is _UNKNOWN or isinstance(value, _IMMUTABLE):
+            return True
+        if isinstance(statement, (ast.Import, ast.ImportFrom)):
+            return all(
+                module.partition(".")[0] in _PURE_MODULES for module in _modules_of(statement)
+            )
+        if not (
+            isinstance(statement, ast.ClassDef) and isinstance(value, type) and _is_data(value)
+        ):
+            return False
+        used = _names_from_outside(statement)
+        return all(self._is_stateless(other, {*asked, name}) for other in used)
 
     def _keep(self, statement: ast.stmt, name: str, value: object) -> None:
-        if isinstance(statement, (ast.Import, ast.ImportFrom)):
-            self._first.append(ast.unparse(statement))
-            return
-        if statement not in self._kept:
-            self._kept.append(statement)
+        later = (node for node in self._statements if node.lineno > statement.lineno)
+        changes = [node for node in later if _changes(node, name) and not isinstance(value, type)]
         if isinstance(statement, ast.ClassDef) and isinstance(value, type):
+            self._copied.append(value)
             constants = (pair for pair in vars(value).items() if _is_constant(*pair))
             self._last += (f"{name}.{attribute} = {now!r}" for attribute, now in constants)
-        for used in _names_from_outside(statement):
-            self.add(used)
+        for node in (node for node in (statement, *changes) if node not in self._kept):
+            self._kept.append(node)
+            for used in _names_from_outside(node):
+                self._add(used)
 
-    def source(self) -> str:
+    def result(self) -> Definitions:
         """Return the source: imports and constants on the first line, all else where it was."""
-        lines = ["; ".join(dict.fromkeys(self._first))]
+        future = [line for line in self._first if "__future__" in line]
+        folders = f"{FOLDERS} = {_folders_of(self._imported)!r}"
+        lines = ["; ".join(dict.fromkeys([*future, folders, *self._first]))]
         for node in sorted(self._kept, key=lambda node: node.lineno):
             span, indent = _span(node), self._lines[node.lineno - 1][: node.col_offset]
             own = [line.removeprefix(indent) for line in self._lines[span[0] - 1 : span[-1]]]
             lines += [""] * (span[0] - 1 - len(lines))
             lines += own if isinstance(node, _Definition) else ast.unparse(node).splitlines()
-        return "\n".join([*lines, *self._last, ""])
+        return Definitions("\n".join([*lines, *self._last, ""]), self._copied, self.shares)
 
 
-_UNKNOWN = object()
+def _locals_of(functions: set[str], module: dict[str, Any]) -> dict[str, Any]:
+    """Return the variables of a module, and those of some of its functions that are running."""
+    frames = [frame for frame, _ in walk_stack(sys._getframe())][::-1]
+    own = (frame for frame in frames if frame.f_globals is module)
+    running = (frame.f_locals for frame in own if frame.f_code.co_name in functions)
+    return {name: value for names in (module, *running) for name, value in names.items()}
+
+
+def _modules_of(node: ast.Import | ast.ImportFrom) -> list[str]:
+    if isinstance(node, ast.Import):
+        return [alias.name for alias in node.names]
+    return [node.module or "", *(f"{node.module}.{alias.name}" for alias in node.names)]
+
+
+def _folders_of(modules: Iterable[str | None]) -> list[str]:
+    """Return the folders from which some modules were imported, if they are the user's own."""
+    folders = set()
+    for name in filter(None, modules):
+        file = getattr(sys.modules.get(name), "__file__", None)
+        if file and not (is_library_file(file) or is_framework_file(file)):
+            depth = name.count(".") + file.endswith("__init__.py")
+            folders.add(str(Path(file).resolve().parents[depth]))
+    return sorted(folders)
+
+
+def _is_data(kind: type) -> bool:
+    """Return whether a class is an enum, a message or a record, without variables of its own."""
+    bases = {base.__name__ for base in kind.__mro__}
+    fields = getattr(kind, "__dataclass_fields__", ())
+    variables = [name for name, value in vars(kind).items() if _is_constant(name, value)]
+    is_record = bool(fields) or not bases.isdisjoint(("Enum", "MessageStub", "tuple"))
+    return is_record and "Device" not in bases and all(name in fields for name in variables)
+
+
+def _changes(node: ast.stmt, name: str) -> bool:
+    """Return whether a statement of the module changes the object that has a name."""
+    changed: ast.expr | None = None
+    if isinstance(node, ast.Assign):
+        changed = node.targets[0]
+    elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
+        changed = node.value.func
+    elif isinstance(node, _Definition):  # a decorator may register it
+        return any(name in _names_from_outside(ast.Expr(mark)) for mark in node.decorator_list)
+    owner = changed.value if isinstance(changed, (ast.Attribute, ast.Subscript)) else None
+    return node.col_offset == 0 and isinstance(owner, ast.Name) and owner.id == name
 
 
 def _statements(body: list[ast.stmt], around: set[str]) -> Iterator[ast.stmt]:
@@ -148,15 +250,6 @@ def _span(node: ast.stmt) -> range:
 def _functions(value: object) -> list[FunctionType]:
     members = vars(value).values() if isinstance(value, type) else [value]
     return [member for member in members if isinstance(member, FunctionType)]
-
-
-def _enclosed(kind: type) -> Iterator[tuple[str, object]]:
-    """Return the variables of the function around a class that its methods use."""
-    for function in _functions(kind):
-        cells = zip(function.__code__.co_freevars, function.__closure__ or (), strict=True)
-        for name, cell in cells:
-            with contextlib.suppress(ValueError):  # it has no value yet
-                yield name, cell.cell_contents
 
 
 def _is_literal(value: object) -> bool:

@@ -252,7 +252,7 @@ def is_fifo_channel(network: Network | None, source: int, destination: int) -> b
 
 
 def network_from_options(
-    network: str | None = None,
+    network: str | Network | Mapping[str, Any] | None = None,
     topology: str | None = None,
     loss: float | None = None,
     duplicate: float | None = None,
@@ -264,7 +264,7 @@ def network_from_options(
 
     `rounds` is a latency in rounds. Raises `UsageError` that names the option.
     """
-    scenario = Network() if network is None else Network.load(network)
+    scenario = Network() if network is None else scenario_of(network)
     changes: dict[str, Any] = {"loss": loss, "duplicate": duplicate}
     changes = {name: value for name, value in changes.items() if value is not None}
     if topology is not None:
@@ -278,6 +278,13 @@ def network_from_options(
     if not changes and network is None:
         return None
     return replace(scenario, **changes, stated=scenario.stated.union(changes))
+
+
+def scenario_of(given: object) -> Network:
+    """Return the scenario with a name, in a file, or in a table. Raises `UsageError`."""
+    if isinstance(given, Mapping):
+        return Network.parse(dict(given), "network=")
+    return given if isinstance(given, Network) else Network.load(str(given))
 
 
 def _topology_from_option(text: str) -> Topology:

@@ -36,6 +36,7 @@ class Option(NamedTuple):
     not_for: Collection[str]
     column: int | None
     key: str
+    check: Callable[[Any, Any], str] | None
 
     @property
     def flag(self) -> str:
@@ -105,6 +106,7 @@ def option(
     not_for: Collection[str] = (),
     column: int | None = 50,
     key: str = "",
+    check: Callable[[Any, Any], str] | None = None,
 ) -> Any:
     """Declare an option, as the default of a field of a dataclass.
 
@@ -116,9 +118,10 @@ def option(
     The rest concerns the options of a run. It is `not_for` some commands, or some networks:
     ``sync``, ``async``, ``processes``. A sweep has a `column` for it, the lowest first; with None
     it takes no list of values. `key` is its name in a recording, if that is another one.
+    `check(value, config)` returns in words why a value does not fit the rest of a run, or "".
     """
     named = (_BY_NAME,) if flags is None else tuple(flags.split())
-    metadata = {_DECLARED: (help, convert, metavar, named, group, not_for, column, key)}
+    metadata = {_DECLARED: (help, convert, metavar, named, group, not_for, column, key, check)}
     if isinstance(default, dict):
         return field(default_factory=dict, metadata=metadata)
     return field(default=default, metadata=metadata)

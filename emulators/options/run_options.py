@@ -134,8 +134,12 @@ class RunOptions(ConfigOptions):
         group=PROGRAM,
         column=98,
     )
-    network: str | None = option(
-        None, "a scenario: a TOML file, or a name of --network list", None, "FILE", column=11
+    network: Any = option(
+        None,
+        "a scenario: a TOML file, or a name of --network list",
+        values.scenario,
+        "FILE",
+        column=11,
     )
     topology: str | None = option(
         None, "complete, ring, line, star, grid, tree, random:P, FILE", None, "SHAPE", column=12

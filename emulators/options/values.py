@@ -141,6 +141,11 @@ def figure_file(text: object) -> Path:
     return path(text)
 
 
+def scenario(value: Any) -> Any:
+    """Return the name or the file of a scenario as text; a script may also give it whole."""
+    return str(value) if isinstance(value, Path) else value
+
+
 def setting(text: object) -> tuple[str, Any]:
     """Return the name of a constant and its value, for ``NAME=VALUE`` or a pair."""
     if isinstance(text, tuple) and len(text) == 2 and str(text[0]).isidentifier():

@@ -20,7 +20,7 @@ from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenR
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ROUND, Limits, seconds
 from emulators.network.scenario import Network
-from emulators.options.declaration import options_of
+from emulators.options.declaration import Option, options_of
 from emulators.options.run_options import PROCESSES, ConfigOptions
 from emulators.runs.schedule import (
     SIMULATED,
@@ -258,23 +258,22 @@ def check_options(config: RunConfig) -> None:
             f"a network has at most {input_limits.DEVICES:,} devices, not {config.devices}"
         )
     input_limits.check_memory(config.devices)
-    _check_network_type(config)
+    for option in options_of(ConfigOptions).values():
+        _check_declared(config, option)
     if config.network is not None:
         config.network.check(config.devices)
 
 
-def _check_network_type(config: RunConfig) -> None:
-    """Raise `UsageError` for an option that is not for this type of network."""
-    kind = PROCESSES if config.type in REAL else config.type
-    for option in options_of(ConfigOptions).values():
-        if kind in option.not_for and not option.is_default(value := getattr(config, option.name)):
-            fitting = " or ".join(
-                other for other in ("sync", "async") if other not in option.not_for
-            )
-            needed = "a simulated network" if kind == PROCESSES else "another type of network"
-            raise UsageError(
-                f"{' '.join(option.words(value))} needs {needed}: choose --type {fitting}"
-            )
+def _check_declared(config: RunConfig, option: Option) -> None:
+    """Raise `UsageError` if an option is not for this type of network, or fails its own check."""
+    if option.is_default(value := getattr(config, option.name)):
+        return
+    if (kind := PROCESSES if config.type in REAL else config.type) in option.not_for:
+        fitting = " or ".join(other for other in ("sync", "async") if other not in option.not_for)
+        needed = "a simulated network" if kind == PROCESSES else "another type of network"
+        raise UsageError(f"{' '.join(option.words(value))} needs {needed}: choose --type {fitting}")
+    if option.check and (problem := option.check(value, config)):
+        raise UsageError(f"{option.flag}: {problem}")
 
 
 def digest(config: RunConfig) -> str:

@@ -54,6 +54,8 @@ if INSTALLED and COURSE not in sys.path:
 
 COPIES: "dict[str, str]" = {}
 """By the path of a temporary file with classes of a script: that script, which messages name."""
+FOLDERS = "__folders__"
+"""In such a temporary file: the variable that says where its script has found its own modules."""
 
 
 def command(*arguments: object) -> str:

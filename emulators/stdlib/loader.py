@@ -13,12 +13,7 @@ import sys
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import cache, lru_cache, partial
-from importlib.util import (
-    find_spec,
-    module_from_spec,
-    resolve_name,
-    spec_from_file_location,
-)
+from importlib.util import find_spec, module_from_spec, resolve_name, spec_from_file_location
 from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any
@@ -264,7 +259,9 @@ class Loader:
             return []
         inside = name.removeprefix(f"{_PACKAGE}.")
         relative = os.path.join(*inside.split("."))  # a `Path` takes longer than the search
-        folders = [self.folder, *(self._others if name != inside else [])]
+        program = next(map(vars, self._loaded.values()), {})
+        further = self._others if name != inside else program.get(place.FOLDERS, ())
+        folders = [self.folder, *further]
         return [os.path.join(folder, relative) for folder in folders]
 
     def _student_file(self, name: str, importer: str) -> Path | None:

@@ -13,7 +13,7 @@ from emulators.course.roles import devices_with_roles
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.network.fault_kinds import FAULTS
-from emulators.runs.config import NO_CHECKS, RunConfig
+from emulators.runs.config import NO_CHECKS, RunConfig, check_options
 from emulators.runs.program import check, constant_of, load, usual_devices
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import capture_output
@@ -135,8 +135,7 @@ def _runnable(configs: Sequence[RunConfig]) -> Iterator[tuple[RunConfig, object]
             scheduler.attach()
             with capture_output(), active(scheduler):
                 kind = load(config, program)[2]
-            if config.network is not None:
-                config.network.check(config.devices)
+            check_options(config)
         except UsageError as refusal:
             refusals.append(refusal)
             if not program:  # the file itself cannot be loaded

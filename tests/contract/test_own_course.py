@@ -17,6 +17,37 @@ LARGEST = ("--lecture", 42, "--algorithm", "Largest")
 SOLVED = ("--exercises", COURSE / "tests" / "solutions")
 SOLUTION = (COURSE / "tests" / "solutions" / "exercise42.py").read_text("utf-8")
 WRONG = SOLUTION.replace("max(self.largest, self", "min(self.largest, self")
+GREETER = """
+from emulators.api.students import Device, MessageStub
+class Greeter(Device):
+    def run(self): self.medium.send(MessageStub(self.index, 1 - min(self.index, 1)))
+"""
+UNNAMED_PROPERTY = """
+from emulators.api.lectures import Lecture, Property
+class NeverRight(Property):
+    def end(self, run): self.violated("it is wrong")
+LECTURE = Lecture(properties=(NeverRight,))
+"""
+SUITE_OF_PROMISES = """
+from emulators.api.suites import case
+from lectures.lecture45 import NeverRight
+@case("Greeter")
+def test_it(submission):
+    "It is right."
+    submission.runs(seeds=1).satisfy(NeverRight)
+"""
+COUNTING_COMMAND = """
+from dataclasses import dataclass
+from emulators.api.lectures import commands
+@dataclass(frozen=True, kw_only=True)
+class Count(commands.LectureCommand):
+    command = "count"
+    more: int = commands.option(0, "so many more", commands.values.whole_number, "N")
+    def do(self, listener):
+        row = commands.Row([str(len(self.run().devices) + self.more)], "good")
+        table = commands.Table(["devices"], [row])
+        return commands.CommandResult(self.algorithm, "good", table=table)
+"""
 
 
 def in_course(*arguments, course=COURSE):
@@ -193,6 +224,28 @@ def test_the_command_below_a_failed_case_plays_the_run(tmp_path, monkeypatch):
     assert report["points"] == 0
     replayed = command(*words_of(report["cases"][0]["evidence"]["replay"])[2:])
     assert "largest_known is violated" in replayed.out
+
+
+def test_a_failure_of_a_property_without_a_stated_name_is_recorded(course):
+    (course / "course.toml").unlink()
+    (course / "lectures/lecture45.py").write_text(UNNAMED_PROPERTY, "utf-8")
+    (course / "exercises/exercise45.py").write_text(GREETER, "utf-8")
+    (course / "tests/lectures/test_lecture45.py").write_text(SUITE_OF_PROMISES, "utf-8")
+    done = in_course("grade", "--lecture", 45, "--jobs", 1, "--json", course=course)
+    case = json.loads(done.out)["cases"][0]
+    assert (case["outcome"], case["happened"]) == ("failed", "it is wrong")
+    assert Path(case["evidence"]["recording"]).is_file()
+
+
+def test_a_command_of_a_lecture_runs_its_first_algorithm_and_prints_its_table(course):
+    (course / "course.toml").unlink()
+    (folder := course / "lectures/lecture45_greeting").mkdir()
+    declared = 'Lecture(commands={"count": Command("command:Count", "count")})'
+    imports = "from emulators.api.lectures import Command, Lecture"
+    (folder / "__init__.py").write_text(f"{imports}\nLECTURE = {declared}\n", "utf-8")
+    (folder / "command.py").write_text(COUNTING_COMMAND, "utf-8")
+    (course / "exercises/exercise45.py").write_text(GREETER, "utf-8")
+    assert in_course("count", "--more", 2, course=course).out.split() == ["devices", "5", "Greeter"]
 
 
 def test_a_student_who_renames_what_the_lecture_reads_is_told_so(tmp_path):

@@ -77,3 +77,17 @@ def test_a_request_is_made_again_from_its_words_and_from_its_json():
 def test_a_configuration_takes_its_fields_in_the_order_of_the_releases(tmp_path):
     config = RunConfig(0, "PingPong", "async", 3, 1, tmp_path, 7, 8.0, 9, (1, 2), True, {"A": 1})
     assert (config.max_messages, config.fifo, config.settings) == (9, True, {"A": 1})
+
+
+def test_a_sweep_compares_an_option_with_its_absence():
+    swept = in_one_process("sweep", *PING, "--max-messages", "none,1", "--seeds", 1, "--json")
+    assert [row["messages"]["mean"] for row in json.loads(swept.out)["rows"]] == [4, 1]
+
+
+def test_an_option_is_refused_by_its_declaration(monkeypatch):
+    def check(value, config):
+        return "needs more devices" * (config.devices < 4)
+
+    monkeypatch.setitem(OPTIONS, "fifo", OPTIONS["fifo"]._replace(not_for=["sync"], check=check))
+    assert refusal(*PING, "--fifo") == "--fifo needs another type of network: choose --type async"
+    assert refusal(*PING, "--fifo", "--type", "async") == "--fifo: needs more devices"

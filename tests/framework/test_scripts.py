@@ -1,19 +1,22 @@
 """The commands as functions: what they take as a program, and what their results have."""
 
+import enum
 import inspect
 import json
 import random
 import sys
 import time
+from dataclasses import dataclass
 from types import ModuleType
 
 import pytest
 
-from emulators.api.scripts import Trace, UsageError, explore, grade, run, stress, sweep
+from emulators.api.scripts import Network, Trace, UsageError, explore, grade, run, stress, sweep
 from emulators.api.students import Device, MessageStub
 from exercises.demo import PingPong
 from tests.framework.commands import PING, ROOT, command, process
-from tests.solutions.exercise1 import Gossip
+from tests.solutions.exercise1 import Gossip, ImprovedGossip
+from tests.solutions.exercise6 import FResilientConsensus
 
 SCRIPT = """\
 import random
@@ -109,6 +112,82 @@ def test_a_class_of_a_notebook_is_found_in_its_cells_and_its_run_is_played(monke
     assert "<iframe" in result._repr_html_()
 
 
+class Role(enum.Enum):
+    WORKER, BOSS = 1, 2
+
+
+@dataclass
+class Hello(MessageStub):
+    role: Role
+
+
+class Boss(Device):
+    FIRST = 1
+
+    def run(self):
+        self.role, self.first = Role.BOSS, self.FIRST
+        self.medium.send(Hello(self.index, (self.index + 1) % 3, self.role))
+
+
+def test_the_enums_and_messages_of_a_run_are_those_of_the_script():
+    def one_boss(devices):
+        return sum(getattr(device, "role", None) is Role.BOSS for device in devices) <= 1
+
+    result = run(Boss, observers=[trace := Trace()], properties=[one_boss])
+    assert (result.devices[0].role, result.failed) == (Role.BOSS, True)
+    assert {type(event.message) for event in trace.of("send")} == {Hello}
+    assert explore(Boss, invariants=[one_boss]).verdict == "violated"
+
+
+@pytest.mark.parametrize("program", [Boss, PingPong])
+def test_a_judge_that_compares_with_a_class_that_is_loaded_anew_is_refused(program):
+    def is_other(devices):
+        return not isinstance(devices[0], program)
+
+    for call, option in ((explore, "invariants"), (run, "properties")):
+        with pytest.raises(UsageError, match=f"uses {program.__name__}, but each run has its own"):
+            call(program, **{option: [is_other]})
+
+
+def test_a_judge_may_read_a_constant_of_the_device_class():
+    assert explore(Boss, invariants=[lambda devices: Boss.FIRST == 1]).verdict != "violated"
+
+
+def test_a_patched_constant_of_a_class_of_the_test_counts(monkeypatch):
+    monkeypatch.setattr(Boss, "FIRST", 5)
+    assert run(Boss).devices[0].first == 5
+
+
+@pytest.mark.parametrize("value", [Role.BOSS, ROOT, range(3), float("inf"), len])
+def test_a_local_class_may_use_any_parameter(value):
+    class Keeper(Device):
+        def run(self):
+            self.kept = value
+
+    assert run(Keeper).devices[0].kept == value
+    assert sweep(Keeper, seeds=1).status == stress(Keeper, runs=1).status == 0
+
+
+def test_a_base_class_from_another_folder_is_loaded_anew_too():
+    class Same(FResilientConsensus):
+        pass
+
+    assert run(Same, seed=1).summary == run(FResilientConsensus, seed=1).summary
+
+
+def test_a_subclass_is_graded_in_the_place_of_its_base():
+    class Mine(ImprovedGossip):
+        pass
+
+    assert grade(Mine, seeds=1, jobs=1).passed
+
+
+def test_a_scenario_may_be_a_name_a_table_or_a_network():
+    lossy = Network.load("lossy")
+    given = ("lossy", lossy, lossy.plain())
+    assert len({run(PingPong, seed=3, network=network).summary for network in given}) == 1
+
+
 def test_a_class_without_a_source_is_refused():
     with pytest.raises(UsageError, match="the definition of Made is not found"):
         run(type("Made", (Device,), {"__module__": __name__}))
@@ -127,6 +206,8 @@ def test_an_observer_hears_of_the_run():
         (run, {"devices": 2.5}, "--devices: 2.5 is not a whole number"),
         (run, {"fifo": "no"}, "--fifo: 'no' is neither True nor False"),
         (run, {"file": "other.py"}, "a class brings its own file"),
+        (run, {"observers": [Trace]}, "Trace is a class: give an object"),
+        (run, {"properties": ["fifo"]}, "a name belongs into checks"),
         (explore, {"load": "low"}, "--load is for one run, not for a search"),
         (stress, {"faults": ["none", "loss"]}, "none cannot be combined"),
         (sweep, {"devices": []}, "--devices: there are no values"),

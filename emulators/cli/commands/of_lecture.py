@@ -17,9 +17,12 @@ from emulators.cli.options.run_options import (
     check_options_of_many,
 )
 from emulators.cli.terminal.presenter import Printer, conclude
+from emulators.commands.calls import with_usual_algorithm
 from emulators.commands.lecture_command import LectureCommand
-from emulators.commands.result import CommandResult
+from emulators.commands.result import CommandResult, Table
 from emulators.commands.run_request import RunRequest
+from emulators.course.catalog import current_course
+from emulators.experiments.report import aligned
 from emulators.options.declaration import options_of
 
 _REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html")
@@ -28,8 +31,11 @@ _REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html")
 class OfLecture:
     """A command that is a `LectureCommand`, or a `RunRequest` with other defaults."""
 
-    def __init__(self, kind: type[LectureCommand | RunRequest]) -> None:
+    def __init__(self, kind: type[LectureCommand | RunRequest], name: str) -> None:
         self._kind = kind
+        self._lecture = next(
+            own.number for own in current_course().usable() if name in own.commands
+        )
 
     def parser(self) -> Parser:
         """Return the parser for its command-line options."""
@@ -49,6 +55,11 @@ class OfLecture:
     def show(self, options: argparse.Namespace) -> CommandResult | int:
         """Do the command, and print its result."""
         self._spare_arguments(options)
+        if options.lecture is None and not options.replay:
+            options.lecture = self._lecture
+        if not (options.algorithm or options.replay or options.list):
+            program = {"lecture": options.lecture, "exercises": options.exercises}
+            options.algorithm = with_usual_algorithm(program)["algorithm"]
         request = request_from(options, self._kind)
         if isinstance(request, RunRequest):
             return 0 if print_if_asked(options) else run.present(request, options)
@@ -56,7 +67,7 @@ class OfLecture:
             return 0
         check_options_of_many(options, request.what or request.command, _REFUSED, _IGNORED)
         result = request.do(Printer(options))
-        for line in () if options.json else result.report:
+        for line in () if options.json else result.report or _lines_of(result.table):
             print(line)
         conclude(result, options)
         return result
@@ -71,3 +82,12 @@ class OfLecture:
                 raise UsageError(
                     f"--json would overwrite {options.json_file}; a {what} comes before it"
                 )
+
+
+def _lines_of(table: Table | None) -> list[str]:
+    """Return a table as text, for a command that has no report of its own."""
+    return (
+        []
+        if table is None
+        else [*aligned([[*table.columns], *([*row.cells] for row in table.rows)])]
+    )

@@ -135,7 +135,7 @@ class Parser(argparse.ArgumentParser):
         task = first_runs()[1]
         typed = [
             command(*name, *filled(example, task).split())
-            for example in all_commands()[self._command].examples
+            for example in all_commands()[self._command].examples or ("",)
         ]
         places = [one for one in self._actions if not one.option_strings]
         words = (
