@@ -22,20 +22,6 @@ from emulators.api.students import Device, MessageStub
 class Greeter(Device):
     def run(self): self.medium.send(MessageStub(self.index, 1 - min(self.index, 1)))
 """
-UNNAMED_PROPERTY = """
-from emulators.api.lectures import Lecture, Property
-class NeverRight(Property):
-    def end(self, run): self.violated("it is wrong")
-LECTURE = Lecture(properties=(NeverRight,))
-"""
-SUITE_OF_PROMISES = """
-from emulators.api.suites import case
-from lectures.lecture45 import NeverRight
-@case("Greeter")
-def test_it(submission):
-    "It is right."
-    submission.runs(seeds=1).satisfy(NeverRight)
-"""
 COUNTING_COMMAND = """
 from dataclasses import dataclass
 from emulators.api.lectures import commands
@@ -226,15 +212,15 @@ def test_the_command_below_a_failed_case_plays_the_run(tmp_path, monkeypatch):
     assert "largest_known is violated" in replayed.out
 
 
-def test_a_failure_of_a_property_without_a_stated_name_is_recorded(course):
-    (course / "course.toml").unlink()
-    (course / "lectures/lecture45.py").write_text(UNNAMED_PROPERTY, "utf-8")
-    (course / "exercises/exercise45.py").write_text(GREETER, "utf-8")
-    (course / "tests/lectures/test_lecture45.py").write_text(SUITE_OF_PROMISES, "utf-8")
-    done = in_course("grade", "--lecture", 45, "--jobs", 1, "--json", course=course)
+def test_the_mistakes_of_a_new_lecture_fail_with_a_recording(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert in_course("new", "--lecture", 45, "Largest", course=tmp_path).status == 0
+    solution = (tmp_path / "tests/solutions/exercise45.py").read_text("utf-8")
+    (tmp_path / "exercises/exercise45.py").write_text(solution.replace("max(", "min("), "utf-8")
+    done = in_course("grade", "--lecture", 45, "--jobs", 1, "--json", course=tmp_path)
     case = json.loads(done.out)["cases"][0]
-    assert (case["outcome"], case["happened"]) == ("failed", "it is wrong")
-    assert Path(case["evidence"]["recording"]).is_file()
+    assert case["outcome"] == "failed", case["happened"]
+    assert Path(case["evidence"]["recording"]).stat().st_size
 
 
 def test_a_command_of_a_lecture_runs_its_first_algorithm_and_prints_its_table(course):
