@@ -17,7 +17,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from emulators.runs.run import RunConfig, in_steps, prepared
-from emulators.runs.stepper import Stepper
+from emulators.runs.stepping.stepper import Stepper
 
 EVENTS = 10_000
 STEPS = 30

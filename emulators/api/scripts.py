@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from emulators.kernel.time_units import Limits, seconds
     from emulators.network.scenario import Network
     from emulators.runs.config import RunConfig
-    from emulators.runs.run_in_steps import in_steps
+    from emulators.runs.stepping.run_in_steps import in_steps
     from emulators.simulation.faults.adversary import Adversary
     from emulators.start.bootstrap import ensure
     from emulators.start.hashing import fix_hashes

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
         NotYetImplemented,
     )
     from emulators.grading.runs import Runs
-    from emulators.grading.stage import Stage
+    from emulators.grading.stories.stage import Stage
     from emulators.grading.submission import Submission
     from emulators.grading.suites import case
     from emulators.grading.work_beside import WorkBeside

@@ -1,4 +1,4 @@
-"""Pulse of a job: what the threads of watchdog and status line do, where there are no threads."""
+"""Heartbeat of a job: what the threads of watchdog and status line do, where there are no threads."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _FIRST = 20
 """Lines that are shown of such a program in a check."""
 
 
-class Pulse:
+class Heartbeat:
     """Signal handler that is called a few times a second, in the middle of whatever runs."""
 
     def __init__(

@@ -10,7 +10,7 @@ from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdo
 import msgspec
 
 from emulators.base.blame import fault
-from emulators.browser.heartbeat import Pulse
+from emulators.browser.heartbeat import Heartbeat
 from emulators.browser.last_line import LastLine
 from emulators.browser.leftovers import Imports, put_files
 from emulators.browser.limits import Breakpoints
@@ -22,7 +22,7 @@ from emulators.runs.signal_handlers import handling
 from emulators.simulation.watchdog import strictly
 from emulators.stdlib import loader
 
-PULSE = "SIGALRM"
+HEARTBEAT = "SIGALRM"
 """The signal that the worker sends a few times a second."""
 
 
@@ -50,7 +50,7 @@ def _watched(request: str, files: dict[str, str], tell: Callable[[object], objec
         job.enter_context(_new_streams())
         job.enter_context(last_line.watching())
         job.enter_context(strictly())  # so that nobody waits twice for one loop
-        job.enter_context(handling({PULSE: Pulse(tell, last_line.renew)}))
+        job.enter_context(handling({HEARTBEAT: Heartbeat(tell, last_line.renew)}))
         outcome = outcome_of(request, tell)
     if breakpoints.remark and (verdict := outcome.verdict):
         verdict.hint = sentences(verdict.hint, breakpoints.remark)

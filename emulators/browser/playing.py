@@ -24,10 +24,10 @@ from emulators.network.actions import LINK, Action
 from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder, about_run
 from emulators.picture.description import EventRow
-from emulators.runs.action_syntax import describe_action, parse_action
 from emulators.runs.config import exercise_file
 from emulators.runs.prepared_run import Result, prepared
-from emulators.runs.stepper import check_message_class
+from emulators.runs.stepping.action_syntax import describe_action, parse_action
+from emulators.runs.stepping.stepper import check_message_class
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.start.progress import Progress
 

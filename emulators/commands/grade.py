@@ -20,7 +20,7 @@ from emulators.course.catalog import LECTURES, current_course, using_course
 from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.grader import Judging, Report, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
-from emulators.grading.parallel_judging import ParallelJudging
+from emulators.grading.parallel.judging import ParallelJudging
 from emulators.grading.reports import text_and_json as words
 from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.submission import Submission

@@ -68,7 +68,7 @@ from emulators.network.scenario import byzantine_devices as byzantine_indices
 from emulators.runs.program import load
 from emulators.runs.run import RunConfig
 from emulators.runs.run_network import network_of
-from emulators.runs.stepper import without_output
+from emulators.runs.stepping.stepper import without_output
 from emulators.simulation import watchdog
 
 

@@ -28,7 +28,7 @@ from emulators.network.scenario import (
 from emulators.network.topology import Graph
 from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
-from emulators.runs.stepper import without_output
+from emulators.runs.stepping.stepper import without_output
 from emulators.simulation.timing.untimed import (
     ANYWHERE,
     Bounds,

@@ -26,7 +26,7 @@ from emulators.course.earlier_templates import ORIGINAL
 from emulators.Device import Device
 from emulators.grading.long_runs import work_of
 from emulators.grading.outcome import NotPassed
-from emulators.grading.story_runner import STORY, StoryRunner
+from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub

@@ -16,17 +16,17 @@ from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
 from emulators.course.template_choice import has_original
 from emulators.course.unfinished import has_given_mistake, is_given
+from emulators.grading.classes.given_classes import BriefTest, unchanged_classes
+from emulators.grading.classes.stand_ins import with_stand_ins
 from emulators.grading.error_verdicts import (
     could_not_tell,
     is_theirs,
     verdict_of_error,
     verdict_of_pytest_call,
 )
-from emulators.grading.given_classes import BriefTest, unchanged_classes
 from emulators.grading.outcome import NotAsked, NotPassed, Outcome
 from emulators.grading.pytest_marks import pytest_outcomes
 from emulators.grading.runs import SENTENCES_OF_ANY_RUN
-from emulators.grading.stand_ins import with_stand_ins
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits, suite
 from emulators.grading.verdict import Verdict

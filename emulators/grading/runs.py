@@ -20,6 +20,7 @@ from emulators.check.violation import Violation
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_template
 from emulators.course.unfinished import UNTOUCHED, open_lines, with_line
+from emulators.grading.classes.reached_code import reached_lines
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import evidence
@@ -34,7 +35,6 @@ from emulators.grading.graded_run import (
 )
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
-from emulators.grading.reached_code import reached_lines
 from emulators.runs.config import NO_CHECKS, exercise_file
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.run import RunConfig

@@ -17,14 +17,14 @@ from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import promised
 from emulators.course.template_choice import template_of_file
 from emulators.course.unfinished import UNTOUCHED, adds_nothing_to, is_given, is_open, open_parts
+from emulators.grading.classes.stand_ins import with_stand_ins
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.graded_run import GradedRun, Judgement, graded_run
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.runs import Runs, missing_class, template_of
-from emulators.grading.stage import Stage
-from emulators.grading.stand_ins import with_stand_ins
-from emulators.grading.story_runner import LONGEST_STORY, StoryRunner
+from emulators.grading.stories.stage import Stage
+from emulators.grading.stories.story_runner import LONGEST_STORY, StoryRunner
 from emulators.grading.stress_case import Stress
 from emulators.inspection.class_source import defines, source_of
 from emulators.inspection.device_classes import find_algorithms

@@ -29,7 +29,7 @@ from emulators.picture.packing import packed, unpacked
 from emulators.picture.story import Caption, Story, story_from
 from emulators.runs.default_checks import with_promises
 from emulators.runs.run import RunConfig, prepared
-from emulators.runs.stepper import without_output
+from emulators.runs.stepping.stepper import without_output
 from emulators.runs.verdict import untouched_parts, verdict_of
 from emulators.start.file_locations import command
 

@@ -21,7 +21,7 @@ from emulators.picture.telling.scene import MOST_INSPECTED
 from emulators.picture.telling.student_calls import StudentCalls
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result, Run
-from emulators.runs.stepper import Stepper, without_output
+from emulators.runs.stepping.stepper import Stepper, without_output
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.trace.events import Trace
 

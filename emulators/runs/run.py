@@ -4,8 +4,8 @@ from emulators.runs.config import EXERCISES, RunConfig, digest
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.program import check, load
 from emulators.runs.recording_header import config_of, header_of
-from emulators.runs.run_in_steps import in_steps, open_recording, save_recording
 from emulators.runs.schedule import SIMULATED, emulator_of
+from emulators.runs.stepping.run_in_steps import in_steps, open_recording, save_recording
 
 __all__ = [
     "EMULATORS",

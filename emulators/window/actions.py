@@ -15,7 +15,7 @@ from PyQt6.QtCore import QObject, Qt
 from PyQt6.QtGui import QAction, QKeySequence
 from PyQt6.QtWidgets import QInputDialog, QMenu, QWidget
 
-from emulators.runs.action_syntax import SYNTAX
+from emulators.runs.stepping.action_syntax import SYNTAX
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.theme import Theme, short
 

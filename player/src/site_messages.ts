@@ -3,7 +3,7 @@
 /** The name of a frame of the site is this, and then its `Opening` as JSON: so the first picture is the right one. */
 export const SITE = "site:";
 
-/** A command of the stepping terminal, in three parts. `emulators/runs/action_syntax.py` reads it, and refuses what is none. */
+/** A command of the stepping terminal, in three parts. `emulators/runs/stepping/action_syntax.py` reads it, and refuses what is none. */
 export interface Action { kind: string; subjects: number[]; text?: string }
 
 /** The line of the program that a step is about, and a few words on what happens there. */

@@ -10,7 +10,7 @@ from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import Limits
 from emulators.picture.telling.state import States
-from emulators.runs.stepper import Stepper
+from emulators.runs.stepping.stepper import Stepper
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.trace.events import Event
 from tests.framework.making import Note

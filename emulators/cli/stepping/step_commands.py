@@ -19,10 +19,10 @@ from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.kernel.time_units import seconds
 from emulators.picture.description import NOBODY
 from emulators.picture.step_filter import StepFilter
-from emulators.runs.action_syntax import SYNTAX, Syntax, describe_action
-from emulators.runs.breakpoints import parse_condition
 from emulators.runs.run import RunConfig, save_recording
-from emulators.runs.stepper import Stepper, check_message_class, without_output
+from emulators.runs.stepping.action_syntax import SYNTAX, Syntax, describe_action
+from emulators.runs.stepping.breakpoints import parse_condition
+from emulators.runs.stepping.stepper import Stepper, check_message_class, without_output
 from emulators.simulation.stepping_emulator import PendingMessage
 from emulators.start.progress import Progress
 from emulators.trace.console_and_log_files import from_liar

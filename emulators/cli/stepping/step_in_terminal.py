@@ -24,7 +24,7 @@ from emulators.picture.lookahead import result_so_far
 from emulators.runs.prepared_run import open_for_writing, report_unrecorded
 from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording, save_recording
 from emulators.runs.signal_handlers import interruptible
-from emulators.runs.stepper import Stepper
+from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.stuck_code import speaking
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation

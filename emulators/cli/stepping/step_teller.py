@@ -17,7 +17,7 @@ from emulators.picture.description import NOBODY, Failure, Step
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.run import RunConfig
-from emulators.runs.stepper import Stepper
+from emulators.runs.stepping.stepper import Stepper
 from emulators.trace.console_and_log_files import marked
 
 _CONTEXT = 2

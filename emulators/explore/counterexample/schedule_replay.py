@@ -28,7 +28,7 @@ from emulators.kernel.decisions import Recording, ReplayDiverged
 from emulators.runs.config import digest
 from emulators.runs.recorded_violation import finding_of
 from emulators.runs.run import RunConfig, prepared
-from emulators.runs.stepper import without_output
+from emulators.runs.stepping.stepper import without_output
 from emulators.runs.unpromised import unpromised
 from emulators.simulation.timing.untimed import (
     OF_WORK,

@@ -27,7 +27,7 @@ from emulators.explore.monitors.scene import LOOK, REST, Scene, Snapshots
 from emulators.explore.monitors.vacuity import Vacuity
 from emulators.explore.transition import Abstraction, Observations
 from emulators.inspection.attributes import variables_of
-from emulators.runs.condition_expressions import MISSING, Evaluation, Expression, attribute
+from emulators.runs.stepping.condition_expressions import MISSING, Evaluation, Expression, attribute
 from emulators.trace.events import CALL, KINDS, MESSAGE_KINDS, QUIET, RawEvent
 
 Devices = Mapping[int, Device]

@@ -10,9 +10,9 @@ from emulators.check.describe_violations import message_label
 from emulators.picture.description import STEPS, EventRow
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.sentences import names_of, plain, with_devices
-from emulators.runs.breakpoints import violated
 from emulators.runs.run import RunConfig, in_steps
-from emulators.runs.stepper import Stepper, without_output
+from emulators.runs.stepping.breakpoints import violated
+from emulators.runs.stepping.stepper import Stepper, without_output
 from emulators.runs.verdict import is_stuck
 from emulators.window.model.walk import Walk
 

@@ -12,7 +12,7 @@ from emulators.picture.lookahead import Lookahead
 from emulators.picture.sentences import names_of
 from emulators.runs.config import OWN_CLOCKS
 from emulators.runs.run import RunConfig
-from emulators.runs.stepper import Stepper
+from emulators.runs.stepping.stepper import Stepper
 from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
 
 

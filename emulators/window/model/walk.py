@@ -17,16 +17,16 @@ from emulators.picture.description import Step
 from emulators.picture.lookahead import result_so_far
 from emulators.picture.sentences import names_of
 from emulators.picture.step_filter import StepFilter
-from emulators.runs.action_syntax import describe_action
-from emulators.runs.breakpoints import BreakCondition, parse_condition
 from emulators.runs.default_checks import with_promises
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import program_of
 from emulators.runs.results import print_results
 from emulators.runs.run import Result, RunConfig, in_steps, open_recording, save_recording
-from emulators.runs.run_in_steps import OtherProgram, config_of_branch
-from emulators.runs.stepper import Branch, Stepper
+from emulators.runs.stepping.action_syntax import describe_action
+from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition
+from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
+from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.runs.verdict import verdict_of
 from emulators.trace.events import Event
 from emulators.window.model.captured_output import CapturedOutput

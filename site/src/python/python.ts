@@ -14,7 +14,7 @@ interface Work {
 
 /** A job that takes so many milliseconds gets a successor for its worker, so that nobody waits after Stop. */
 const LONG = 6000;
-/** Python's pulse stops while a function in C works. So many milliseconds without it are no ordinary work. */
+/** Python's heartbeat stops while a function in C works. So many milliseconds without it are no ordinary work. */
 const SILENT = 3000;
 
 export const isSupported = (): boolean => "Suspending" in WebAssembly;

@@ -10,7 +10,7 @@ import types
 gc.disable()  # imports make no garbage, and looking for it takes long
 os.chdir("/course")
 sys.path.insert(0, "/course")
-signal.signal(signal.SIGALRM, lambda number, frame: None)  # a pulse just before or after a job
+signal.signal(signal.SIGALRM, lambda number, frame: None)  # a heartbeat just before or after a job
 
 # Its frames lie under those of every device: with this name they count as the framework's.
 greenlet = sys.modules["greenlet"] = types.ModuleType("greenlet")

@@ -9,13 +9,13 @@ import start from "./start.py";
 
 /** The signal that Python gets every so many milliseconds; its handler is in `emulators/browser/heartbeat.py`. */
 const SIGALRM = 14;
-const PULSE = 250;
+const HEARTBEAT = 250;
 
 const say = (report: Report) => postMessage(report);
 const bad = (text: string, hint = "", place: Place | null = null): Verdict => ({ text, tone: "bad", hint, place });
 
 /** The job that is being done. */
-let present: { job: Job; printer: Printer; nextPulse: number } | null = null;
+let present: { job: Job; printer: Printer; nextHeartbeat: number } | null = null;
 /** The call stack that Python writes when it dies, the innermost call first. It is null before. */
 let lastWords: string | null = null;
 
@@ -23,8 +23,8 @@ let lastWords: string | null = null;
 const signals = {
   get 0(): number {
     releaseReserve();
-    if (!present || Date.now() < present.nextPulse) return 0;
-    present.nextPulse = Date.now() + PULSE;
+    if (!present || Date.now() < present.nextHeartbeat) return 0;
+    present.nextHeartbeat = Date.now() + HEARTBEAT;
     present.printer.flush();
     say({ kind: "alive" });
     return SIGALRM;
@@ -82,12 +82,12 @@ async function load(): Promise<(job: Job) => Promise<void>> {
     complain(...words);
   };
   python._api.on_fatal = (error) => end(verdictOf(error));
-  const warmUp = () => (present || importMore()) && setTimeout(warmUp, present ? PULSE : 10);
-  setTimeout(warmUp, PULSE);
+  const warmUp = () => (present || importMore()) && setTimeout(warmUp, present ? HEARTBEAT : 10);
+  setTimeout(warmUp, HEARTBEAT);
 
   return async (job) => {
     const printer = new Printer((text) => say({ kind: "printed", text }));
-    present = { job, printer, nextPulse: Date.now() + PULSE };
+    present = { job, printer, nextHeartbeat: Date.now() + HEARTBEAT };
     const tell = (news: string) => say(JSON.parse(news));
     const outcome = await work.callPromising(JSON.stringify(job.request), JSON.stringify(job.files), tell);
     printer.end();

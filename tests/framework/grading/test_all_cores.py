@@ -20,7 +20,7 @@ each_start = pytest.mark.parametrize(
 MAIN = """
 import sys
 from emulators.cli import main
-from emulators.grading import parallel_judging
+from emulators.grading.parallel import judging as parallel_judging
 from emulators.simulation import watchdog
 from emulators.workers import local
 local.FORKS, parallel_judging.ALONE, parallel_judging.cores = {forks}, 0, lambda: 2

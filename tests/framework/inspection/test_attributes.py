@@ -16,14 +16,14 @@ from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.explore.device.suspended_frame import NotComparable
-from emulators.grading.alike import are_alike
+from emulators.grading.classes.alike import are_alike
 from emulators.inspection.attributes import UNKNOWN, attribute_of, attributes_of, variables_of
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.Medium import Medium
 from emulators.network.message_parts import parts_of, with_part
 from emulators.processes.codec import ClassRegistry, Codec, NotSerializable
-from emulators.runs.condition_expressions import attribute
-from emulators.runs.stepper import fields, format_value
+from emulators.runs.stepping.condition_expressions import attribute
+from emulators.runs.stepping.stepper import fields, format_value
 from emulators.trace.copies import deep_copy
 from emulators.trace.recording import canonical
 from emulators.trace.statistics import estimated_size

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from emulators.base.errors import UsageError
 from emulators.Device import WorkerDevice
-from emulators.runs.breakpoints import parse_condition
+from emulators.runs.stepping.breakpoints import parse_condition
 from tests.framework.making import Note
 from tests.framework.walking import picture, stepper
 

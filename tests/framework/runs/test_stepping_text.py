@@ -9,7 +9,7 @@ import pytest
 
 from emulators.cli import main as command_line
 from emulators.cli.stepping.step_commands import COMMANDS, KEYS
-from emulators.runs.breakpoints import NAMES, parse_condition
+from emulators.runs.stepping.breakpoints import NAMES, parse_condition
 from emulators.stdlib.loader import PROJECT
 from tests.framework.walking import stepper
 

@@ -7,15 +7,15 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import UsageError
 from emulators.Device import Device
-from emulators.grading.stage import Stage
-from emulators.grading.story_runner import StoryRunner
+from emulators.grading.stories.stage import Stage
+from emulators.grading.stories.story_runner import StoryRunner
 from emulators.MessageStub import MessageStub
 from emulators.network.actions import ACTIONS, Action
 from emulators.network.fault_kinds import FAULT_KINDS, FAULTS
 from emulators.network.scenario import Network
-from emulators.runs.action_syntax import SYNTAX, parse_action
 from emulators.runs.run import RunConfig, in_steps, open_recording, save_recording
-from emulators.runs.stepper import Stepper
+from emulators.runs.stepping.action_syntax import SYNTAX, parse_action
+from emulators.runs.stepping.stepper import Stepper
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
 from emulators.trace.events import Trace

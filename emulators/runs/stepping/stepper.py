@@ -23,12 +23,9 @@ from emulators.inspection.attributes import variables_of
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.actions import Action
-from emulators.runs.action_syntax import describe_action, parse_action
-from emulators.runs.breakpoints import parse_condition
-from emulators.simulation.stepping_emulator import (
-    PendingMessage,
-    SteppingEmulator,
-)
+from emulators.runs.stepping.action_syntax import describe_action, parse_action
+from emulators.runs.stepping.breakpoints import parse_condition
+from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import capture_output
 from emulators.trace.events import Event, Trace

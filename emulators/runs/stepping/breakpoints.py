@@ -11,7 +11,7 @@ from emulators.base.usage_error import closest_match
 from emulators.inspection.attributes import variables_of
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
-from emulators.runs.condition_expressions import MISSING, Evaluation, Expression
+from emulators.runs.stepping.condition_expressions import MISSING, Evaluation, Expression
 from emulators.trace.events import Envelope, Event
 
 if TYPE_CHECKING:

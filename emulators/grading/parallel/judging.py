@@ -7,10 +7,15 @@ from collections.abc import Generator, Iterator, Sequence
 from concurrent.futures import Future
 
 from emulators.course.catalog import current_course
-from emulators.grading.case_order import next_case
-from emulators.grading.case_worker import Initializer, pickled, unpickled, verdict_in_worker
 from emulators.grading.grader import Judging
 from emulators.grading.outcome import Outcome
+from emulators.grading.parallel.case_order import next_case
+from emulators.grading.parallel.case_worker import (
+    Initializer,
+    pickled,
+    unpickled,
+    verdict_in_worker,
+)
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
 from emulators.processes.child_process import cores

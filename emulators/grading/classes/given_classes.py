@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_text
-from emulators.grading.alike import are_alike
+from emulators.grading.classes.alike import are_alike
 from emulators.grading.runs import Runs
 from emulators.grading.stress_case import Stress
 from emulators.grading.submission import Submission

@@ -21,7 +21,7 @@ from emulators.stdlib.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.network.actions import Action
-    from emulators.runs.stepper import Stepper
+    from emulators.runs.stepping.stepper import Stepper
     from emulators.trace.recording import Recorded
 
 
@@ -49,7 +49,7 @@ def in_steps(
     other branch, waits for its limit in a deadlock, as a recording may have it.
     Raises `UsageError` as `prepared` does.
     """
-    from emulators.runs.stepper import Stepper
+    from emulators.runs.stepping.stepper import Stepper
 
     check(config)
     config, seed = with_seed(config.in_steps())

@@ -10,7 +10,7 @@ from typing import Any, NoReturn, TypeVar
 from emulators.base.errors import listed
 from emulators.check.violation import Violation
 from emulators.Device import Device
-from emulators.grading.story_runner import STORY, StoryRunner
+from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.kernel.time_units import seconds as in_seconds
 from emulators.simulation.faults.adversary import duration_in_ticks
 from emulators.simulation.faults.cues import in_words

@@ -1,0 +1,1 @@
+"""The classes of a submission: which are as given, and which stand for a published one."""

@@ -1,0 +1,1 @@
+"""The cases of one submission, tested on several cores."""
