@@ -1,4 +1,4 @@
-"""Heartbeat of a job: what the threads of watchdog and status line do, where there are no threads."""
+"""Heartbeat of a job: it does the work of watchdog and status line where there are no threads."""
 
 from __future__ import annotations
 

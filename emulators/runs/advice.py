@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from emulators.base.errors import DEADLOCK, SourceLocation
+from emulators.simulation.simulation import Simulation
 from emulators.trace.events import Observer, RawEvent
-
-if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
 
 
 class FirstTodo(Observer):
@@ -23,16 +19,21 @@ class FirstTodo(Observer):
 
 
 def advice_on(run: Simulation) -> tuple[str, SourceLocation | None]:
-    """Return a hint and a line for what the verdict of a run names first; either may be missing."""
+    """Return a hint and a line for what the verdict of a run names first; either may be missing.
+
+    A run in real processes knows neither where its devices stand, nor who has sent last.
+    """
+    is_simulated = isinstance(run, Simulation)
     if run.todos:
         seen = (observer.place for observer in run.observers if isinstance(observer, FirstTodo))
         return "", next(seen, None)
     if run.failures:
-        first, waiting = run.failures[0], next(filter(None, run.standing.values()), None)
+        first, standing = run.failures[0], run.standing if is_simulated else {}
+        waiting = next(filter(None, standing.values()), None)
         return first.hint, waiting if first.problem == DEADLOCK else first.place
     violations = [*filter(None, (guard.judge.violation for guard in run.properties))]
     if not violations:
         return "", None
     cause = min(violations, key=lambda violation: violation.at_end)
-    _, sending = run.findings.last_sender or (None, None)
+    _, sending = (run.findings.last_sender if is_simulated else None) or (None, None)
     return cause.hint, sending if cause.at_end else None

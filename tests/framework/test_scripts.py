@@ -231,3 +231,13 @@ def test_ctrl_c_ends_a_loop_over_runs():
 def test_the_row_of_a_bad_run_can_be_run():
     row = sweep(PingPong, loss=[0, 1], seeds=1, checks="all", jobs=1).table.rows[1]
     assert (row.tone, run(row.request).failed) == ("bad", True)
+
+
+@pytest.mark.slow
+def test_a_run_in_processes_has_the_hint_of_its_failure_or_violation():
+    class Broken(Device):
+        def run(self):
+            self.medium.send(MessageStub(self.index, 99))
+
+    assert run(Broken, type="process").place.file.endswith(".py")
+    assert run(PingPong, type="process", checks="message_budget=1").failed
