@@ -3,13 +3,15 @@
 import sys
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
-from types import ModuleType
 
 from emulators.base.former_names import FORMER, MOVED, RENAMED
 
 TYPE_CHECKING = False  # `typing` takes a while to import
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
+    from types import ModuleType
+else:
+    ModuleType = type(sys)  # a file types.py in the project's folder still hides Python's own
 
 _PACKAGES = {name.rpartition(".")[0] for name in FORMER}
 
