@@ -31,7 +31,8 @@ def lazy_exports() -> tuple[Callable[[str], object], Callable[[], list[str]]]:
     """
     caller = sys._getframe(1)
     entry = caller.f_globals["__name__"]
-    noted: dict[str, Any] = {"__builtins__": {"__import__": lambda name, *_: _Import(name)}}
+    imports = dict.fromkeys(("__import__", "__lazy_import__"), lambda name, *_: _Import(name))
+    noted: dict[str, Any] = {"__builtins__": imports}
     exec(caller.f_code, noted)
     homes = {name: value._home for name, value in noted.items() if isinstance(value, _Import)}
 

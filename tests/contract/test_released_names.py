@@ -55,6 +55,7 @@ def test_every_name_of_a_release_is_there_and_takes_its_arguments():
 
 
 def test_nothing_that_a_release_has_shown_to_its_users_is_withdrawn():
+    pytest.importorskip("PyQt6.QtWidgets")
     shown = [pair for release in NAMES for pair in release["shown"]]
     assert [pair for pair in shown if not is_importable(*pair)] == []
     gone = {(module, name.partition(".")[0]) for module in WITHDRAWN for name in WITHDRAWN[module]}

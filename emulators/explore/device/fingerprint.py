@@ -57,7 +57,7 @@ _ITERATORS = frozenset(map(type, _SAMPLES))
 _BASES = frozenset(
     {object, list, dict, set, tuple, int, str, float, collections.deque, collections.OrderedDict}
     | {frozenset, collections.Counter, collections.defaultdict, bytearray}
-    | {type(lru_cache(int))}
+    | {type(lru_cache(int)), *Random.__bases__}
 )
 """Classes in C whose objects have no hidden state."""
 

@@ -9,6 +9,7 @@ cannot be restored; it is reported.
 
 from __future__ import annotations
 
+import builtins
 import copyreg
 import dis
 import enum
@@ -149,7 +150,9 @@ def _can_be_kept(value: Any) -> bool:
 
 
 def _is_typing(value: Any) -> bool:
-    return type(value).__module__ in ("typing", "types", "typing_extensions", "_thread")
+    kind = type(value)
+    is_sentinel = kind is getattr(builtins, "sentinel", None)  # of Python 3.15
+    return is_sentinel or kind.__module__ in ("typing", "types", "typing_extensions", "_thread")
 
 
 def _classes(modules: list[ModuleType]) -> Iterator[type]:

@@ -130,17 +130,15 @@ def test_what_only_a_simulated_network_can_do_is_refused(tmp_path, lines, option
 
 
 SENDS = """
-from dataclasses import dataclass
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
-@dataclass(frozen=True)
-class Frozen:
-    __slots__ = ("n",)
-    n: int
+class Unique:
+    def __deepcopy__(self, memo):
+        raise TypeError("there is only one")
 class Sends(Device):
     def run(self):
         message = MessageStub(self.index, 1 - self.index)
-        message.value = Frozen(3) if self.index else bytes(17_000_000)
+        message.value = Unique() if self.index else bytes(17_000_000)
         self.medium.send(message)
 """
 
@@ -153,7 +151,7 @@ def test_who_sends_what_cannot_arrive_is_told(tmp_path):
     assert re.search("Device 0 failed at .*the message is too large for real processes", answer.err)
     assert re.search("Device 1 failed at .*the message cannot be copied: its field", answer.err)
     assert "17,000,0" in answer.err
-    assert "'value' holds a Frozen" in answer.err
+    assert "'value' holds a Unique" in answer.err
 
 
 # -- processes that are killed, held, or left alone
