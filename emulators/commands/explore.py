@@ -131,6 +131,10 @@ class ExploreRequest(ProgramRequest):
     )
 
     def __post_init__(self) -> None:
+        if isinstance(self.crashes, int):
+            raise UsageError(
+                f"for so many crashes at any moment, write most_crashes={self.crashes}"
+            )
         if self.max_time:
             raise UsageError("--max-time is for the clock of one run; --budget limits a search")
         super().__post_init__()

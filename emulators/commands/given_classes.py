@@ -16,14 +16,19 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from emulators.base.errors import is_framework_file, is_library_file
-from emulators.base.usage_error import UsageError
+from emulators.base.errors import describe, is_framework_file, is_library_file
+from emulators.base.usage_error import UsageError, warn
 from emulators.course.catalog import current_course
 from emulators.Device import Device
 from emulators.inspection.definitions import NoDefinition, definitions_for
+from emulators.inspection.differences import Difference, differences
 from emulators.inspection.references import classes_used_by
+from emulators.kernel.decisions import Seeded
+from emulators.kernel.scheduler import Scheduler, active
 from emulators.MessageStub import MessageStub
 from emulators.start.file_locations import COPIES
+from emulators.stdlib.loader import Loader
+from emulators.stdlib.output_capture import capture_output
 
 
 class GivenClasses:
@@ -42,7 +47,16 @@ class GivenClasses:
         self.copied: list[type] = []
         self.is_confined = False
         own = None if classes[0].__module__ == caller else own_file(classes)
-        self.file = own or self._copy_of(classes, may_share)
+        if own and self.lecture is not None and is_framework_file(str(own)):  # given code
+            course = current_course()
+            self.file = course.exercise_file(course[self.lecture], course.exercises)
+            return
+        self.file = own or self._copy_of(classes, may_share, in_full=False)
+        found = _differences(classes, self.file, "" if own else classes[0].__module__)
+        if found and not own:
+            self.file = self._copy_of(classes, may_share, in_full=True)
+            found = _differences(classes, self.file, classes[0].__module__)
+        _report(found, classes[0].__name__, is_copy=not own)
 
     def options(self) -> dict[str, Any]:
         """Return the options `lecture` and `file` that name the program."""
@@ -52,22 +66,51 @@ class GivenClasses:
         is_usual = self.file == course.exercise_file(course[self.lecture], course.exercises)
         return {"lecture": self.lecture} | ({} if is_usual else {"file": self.file})
 
-    def _copy_of(self, classes: Sequence[type], may_share: bool) -> Path:
+    def _copy_of(self, classes: Sequence[type], may_share: bool, in_full: bool) -> Path:
         """Return a file with the definitions that some classes of a script need."""
         script, names = _file_of(classes[0]), ", ".join(kind.__name__ for kind in classes)
         if {kind.__module__ for kind in classes} != {classes[0].__module__} & sys.modules.keys():
             raise UsageError(f"put {names} into one file")
         try:
-            source, self.copied, self.is_confined = definitions_for(classes, may_share)
+            source, self.copied, self.is_confined = definitions_for(classes, may_share, in_full)
         except NoDefinition as missing:
             raise UsageError(
                 f"each run loads its program anew, and the definition of {missing} is not found: "
-                "write it with `class`, in a file or in a cell of a notebook"
+                "write it with `class`, in a file or in a plain cell of a notebook"
             ) from None
         file = _written(f"{Path(script).stem or 'notebook'}.py", source)
         if script:
             COPIES[str(file)] = script
         return file
+
+
+def _differences(classes: Sequence[type], file: Path, script: str) -> list[Difference]:
+    """Return where the classes that a file defines are not those that were given."""
+    scheduler = Scheduler(Seeded(0))
+    scheduler.attach()
+    try:
+        with capture_output(), active(scheduler):
+            module = Loader(file.parent).load(file.stem)
+    except Exception as error:  # of a file of its own, the run says why
+        return [Difference(describe(error), False)] if script else []
+    copies = (getattr(module, kind.__name__, None) for kind in classes)
+    pairs = zip(classes, copies, strict=True)
+    return [found for kind, copy in pairs for found in differences(kind, copy, script)]
+
+
+def _report(found: Sequence[Difference], name: str, is_copy: bool) -> None:
+    """Warn of variables that runs take from their files; raise `UsageError` for all else."""
+    for difference in (difference for difference in found if not difference.is_imported_data):
+        advice = "put the class into a file of its own" if is_copy else "change it in its file"
+        raise UsageError(
+            f"each run loads {name} anew, and cannot get it as it is now "
+            f"(it differs in {difference.name}): {advice}"
+        )
+    for difference in found[:1]:
+        warn(
+            f"each run takes {difference.name} as its file has it, and not as it is now: "
+            "settings= gives it another value"
+        )
 
 
 def refuse_stale(judges: Iterable[object], copied: Collection[type], script: str) -> None:
@@ -98,9 +141,14 @@ def published_name(kind: type) -> str:
 
 def lecture_of(kind: type, or_base: bool = True) -> int | None:
     """Return the lecture whose exercise file has a class, `or_base` class of it."""
-    files = {f"{lecture.file}.py": lecture.number for lecture in current_course().usable()}
-    names = (Path(_file_of(base)).name for base in (kind.__mro__ if or_base else [kind]))
-    return next((files[name] for name in names if name in files), None)
+    course = current_course()
+    for base in kind.__mro__ if or_base else [kind]:
+        for lecture in course.usable():
+            package = course.package(lecture.number)
+            is_given = "." in package and f"{base.__module__}.".startswith(f"{package}.")
+            if is_given or Path(_file_of(base)).name == f"{lecture.file}.py":
+                return lecture.number
+    return None
 
 
 def own_file(classes: Sequence[type]) -> Path | None:

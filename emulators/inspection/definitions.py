@@ -27,6 +27,7 @@ _Assignment = ast.Assign | ast.AnnAssign
 _PURE_MODULES = ("__future__", "abc", "collections", "dataclasses", "emulators", "enum", "typing")
 """Modules that are the same in every run."""
 _IMMUTABLE = (bool, int, float, str, bytes, type(None), range, Enum, PurePath)
+_FILLING = ("add", "append", "extend", "insert", "setdefault", "update")
 _UNKNOWN = object()
 _shared: dict[int, object] = {}
 
@@ -46,14 +47,20 @@ class Definitions(NamedTuple):
     shares: bool
 
 
-def definitions_for(classes: Sequence[type], may_share: bool = False) -> Definitions:
+def definitions_for(
+    classes: Sequence[type], may_share: bool = False, in_full: bool = False
+) -> Definitions:
     """Return the definitions of some classes of one module, each on the lines that it has there.
 
     A constant has the value that it has now. Classes without a state of their own, such as enums
-    and messages, stay those of the script if it `may_share` them, or must. Raises `NoDefinition`.
+    and messages, stay those of the script if it `may_share` them, or must. `in_full`, it also has
+    earlier definitions of a name, and statements that fill a table or change a class.
+    Raises `NoDefinition`.
     """
-    needed = _Needed(classes, may_share)
-    return definitions_for(classes, True) if needed.shares and not may_share else needed.result()
+    needed = _Needed(classes, may_share, in_full)
+    if needed.shares and not may_share:
+        needed = _Needed(classes, True, in_full)
+    return needed.result()
 
 
 def shared(key: int) -> object:
@@ -64,7 +71,8 @@ def shared(key: int) -> object:
 class _Needed:
     """The statements that some classes need, found by following the names in them."""
 
-    def __init__(self, classes: Sequence[type], may_share: bool) -> None:
+    def __init__(self, classes: Sequence[type], may_share: bool, in_full: bool) -> None:
+        self._in_full = in_full
         module = vars(sys.modules[classes[0].__module__])
         cells = (cell for cell in module.get("_ih", ()) if tree_or_empty(cell).body)  # of IPython
         source = "\n".join(cells) or text_of(module.get("__file__") or "")
@@ -86,6 +94,23 @@ class _Needed:
             if not isinstance(self._statement_for(kind.__name__), ast.ClassDef):
                 raise NoDefinition(kind.__name__)
             self._add(kind.__name__)
+        while in_full and (more := [*filter(self._takes_part, self._statements)]):
+            self._keep_all(more)
+
+    def _takes_part(self, node: ast.stmt) -> bool:
+        """Return whether a further statement changes what is kept, or may register itself there."""
+        if self._is_kept(node):
+            return False
+        if isinstance(node, _Definition):
+            bases = node.bases if isinstance(node, ast.ClassDef) else []
+            return bool(node.decorator_list) or any(self._registers(base) for base in bases)
+        return not self._seen.isdisjoint(_changed_by(node))
+
+    def _is_kept(self, node: ast.stmt) -> bool:
+        return any(inner is node for kept in self._kept for inner in ast.walk(kept))
+
+    def _registers(self, base: ast.expr) -> bool:
+        return "__init_subclass__" in getattr(self._values.get(ast.unparse(base)), "__dict__", ())
 
     def _add(self, name: str) -> None:
         """Add what defines a name, and all that this needs."""
@@ -93,11 +118,11 @@ class _Needed:
             return
         self._seen.add(name)
         value, statement = self._values.get(name, _UNKNOWN), self._statement_for(name)
-        if _is_literal(value):
+        is_table = self._in_full and statement and isinstance(value, (list, dict, set))
+        if _is_literal(value) and not is_table:
             self._first.append(f"{name} = {value!r}")
         elif isinstance(statement, (ast.Import, ast.ImportFrom)):
-            self._first.append(ast.unparse(statement))
-            self._imported |= {*_modules_of(statement)}
+            self._keep_all([statement])
         elif statement and not (self._may_share and self._is_stateless(name, set())):
             self._keep(statement, name, value)
         elif value is not _UNKNOWN and (statement or not self._is_imported_by_star(name, value)):
@@ -132,27 +157,37 @@ class _Needed:
         return all(self._is_stateless(other, {*asked, name}) for other in used)
 
     def _keep(self, statement: ast.stmt, name: str, value: object) -> None:
-        later = (node for node in self._statements if node.lineno > statement.lineno)
-        changes = [node for node in later if _changes(node, name) and not isinstance(value, type)]
+        earlier = (node for node in self._statements if node.lineno < statement.lineno)
+        replaced = [node for node in earlier if self._in_full and name in _bound_by(node)]
         if isinstance(statement, ast.ClassDef) and isinstance(value, type):
             self._copied.append(value)
             constants = (pair for pair in vars(value).items() if _is_constant(*pair))
             self._last += (f"{name}.{attribute} = {now!r}" for attribute, now in constants)
-        for node in (node for node in (statement, *changes) if node not in self._kept):
-            self._kept.append(node)
-            for used in _names_from_outside(node):
-                self._add(used)
+        self._keep_all([*replaced, statement])
+
+    def _keep_all(self, statements: list[ast.stmt]) -> None:
+        for node in statements:
+            if isinstance(node, (ast.Import, ast.ImportFrom)):
+                self._imported |= {*_modules_of(node)}
+            if not self._is_kept(node):
+                self._kept.append(node)
+                for used in _names_from_outside(node):
+                    self._add(used)
 
     def result(self) -> Definitions:
-        """Return the source: imports and constants on the first line, all else where it was."""
+        """Return the source: constants on the first line, all else where it was."""
         future = [line for line in self._first if "__future__" in line]
         folders = f"{FOLDERS} = {_folders_of(self._imported)!r}"
         lines = ["; ".join(dict.fromkeys([*future, folders, *self._first]))]
-        for node in sorted(self._kept, key=lambda node: node.lineno):
+        for node in sorted(self._kept, key=lambda node: (node.lineno, node.col_offset)):
             span, indent = _span(node), self._lines[node.lineno - 1][: node.col_offset]
             own = [line.removeprefix(indent) for line in self._lines[span[0] - 1 : span[-1]]]
             lines += [""] * (span[0] - 1 - len(lines))
-            lines += own if isinstance(node, _Definition) else ast.unparse(node).splitlines()
+            is_alone = isinstance(node, _Definition) or not (indent.strip() or ";" in own[-1])
+            if len(lines) < span[0] or isinstance(node, _Definition):
+                lines += own if is_alone else ast.unparse(node).splitlines()
+            else:  # it shares its line with the one before
+                lines[-1] += f"; {ast.unparse(node)}"
         return Definitions("\n".join([*lines, *self._last, ""]), self._copied, self.shares)
 
 
@@ -190,17 +225,25 @@ def _is_data(kind: type) -> bool:
     return is_record and "Device" not in bases and all(name in fields for name in variables)
 
 
-def _changes(node: ast.stmt, name: str) -> bool:
-    """Return whether a statement of the module changes the object that has a name."""
+def _changed_by(node: ast.stmt) -> set[str]:
+    """Return the names of the objects to whose parts a statement assigns, or that it fills.
+
+    A loop counts only if it does nothing else.
+    """
+    if isinstance(node, ast.For):
+        inner = [_changed_by(part) for part in node.body]
+        return set().union(*inner) if all(inner) else set()
     changed: ast.expr | None = None
-    if isinstance(node, ast.Assign):
+    if isinstance(node, ast.Assign) and not isinstance(node.targets[0], ast.Name):
         changed = node.targets[0]
-    elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
-        changed = node.value.func
-    elif isinstance(node, _Definition):  # a decorator may register it
-        return any(name in _names_from_outside(ast.Expr(mark)) for mark in node.decorator_list)
-    owner = changed.value if isinstance(changed, (ast.Attribute, ast.Subscript)) else None
-    return node.col_offset == 0 and isinstance(owner, ast.Name) and owner.id == name
+    elif isinstance(node, ast.Expr) and isinstance(call := node.value, ast.Call):
+        if ast.unparse(call.func) == "setattr":
+            changed = call.args[0]
+        elif isinstance(call.func, ast.Attribute) and call.func.attr in _FILLING:
+            changed = call.func
+    while isinstance(changed, (ast.Attribute, ast.Subscript)):
+        changed = changed.value
+    return {changed.id} if isinstance(changed, ast.Name) else set()
 
 
 def _statements(body: list[ast.stmt], around: set[str]) -> Iterator[ast.stmt]:

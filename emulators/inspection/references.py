@@ -36,6 +36,15 @@ def enclosed(function: FunctionType) -> Iterator[tuple[str, object]]:
             yield name, cell.cell_contents
 
 
+def is_of_user(function: FunctionType) -> bool:
+    """Return whether a function is written in a user's file, or in a cell of a notebook."""
+    file = function.__code__.co_filename
+    is_of_cell = "_ih" in function.__globals__ and file != "<string>"
+    return is_of_cell or not (
+        is_library_file(file) or is_framework_file(file) or file == "<string>"
+    )
+
+
 def _methods(kind: type) -> list[object]:
     return [member for base in kind.__mro__[:-1] for member in vars(base).values()]
 
@@ -49,7 +58,7 @@ def _inside(value: object) -> list[object]:
         return [value.func, value.args, value.keywords]
     if not isinstance(value, FunctionType):
         return []
-    if is_framework_file(file := value.__code__.co_filename) or is_library_file(file):
+    if not is_of_user(value):
         return []
     names = {**value.__globals__, **dict(enclosed(value))}
     return [value.__defaults__, *_loaded(value.__code__, names)]

@@ -95,7 +95,7 @@ class Game(commands.LectureCommand):
         if self.lecture != LECTURE:
             raise UsageError(f"the game is that of lecture {LECTURE}: leave --lecture out")
         if self.type not in ("sync", "async"):
-            raise UsageError("a game runs by itself: --type sync or async")
+            raise UsageError("a game is simulated, and runs by itself: --type sync or async")
         self.warn_of(("checks", "load"), "in a game")
         levels = self._levels()
         with commands.Progress("Playing", len(levels) * self.seeds, "runs") as progress:

@@ -4,15 +4,19 @@ import enum
 import inspect
 import json
 import random
+import runpy
 import sys
 import time
 from dataclasses import dataclass
+from importlib import import_module
 from types import ModuleType
 
 import pytest
 
 from emulators.api.scripts import Network, Trace, UsageError, explore, grade, run, stress, sweep
 from emulators.api.students import Device, MessageStub
+from emulators.commands.given_classes import GivenClasses
+from emulators.course.catalog import LECTURES
 from exercises.demo import PingPong
 from tests.framework.commands import PING, ROOT, command, process
 from tests.solutions.exercise1 import Gossip, ImprovedGossip
@@ -186,6 +190,82 @@ def test_a_scenario_may_be_a_name_a_table_or_a_network():
     lossy = Network.load("lossy")
     given = ("lossy", lossy, lossy.plain())
     assert len({run(PingPong, seed=3, network=network).summary for network in given}) == 1
+
+
+HEAD = """
+from emulators.api.scripts import run
+from emulators.api.students import Device
+"""
+TAIL = """
+    def run(self):
+        self.found = {found}
+result = run(Mine)
+"""
+WAYS_TO_WRITE = {
+    "a table that a decorator fills": (
+        "TABLE = {}\ndef enter(function):\n    TABLE[1] = function\n@enter\ndef seven(): return 7",
+        "TABLE[1]()",
+    ),
+    "a table that a loop fills": (
+        "TABLE = {}\nfor key in (1, 2): TABLE[key] = range(7)",
+        "len(TABLE[2])",
+    ),
+    "a function with several implementations": (
+        "import functools\nf = functools.singledispatch(abs)\n@f.register(int)\ndef _(n): return 7",
+        "f(1)",
+    ),
+    "two names for one table": ("FIRST = {}\nSECOND = FIRST", "(FIRST is SECOND) * 7"),
+    "a base of the same name": ("class Mine(Device):\n    SEVEN = 7\nDevice = Mine", "self.SEVEN"),
+    "a method assigned afterwards": (
+        "class Base(Device): pass\ndef seven(self): return 7\nBase.seven = seven\nDevice = Base",
+        "self.seven()",
+    ),
+}
+
+
+def in_a_script(tmp_path, before, found):
+    file = tmp_path / "script.py"
+    file.write_text(f"{HEAD}{before}\nclass Mine(Device):{TAIL.format(found=found)}")
+    return runpy.run_path(str(file), run_name="script")["result"]
+
+
+@pytest.mark.parametrize("way", WAYS_TO_WRITE)
+def test_the_copy_of_a_class_does_what_the_class_does(way, tmp_path):
+    assert in_a_script(tmp_path, *WAYS_TO_WRITE[way]).devices[0].found == 7
+
+
+@pytest.mark.parametrize(
+    ("before", "found"),
+    [
+        ("TABLE = {}\ndef fill(): TABLE[1] = len\nfill()", "TABLE[1]"),
+        ("K = 1\ndef first(k=K): return k\nK = 2", "first()"),
+        ("def hidden(): pass", "globals().get('hidden')"),
+    ],
+)
+def test_a_class_whose_copy_may_differ_is_refused(before, found, tmp_path):
+    with pytest.raises(UsageError, match="put the class into a file of its own"):
+        in_a_script(tmp_path, before, found)
+
+
+def test_a_patched_method_of_an_imported_class_is_refused(monkeypatch):
+    monkeypatch.setattr(PingPong, "run", lambda device: None)
+    with pytest.raises(UsageError, match=r"differs in PingPong\.run"):
+        run(PingPong)
+
+
+def test_a_patched_constant_of_an_imported_class_gets_a_warning(monkeypatch, capsys):
+    monkeypatch.setattr(PingPong, "LIMIT", 3, raising=False)
+    run(PingPong)
+    assert "each run takes PingPong as its file has it" in capsys.readouterr().err
+
+
+def test_every_reference_solution_is_taken_as_it_is(capsys):
+    pytest.importorskip("cryptography")
+    for lecture in LECTURES.values():
+        module = import_module(f"tests.solutions.{lecture.file}") if lecture.number else None
+        for kind in (getattr(module, name, None) for name in lecture.algorithms):
+            assert kind is None or GivenClasses([kind]).lecture is not None
+    assert capsys.readouterr().err == ""
 
 
 def test_a_class_without_a_source_is_refused():
