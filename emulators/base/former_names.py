@@ -272,6 +272,8 @@ MOVED = {
     "commands.configuration": "compat.lecture_commands",
     "course.declaration": "network.fault_kinds",
     "course.property_registry": "check.factories",
+    "explore.answer": "runs.replay_hint",
+    "explore.counterexample.shrink": "explore.counterexample.delta_debugging",
     "explore.explorer": "explore.whole_answer",
     "grading.batch.isolated_process": "grading.batch.supervision",
     "grading.batch.submitted_files": "grading.downloads.paths",
@@ -289,7 +291,8 @@ MOVED = {
     "page.run_data": "picture.sentences check.describe_violations page.event_table runs.verdict",
     "runs.config": "runs.program runs.run_network runs.schedule runs.run",
     "runs.run": "runs.prepared_run runs.recording_reader runs.stepping.run_in_steps",
-    "runs.stepping.stepper": "runs.stepping.action_syntax",
+    "runs.stepping.stepper": "runs.stepping.action_syntax runs.stepping.value_text "
+    "stdlib.output_capture",
     "simulation.faults.cues": "network.actions",
     "simulation.hints.exceptions": "simulation.hints.advice",
     "simulation.hints.failing_line": "inspection.attributes inspection.syntax base.errors",

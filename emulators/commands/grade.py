@@ -17,7 +17,6 @@ from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, RecordedRun, Row, Table
 from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import LECTURES, current_course, using_course
-from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.grader import Judging, Report, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel.judging import ParallelJudging
@@ -135,6 +134,7 @@ def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Re
 
 def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> GradeResult:
     from emulators.commands.grade_class import prepare
+    from emulators.grading.batch.isolated_process import Job, judge
     from emulators.grading.downloads.paths import read
     from emulators.grading.gradebook.rows import note
 

@@ -16,11 +16,11 @@ from emulators.commands.hints import used_up
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.stress_request import StressRequest
-from emulators.explore.answer import commands
 from emulators.network.fault_kinds import FAULTS
 from emulators.processes.child_process import cores
 from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import following, read_recording
+from emulators.runs.replay_hint import commands
 from emulators.runs.signal_handlers import ENDINGS, handling, suspend
 from emulators.runs.stuck_code import last_words
 from emulators.start.file_locations import command

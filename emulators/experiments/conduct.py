@@ -16,9 +16,9 @@ from emulators.experiments.results import Results, Row
 from emulators.experiments.sampler import Sample
 from emulators.processes.child_process import cores
 from emulators.start.progress import Progress
-from emulators.workers.cluster import ClusterPool, Purpose
+from emulators.workers.cluster import ClusterPool
 from emulators.workers.local import LocalPool
-from emulators.workers.pool import InlinePool, Pool
+from emulators.workers.pool import InlinePool, Pool, Purpose
 
 _PURPOSE = Purpose("measure", "docs/experiments.md#long-experiments", "the same command goes on")
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -20,8 +20,8 @@ from emulators.check.judgement import (
 from emulators.check.violation import Violation
 from emulators.explore.counterexample.schedule_notation import Schedule
 from emulators.kernel.decisions import Decision
-from emulators.runs.run import RunConfig
-from emulators.start.file_locations import IN_BROWSER, command
+from emulators.runs.config import RunConfig
+from emulators.runs.replay_hint import commands
 
 HOLDS = "holds in every schedule"
 BOUNDED = "holds within bounds"
@@ -316,22 +316,6 @@ def where(place: SourceLocation | None) -> str:
     if place is None:
         return ""
     return f"{Path(place.file).name}:{place.line}  {place.source}"
-
-
-def commands(recording: Path, exercises: Path, checks: Sequence[str] = ()) -> Iterator[str]:
-    """Return lines that say with which commands to replay a recorded counterexample."""
-    from emulators.runs.config import options_for
-
-    typed = command(
-        *options_for(exercises),
-        "--replay",
-        recording,
-        *(["--check", ",".join(checks)] if checks else []),
-    )
-    yield "See it again:"
-    yield f"  {typed}"
-    if not IN_BROWSER:
-        yield f"  {typed} --type stepping   (in steps, backwards too)"
 
 
 def as_dict(answer: Answer) -> dict[str, Any]:

@@ -65,11 +65,11 @@ from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.Medium import CallMedium, Medium
 from emulators.network.scenario import byzantine_devices as byzantine_indices
+from emulators.runs.config import RunConfig
 from emulators.runs.program import load
-from emulators.runs.run import RunConfig
 from emulators.runs.run_network import network_of
-from emulators.runs.stepping.stepper import without_output
 from emulators.simulation import watchdog
+from emulators.stdlib.output_capture import without_output
 
 
 def no_progress(states: int, depth: int, frontier: int) -> None:

@@ -27,8 +27,7 @@ from emulators.network.scenario import (
 )
 from emulators.network.topology import Graph
 from emulators.runs.config import RunConfig
-from emulators.runs.run import prepared
-from emulators.runs.stepping.stepper import without_output
+from emulators.runs.prepared_run import prepared
 from emulators.simulation.timing.untimed import (
     ANYWHERE,
     Bounds,
@@ -36,6 +35,7 @@ from emulators.simulation.timing.untimed import (
     FaultScope,
     ScheduleOptions,
 )
+from emulators.stdlib.output_capture import without_output
 from emulators.trace.events import Observer, RawEvent
 
 _UNDECIDED = 0.5

@@ -15,7 +15,7 @@ from emulators.check.properties.deadlock_and_termination import Deadlock, Termin
 from emulators.check.property import Property
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.property_monitors import Condition, Predicate, is_condition, is_name
-from emulators.runs.run import RunConfig
+from emulators.runs.config import RunConfig
 from emulators.simulation.timing.untimed import Bounds
 
 STRATEGIES = ("auto", "bfs", "dfs", "random", "pct")

@@ -21,8 +21,8 @@ from emulators.network.scenario import byzantine_devices
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.runs.program import check
-from emulators.runs.stepping.stepper import without_output
 from emulators.runs.unpromised import unpromised
+from emulators.stdlib.output_capture import without_output
 from emulators.trace.events import Observer, RawEvent
 
 

@@ -32,7 +32,7 @@ from emulators.page.repeated_run import run_again
 from emulators.page.run_data import data_of
 from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
-from emulators.runs.stepping.stepper import without_output
+from emulators.stdlib.output_capture import without_output
 
 _MOST_DEVICES = 12
 """Of an example."""

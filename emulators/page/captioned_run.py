@@ -29,9 +29,9 @@ from emulators.picture.packing import packed, unpacked
 from emulators.picture.story import Caption, Story, story_from
 from emulators.runs.default_checks import with_promises
 from emulators.runs.run import RunConfig, prepared
-from emulators.runs.stepping.stepper import without_output
 from emulators.runs.verdict import untouched_parts, verdict_of
 from emulators.start.file_locations import command
+from emulators.stdlib.output_capture import without_output
 
 FORMAT = 1
 _STORED = {

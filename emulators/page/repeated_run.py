@@ -14,8 +14,8 @@ from emulators.runs.default_checks import with_promises
 from emulators.runs.recording_header import with_finding
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import Result, config_of, prepared
-from emulators.runs.stepping.stepper import without_output
 from emulators.simulation.watchdog import rare_garbage_collection
+from emulators.stdlib.output_capture import without_output
 from emulators.trace.recording import Recorded
 
 

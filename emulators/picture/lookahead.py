@@ -21,8 +21,9 @@ from emulators.picture.telling.scene import MOST_INSPECTED
 from emulators.picture.telling.student_calls import StudentCalls
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result, Run
-from emulators.runs.stepping.stepper import Stepper, without_output
+from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.stdlib.output_capture import without_output
 from emulators.trace.events import Trace
 
 _BEFORE = 24

@@ -36,8 +36,8 @@ from emulators.runs.program import check
 from emulators.runs.run import Result, config_of, header_of
 from emulators.runs.run import prepared as simulated
 from emulators.runs.schedule import RealRunRecord
-from emulators.runs.stepping.stepper import without_output
 from emulators.start.virtualenv import pip_install
+from emulators.stdlib.output_capture import without_output
 from emulators.trace.console_and_log_files import LogFiles, wants_color
 from emulators.trace.recording import Recorded, why_missing, write_recording
 from emulators.trace.statistics import Statistics

@@ -55,3 +55,10 @@ def capture_output(output: TextCapture | None = None) -> Iterator[TextCapture]:
             yield output
     finally:
         sys.stdin = before
+
+
+@contextmanager
+def without_output() -> Iterator[None]:
+    """Context manager: print nothing, because a repeated part of a run was printed before."""
+    with capture_output():
+        yield

@@ -14,9 +14,8 @@ from emulators.stress.jobs import do_series
 from emulators.stress.model import Model
 from emulators.stress.series import Attacker, Found, Report, Series, Tally, all_series
 from emulators.stress.shrink import EFFORT
-from emulators.workers.cluster import ClusterPool, Purpose
 from emulators.workers.local import ElasticPool
-from emulators.workers.pool import Pool, WorkerLost
+from emulators.workers.pool import Pool, Purpose, WorkerLost
 
 HEAD_START = 0.5
 """Seconds for which a search works alone, where a worker needs as long to start."""
@@ -70,6 +69,8 @@ def _pool(model: Model, jobs: int, cluster: str) -> Pool:
     if assumes and assumes.shares_files:
         return ElasticPool(1, HEAD_START)
     if cluster:
+        from emulators.workers.cluster import ClusterPool
+
         return ClusterPool(cluster, _PURPOSE, lambda series: model.config)
     return ElasticPool(jobs, HEAD_START)
 

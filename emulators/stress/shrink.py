@@ -13,7 +13,7 @@ from functools import partial
 from itertools import takewhile
 from typing import Any, NamedTuple
 
-from emulators.explore.counterexample.shrink import grouped_by_device, minimize, with_fewer
+from emulators.explore.counterexample.delta_debugging import grouped_by_device, minimize, with_fewer
 from emulators.kernel.decisions import Seeded
 from emulators.network.attack import Attack, MessageName
 from emulators.network.scenario import Network

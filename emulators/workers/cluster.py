@@ -13,14 +13,14 @@ from collections.abc import Callable, Hashable, Iterable, Iterator
 from concurrent import futures
 from concurrent.futures import CancelledError, Future
 from functools import partial
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, TypeVar
 
 from emulators.base.errors import UsageError, describe
 from emulators.runs.config import RunConfig
 from emulators.start.virtualenv import pip_install
 from emulators.workers.file_bundle import FileBundle, Sender
 from emulators.workers.local import Workers
-from emulators.workers.pool import ThreadPool
+from emulators.workers.pool import Purpose, ThreadPool
 from emulators.workers.worker import Order, Reply, unpack
 
 PATIENCE = 60
@@ -31,14 +31,6 @@ _MOST_JOBS = 2048
 """At one time: a thread of this process waits for each."""
 
 _Result = TypeVar("_Result")
-
-
-class Purpose(NamedTuple):
-    """Words for errors: the `verb` for the work, its page in the `manual`, and a `comfort`."""
-
-    verb: str = "work"
-    manual: str = "docs/grading.md#on-a-cluster"
-    comfort: str = ""
 
 
 class _ClusterError(UsageError):

@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from concurrent import futures
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from functools import partial
-from typing import Any, ParamSpec, TypeVar
+from typing import Any, NamedTuple, ParamSpec, TypeVar
 
 from emulators.base.errors import SourceLocation
 
@@ -147,3 +147,11 @@ class ThreadPool(Pool):
         """Cancel the jobs that wait, and return the numbers of those that are running."""
         numbers = [self._unfinished.get(future) for future in pending if not future.cancel()]
         return [number for number in numbers if number is not None]
+
+
+class Purpose(NamedTuple):
+    """Words for errors: the `verb` for the work, its page in the `manual`, and a `comfort`."""
+
+    verb: str = "work"
+    manual: str = "docs/grading.md#on-a-cluster"
+    comfort: str = ""

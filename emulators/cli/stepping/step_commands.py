@@ -22,9 +22,10 @@ from emulators.picture.step_filter import StepFilter
 from emulators.runs.run import RunConfig, save_recording
 from emulators.runs.stepping.action_syntax import SYNTAX, Syntax, describe_action
 from emulators.runs.stepping.breakpoints import parse_condition
-from emulators.runs.stepping.stepper import Stepper, check_message_class, without_output
+from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.simulation.stepping_emulator import PendingMessage
 from emulators.start.progress import Progress
+from emulators.stdlib.output_capture import without_output
 from emulators.trace.console_and_log_files import from_liar
 
 _MOST_SHOWN = 50

@@ -25,10 +25,8 @@ from emulators.explore.monitors.property_monitors import Devices, NoFailure
 from emulators.explore.search_options import RunChecks
 from emulators.explore.transition import BoundedDecisions, Step
 from emulators.kernel.decisions import Recording, ReplayDiverged
-from emulators.runs.config import digest
-from emulators.runs.recorded_violation import finding_of
-from emulators.runs.run import RunConfig, prepared
-from emulators.runs.stepping.stepper import without_output
+from emulators.runs.config import RunConfig, digest
+from emulators.runs.prepared_run import prepared
 from emulators.runs.unpromised import unpromised
 from emulators.simulation.timing.untimed import (
     OF_WORK,
@@ -38,6 +36,7 @@ from emulators.simulation.timing.untimed import (
     representative,
 )
 from emulators.stdlib.loader import Program
+from emulators.stdlib.output_capture import without_output
 from emulators.trace.events import FAULTS_OF_CHANNELS, MESSAGE_KINDS, Observer, RawEvent
 
 ROUNDS = 200
@@ -366,6 +365,8 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
 
     Where that is not possible, it has no recording, and `unsaved` says why.
     """
+    from emulators.runs.recorded_violation import finding_of
+
     config = replace(_of_length(example.config, example.followed.length), checks=tuple(checks))
     example.config, example.recording = replace(config, decisions=example.decisions), path
     named = (factory.kind.name for factory, _ in config.chosen_properties(config.checks))

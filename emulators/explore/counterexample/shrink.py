@@ -1,21 +1,25 @@
 """Makes counterexamples shorter, and finds the message delay that would have prevented them.
 
-Steps are left out as long as the rest still violates the property: delta debugging, Zeller and
-Hildebrandt, "Simplifying and isolating failure-inducing input", IEEE TSE 28(2), 2002. Then the
-steps of one device are moved together where the order of devices does not matter, so that a run
-reads as a few paragraphs.
+Steps are left out by delta debugging. Then the steps of one device are moved together where the
+order of devices does not matter, so that a run reads as a few paragraphs.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import islice, pairwise
-from typing import NamedTuple, Protocol, TypeVar
+from typing import NamedTuple
 
 from emulators.explore import budget
 from emulators.explore.answer import UNVIOLATED, VIOLATED, Answer, Counterexample
+from emulators.explore.counterexample.delta_debugging import (
+    Trial,
+    grouped_by_device,
+    minimize,
+    with_fewer,
+)
 from emulators.explore.counterexample.schedule_notation import Schedule
 from emulators.explore.counterexample.schedule_replay import (
     RecordedPolicy,
@@ -26,22 +30,9 @@ from emulators.explore.counterexample.schedule_replay import (
 from emulators.explore.search.liveness import Judge
 from emulators.explore.search_options import CAN_FINISH, RunChecks
 from emulators.explore.transition import FAULTS, State, Step, Transition
-from emulators.runs.run import RunConfig
+from emulators.runs.config import RunConfig
 from emulators.simulation.timing.untimed import EnabledAction
 from emulators.stdlib.loader import Program
-
-
-class OfDevice(Protocol):
-    """Interface of a part of a counterexample."""
-
-    @property
-    def device(self) -> int:
-        """The device that it belongs to."""
-
-
-Item = TypeVar("Item", bound=OfDevice)
-Trial = tuple[tuple[int, ...], Sequence[Item]]
-"""The size of a counterexample, and its items; the first one stands for the construction."""
 
 MOST_RUNS, _MOST_IN_ROUNDS = 600, 100
 """Runs of the program for one minimization, without rounds and with them."""
@@ -49,67 +40,11 @@ _MOST_FOLLOWED = 500_000
 """Transitions that are followed in the tables for one minimization."""
 
 
-def minimize(
-    first: Trial[Item],
-    replay: Callable[[list[Item]], Trial[Item] | None],
-    changes: Iterable[Callable[[list[Item]], Iterator[list[Item]]]],
-    most: int,
-) -> list[Item]:
-    """Return the smallest counterexample that at most `most` trials find.
-
-    Each of the `changes` proposes variants of a list that always holds the best one so far.
-    `replay` returns what really happens in a variant, or None if the violation does not.
-    """
-    size, best = first[0], list(first[1])
-    for variant in islice((one for change in changes for one in change(best)), most):
-        if budget.is_grace_over():
-            break
-        found = replay(variant)
-        if found is not None and found[0] <= size:
-            size, best[:] = found
-    return best
-
-
-def with_fewer(best: list[Item]) -> Iterator[list[Item]]:
-    """Return shorter variants of a counterexample to try, each with some items left out.
-
-    First go the last items of each device, then ever smaller chunks, as long as `best` shrinks.
-    """
-    before = len(best) + 1
-    while len(best) < before:
-        before = len(best)
-        for device in sorted({one.device for one in best[1:]}):
-            size = sum(one.device == device for one in best)
-            while size:
-                own = [place for place, one in enumerate(best) if one.device == device]
-                length, dropped = len(best), {*own[-size:]}
-                if size <= len(own):
-                    yield [one for place, one in enumerate(best) if place not in dropped]
-                if len(best) == length:
-                    size //= 2
-        size = max(1, before // 4)
-        while size:
-            start = 1
-            while start < (length := len(best)):
-                yield best[:start] + best[start + size :]
-                if len(best) == length:
-                    start += size
-            size //= 2
-
-
 def _with_first_alternatives(best: list[Step]) -> Iterator[list[Step]]:
     """Replace the results of the random draws of a step by 0."""
     for place, step in enumerate(best):
         if any(step.draws):
             yield [*best[:place], step._replace(draws=()), *best[place + 1 :]]
-
-
-def grouped_by_device(best: list[Item]) -> Iterator[list[Item]]:
-    """Move an item right behind the previous one of its device."""
-    for place, one in enumerate(best):
-        last = next((at for at in range(place - 1, 0, -1) if best[at].device == one.device), place)
-        if last < place - 1:
-            yield [*best[: last + 1], one, *best[last + 1 : place], *best[place + 1 :]]
 
 
 def short_path(

@@ -22,7 +22,7 @@ from emulators.explore.counterexample.shrink import short_run, shortest
 from emulators.explore.search.strategies import Progress
 from emulators.explore.search_options import SearchOptions
 from emulators.explore.transition import FAULTS
-from emulators.runs.run import RunConfig
+from emulators.runs.config import RunConfig
 from emulators.simulation.timing.untimed import EnabledAction
 from emulators.stdlib.loader import Program
 

@@ -39,8 +39,7 @@ from emulators.grading.batch.worker_answer import read_answer, recordings_of
 from emulators.grading.outcome import Outcome
 from emulators.start.bootstrap import calling_main
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
-from emulators.workers.cluster import ClusterPool, Purpose
-from emulators.workers.pool import ThreadPool
+from emulators.workers.pool import Purpose, ThreadPool
 
 _START = f"import sys; sys.path += sys.argv[1:-1]; {calling_main(worker.__name__)}"
 _ERRORS = (str(Outcome.SUITE_ERROR), str(Outcome.FRAMEWORK_ERROR))
@@ -223,6 +222,8 @@ def judged(jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Reco
     its workers have threads. Raises `UsageError` where the cluster is not there, or lost.
     Closing the generator ends the jobs that are running on this machine.
     """
+    from emulators.workers.cluster import ClusterPool
+
     with ClusterPool(cluster, _PURPOSE) if cluster else ThreadPool(count, end_all) as pool:
         for _, future in pool.completed(judge, jobs):
             yield future.result()

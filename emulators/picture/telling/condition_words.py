@@ -11,7 +11,7 @@ from typing import Any
 
 from emulators.Device import WorkerDevice
 from emulators.inspection.expressions import UnknownValue, is_true, value_of
-from emulators.runs.stepping.stepper import format_value
+from emulators.runs.stepping.value_text import format_value
 
 _LONGEST = 70
 _SIGNS = {ast.Lt: "<", ast.LtE: "≤", ast.Gt: ">", ast.GtE: "≥", ast.Eq: "=", ast.NotEq: "≠"}

@@ -31,7 +31,7 @@ from emulators.inspection.attributes import ENGINE, LIBRARY, author_of
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
 from emulators.picture.description import StateLine
-from emulators.runs.stepping.stepper import format_value
+from emulators.runs.stepping.value_text import format_value
 
 VALUE, LIST, TUPLE, SET, DICT = "value", "list", "tuple", "set", "dict"
 OBJECT, RECORD, MESSAGE, FUNCTION, HIDDEN = "object", "record", "message", "function", "hidden"

@@ -12,8 +12,9 @@ from emulators.picture.lookahead import Lookahead
 from emulators.picture.sentences import names_of, plain, with_devices
 from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.stepping.breakpoints import violated
-from emulators.runs.stepping.stepper import Stepper, without_output
+from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.verdict import is_stuck
+from emulators.stdlib.output_capture import without_output
 from emulators.window.model.walk import Walk
 
 _UNAVOIDABLE = "none found: it also happens if any one of the last messages comes later"

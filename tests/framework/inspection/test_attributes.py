@@ -23,7 +23,7 @@ from emulators.Medium import Medium
 from emulators.network.message_parts import parts_of, with_part
 from emulators.processes.codec import ClassRegistry, Codec, NotSerializable
 from emulators.runs.stepping.condition_expressions import attribute
-from emulators.runs.stepping.stepper import fields, format_value
+from emulators.runs.stepping.value_text import fields, format_value
 from emulators.trace.copies import deep_copy
 from emulators.trace.recording import canonical
 from emulators.trace.statistics import estimated_size

@@ -18,7 +18,7 @@ from emulators.runs.run import (
     prepared,
     save_recording,
 )
-from emulators.runs.stepping.stepper import format_value
+from emulators.runs.stepping.value_text import format_value
 from emulators.trace.recording import Recorded, encode_lines, line_of_event
 from tests.framework.making import Note
 from tests.framework.walking import accounts, picture, stepper

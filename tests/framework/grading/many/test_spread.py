@@ -7,7 +7,8 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.grading.batch.isolated_process import Job, judged
-from emulators.workers.cluster import ClusterPool, Purpose
+from emulators.workers.cluster import ClusterPool
+from emulators.workers.pool import Purpose
 from tests.framework.grading.many.attacking import entry
 
 
