@@ -32,7 +32,17 @@ from emulators.check.snapshots.device_copies import (
 )
 from emulators.kernel.this_thread import in_this_thread
 from emulators.simulation.watchdog import Watchdog
-from emulators.trace.events import CALL, CHANGE, KINDS, QUIET, Observer, RawEvent, named
+from emulators.trace.events import (
+    CALL,
+    CHANGE,
+    KINDS,
+    MESSAGE_KINDS,
+    QUIET,
+    Event,
+    Observer,
+    RawEvent,
+    named,
+)
 
 if TYPE_CHECKING:  # what a run without properties does not need is imported where it is used
     from emulators.check.run_watcher import RunWatcher
@@ -227,6 +237,7 @@ class SafeProperty(Observer):
     def _asking(self, kind: str, method: Listener) -> Listener:
         """Return a function that calls a method with a named event, the devices, and no run."""
         judge, copies = self.judge, self._copies_events
+        with_names = named if kind in MESSAGE_KINDS else partial(tuple.__new__, Event)
         if copies:
             from emulators.check.snapshots.value_snapshot import private_subject
 
@@ -236,7 +247,7 @@ class SafeProperty(Observer):
             if copies and event[3] is not None:
                 event = (*event[:3], private_subject(event[3], self._translate))
             before = judge.violation
-            ask(judge, method, self._devices(), named(event))
+            ask(judge, method, self._devices(), with_names(event))
             if kind == CHANGE and judge.violation is not before and judge.violation is not None:
                 judge.violation = replace(judge.violation, changed=event[2])
 

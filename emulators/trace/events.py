@@ -219,7 +219,8 @@ def named(event: RawEvent) -> Event:
     kind, time, device, subject = event
     if type(subject) is tuple and kind in MESSAGE_KINDS:
         return new_tuple(_MessageEvent, (kind, time, device, new_tuple(Envelope, subject)))
-    return new_tuple(Event, event)
+    is_named = kind in MESSAGE_KINDS and isinstance(subject, Envelope)
+    return new_tuple(_MessageEvent if is_named else Event, event)
 
 
 class Observer:
