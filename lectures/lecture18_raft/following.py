@@ -27,6 +27,10 @@ def _listener(judge: type, verb: str, message: type) -> Callable[..., None] | No
     return getattr(judge, f"{verb}_{kind}", None)
 
 
+def _listens(judge: type, verb: str) -> bool:
+    return any(_listener(judge, verb, message) for message in _KINDS)
+
+
 def _state_if_server(device: object) -> ServerState | None:
     return state_of(device) if isinstance(device, BaseServer) else None
 
@@ -47,6 +51,7 @@ class ServerProperty(Property):
         self.crashed: set[int] = set()
         self._received: dict[int, Event] = {}
         self._now = 0
+        self._reads_received = _listens(type(self), "got")
 
     @property
     def majority(self) -> int:
@@ -60,8 +65,7 @@ class ServerProperty(Property):
         """Return whether no method is there for any message that is sent."""
         if kind != "send" or type(self).on_send is not ServerProperty.on_send:
             return False
-        judge: type = type(self)
-        return not any(_listener(judge, "sent", message) for message in _KINDS)
+        return not _listens(type(self), "sent")
 
     def on_change(self, event: Event) -> None:
         """Note the new state of a server."""
@@ -83,7 +87,8 @@ class ServerProperty(Property):
     def on_receive(self, event: Event) -> None:
         """Pass a message that a server receives to the method for its kind."""
         self._received[event.device] = event
-        self._pass_on("got", event)
+        if self._reads_received:
+            self._pass_on("got", event)
 
     def _pass_on(self, verb: str, event: Event) -> None:
         judge: type = type(self)
