@@ -6,6 +6,7 @@ from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
     from emulators.api.namespaces import (
+        about,
         commands,
         consensus,
         election,
@@ -69,6 +70,7 @@ __all__ = [
     "Score",
     "StudentError",
     "UsageError",
+    "about",
     "attribute",
     "commands",
     "configured",

@@ -14,6 +14,7 @@ from emulators.check.guard import SafeProperty
 from emulators.check.mistakes import given_code, is_outside
 from emulators.check.property_interface import PropertyInterface
 from emulators.check.snapshots.device_copies import DeviceCopies, shown_devices
+from emulators.check.subjects import Subjects, as_subjects
 from emulators.check.violation import Violation
 from emulators.inspection.attributes import IMMUTABLE, variables_of
 from emulators.kernel.drifting_clock import DriftingClock
@@ -119,11 +120,17 @@ class Property(PropertyInterface):
         return self
 
     def violated(
-        self, reason: str, *events: RawEvent, hint: str = "", notes: Sequence[str] = ()
+        self,
+        reason: str,
+        *events: RawEvent,
+        hint: str = "",
+        notes: Sequence[str] = (),
+        about: Subjects = (),
     ) -> None:
         """Store a violation, unless there is one already.
 
         A picture shows the first line of the `reason`, and writes the `notes` beside the events.
+        The report follows the events, and what the violation is `about`, back to the program.
         """
         if not all(map(_is_event, events)):
             raise TypeError("violated takes a reason, and then only events")
@@ -138,6 +145,7 @@ class Property(PropertyInterface):
                 tuple(named(events[at]) for at in shown),
                 str(hint),
                 notes=tuple(str(notes[at]) for at in shown if at < len(notes)),
+                about=as_subjects(about),
             )
 
     def report_blocked(self, reason: str) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from emulators.check.subjects import Subject
 from emulators.trace.events import Event
 
 
@@ -15,6 +16,7 @@ class Violation:
     should have held. `hint` says what to look at, or nothing. `at_end`: something is missing, which
     only the end of the run shows. `notes` say in a few words what happens in each of the events,
     for a picture. `changed` is the device whose new attributes have completed it, if any.
+    `about` has the values, messages and calls that a report follows back, beside the events.
     """
 
     property: str
@@ -25,3 +27,4 @@ class Violation:
     at_end: bool = False
     notes: tuple[str, ...] = ()
     changed: int | None = None
+    about: tuple[Subject, ...] = ()

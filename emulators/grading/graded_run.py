@@ -21,6 +21,7 @@ from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.base.errors import Failure, Unresponsive
 from emulators.check.mistakes import mistakes_of
 from emulators.check.property import Property
+from emulators.check.subjects import Subjects, as_subjects
 from emulators.check.violation import Violation
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.Device import Device
@@ -274,12 +275,21 @@ class GradedRun:
         """Return the number that a device prints as its result, or None."""
         return result_in(self.results[device], device)
 
-    def wrong(self, reason: str, *events: Event, hint: str = "", at_end: bool = False) -> Violation:
-        """Return a violation with a reason, and the events that show it.
+    def wrong(
+        self,
+        reason: str,
+        *events: Event,
+        hint: str = "",
+        at_end: bool = False,
+        about: Subjects = (),
+    ) -> Violation:
+        """Return a violation with a reason, the events that show it, and what it is `about`.
 
         `at_end`: something is missing in the end, and a device that has failed may be the cause.
         """
-        return Violation("", "", reason, tuple(map(named, events)), hint, at_end)
+        return Violation(
+            "", "", reason, tuple(map(named, events)), hint, at_end, about=as_subjects(about)
+        )
 
     def exempt(self, device: int, reason: str) -> None:
         """Note for the report that a device is not judged, and why: ``it lies``."""
@@ -426,14 +436,7 @@ def _asked(judgement: Any, run: GradedRun) -> Violation | None:
         return None
     given = answer if isinstance(answer, Violation) else run.wrong(str(answer))
     sentence = " ".join((judgement.__doc__ or "").split())
-    return Violation(
-        given.property or name,
-        given.sentence or sentence,
-        given.reason,
-        given.events,
-        given.hint,
-        given.at_end,
-    )
+    return replace(given, property=given.property or name, sentence=given.sentence or sentence)
 
 
 def _first_doubt(errors: Sequence[Exception], run: GradedRun) -> Exception | None:

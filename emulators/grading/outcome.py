@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import SourceLocation, legible
+from emulators.why.answer import Why
 
 _MOST = 1_500
 """Characters of a text that are shown."""
@@ -43,8 +44,8 @@ class Outcome(Enum):
 class Evidence:
     """Evidence for a failed case: the shortest run that shows it.
 
-    `run` names it: type, devices, seed, and how many of how many runs failed. `lines` are the
-    events that lead to it, the guilty ones marked. `recording` was written for `replay`, the
+    `run` names it: type, devices, seed, and how many of how many runs failed. `why` leads from
+    it to the program, and `lines` is that as text. `recording` was written for `replay`, the
     command that runs it again; `window` is the command that opens it in the window. `played` has
     what the page of a run needs to play its last events. `exempt` names the devices that were not
     judged, with the reasons. A stored result has `options`: those of `replay` that name no file.
@@ -62,6 +63,7 @@ class Evidence:
     options: tuple[str, ...] = ()
     checks: tuple[str, ...] = field(default=(), compare=False)
     share: tuple[int, int] | None = field(default=None, compare=False)
+    why: Why | None = None
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "lines", tuple(map(shown_text, self.lines)))

@@ -1,0 +1,85 @@
+"""Subjects of a violation: the values, messages and calls that it is about.
+
+A property names them, and `emulators.why` follows them back to the lines of the program.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterable
+from typing import Any, NamedTuple
+
+VALUE, MESSAGE, IGNORED, CALL, MISSING, DEVICE = KINDS = (
+    *("value", "message", "ignored"),
+    *("call", "missing", "device"),
+)
+
+
+class Subject(NamedTuple):
+    """Something in a run of which one can ask why: made by the functions of this module.
+
+    `path` has names and keys; that of a message begins with its serial number.
+    """
+
+    kind: str
+    device: int | None
+    path: tuple[Hashable, ...] = ()
+
+
+Subjects = Subject | Iterable[Subject]
+"""One subject or several, the most telling first."""
+
+
+def value(device: int, attribute: str, *keys: Hashable) -> Subject:
+    """Return a value of a device as a subject: ``value(1, "routing_table", 5)``.
+
+    Each key is an index, the key of a dictionary, or the name of an attribute.
+    """
+    return Subject(VALUE, int(device), (attribute, *keys))
+
+
+def message(sent: Any, field: str = "") -> Subject:
+    """Return a message that should not have been sent, or not with that value of a field.
+
+    It is given as an event, an envelope or a serial number.
+    """
+    return Subject(MESSAGE, None, (_serial_of(sent), *filter(None, [field])))
+
+
+def ignored(sent: Any) -> Subject:
+    """Return a message that should have had an effect on its receiver, or another one."""
+    return Subject(IGNORED, None, (_serial_of(sent),))
+
+
+def call(device: int | None, function: str) -> Subject:
+    """Return the last call of a function of the program, and its result; None is any device."""
+    return Subject(CALL, None if device is None else int(device), (function,))
+
+
+def missing(device: int | None, name: str) -> Subject:
+    """Return a message that a device has not sent, or a method that it has not called.
+
+    `name` is that of the class or of the method; None is any device.
+    """
+    return Subject(MISSING, None if device is None else int(device), (name,))
+
+
+def device(index: int) -> Subject:
+    """Return a device that does not go on: where it waits, and what could have woken it."""
+    return Subject(DEVICE, int(index))
+
+
+def as_subjects(about: Subjects) -> tuple[Subject, ...]:
+    """Return one subject or several as a tuple. Raises `TypeError` for anything else."""
+    several = isinstance(about, Iterable) and not isinstance(about, (Subject, str))
+    subjects = tuple(about) if several else (about,)
+    found = tuple(subject for subject in subjects if isinstance(subject, Subject))
+    if len(found) < len(subjects):
+        raise TypeError('about takes subjects, such as about.value(1, "routing_table", 5)')
+    return found
+
+
+def _serial_of(sent: Any) -> int:
+    if isinstance(sent, int):
+        return sent
+    envelope = sent[3] if isinstance(sent[0], str) else sent
+    return int(envelope[1])

@@ -1,0 +1,1 @@
+"""Why: traces a replay of a run, and follows a failure or a value back to the program's lines."""

@@ -1,0 +1,109 @@
+"""Answer to the question why: the steps that matter, and the program's lines with their values."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from itertools import groupby
+from typing import Any
+
+import msgspec
+
+MOST_LINES, MOST_FUNCTIONS, MOST_STEPS = 12, 3, 6
+_WIDTH = 100
+
+
+class WhyStep(msgspec.Struct, frozen=True):
+    """A step that matters: what happens in `text`, and what comes of it in `effect`.
+
+    `step` is its number in the stepper, the window and the player. `message` is the serial number
+    of the message that it handles, to ask again with; 0 if there is none.
+    """
+
+    text: str
+    effect: str = ""
+    step: int = 0
+    device: int | None = None
+    message: int = 0
+    is_fault: bool = False
+
+
+class WhyLine(msgspec.Struct, frozen=True):
+    """A line of the program, and in `values` what happened there.
+
+    `device` has run it in the step with the number `step`. A line `is_marked` if it has written
+    the value in question, sent the message, or turned it away.
+    """
+
+    file: str
+    line: int
+    function: str
+    code: str
+    values: str = ""
+    is_marked: bool = False
+    device: int | None = None
+    step: int = 0
+
+
+class Why(msgspec.Struct, frozen=True):
+    """The chain from a subject back to the program. The lines of a function follow each other.
+
+    `sentence` answers a question; a failure has its own. `step` is the one that has made it so,
+    and `message` the serial number of the message to ask about next, or 0. `notes` are further
+    facts, such as where devices wait. `problem` says why the run could not be traced.
+    """
+
+    sentence: str = ""
+    steps: tuple[WhyStep, ...] = ()
+    lines: tuple[WhyLine, ...] = ()
+    notes: tuple[str, ...] = ()
+    step: int | None = None
+    message: int = 0
+    problem: str = ""
+
+    def as_dict(self) -> dict[str, Any]:
+        """Return the answer as plain values for JSON."""
+        plain: dict[str, Any] = msgspec.json.decode(msgspec.json.encode(self))
+        return plain
+
+    @classmethod
+    def from_dict(cls, plain: Mapping[str, Any]) -> Why:
+        """Return the answer that `as_dict` has given. Raises `msgspec.ValidationError`."""
+        return msgspec.convert(plain, cls)
+
+    def functions(self) -> list[tuple[str, list[WhyLine]]]:
+        """Return the lines by function, each group with its heading."""
+        groups = [[*lines] for _, lines in groupby(self.lines, lambda line: line.function)]
+        return [(_heading(lines), lines) for lines in groups]
+
+    def text(self) -> list[str]:
+        """Return the answer as lines for a terminal, with an empty one between its parts."""
+        blocks = [
+            [self.sentence] if self.sentence else [],
+            [*self._steps()],
+            *([heading, *_code(lines)] for heading, lines in self.functions()),
+            [*self.notes, *filter(None, [self.problem])],
+        ]
+        return [line for block in blocks if block for line in ("", *block)][1:]
+
+    def _steps(self) -> Iterator[str]:
+        for number, step in enumerate(self.steps, start=1):
+            yield f"{number}. {step.text}"
+            if step.effect:
+                yield f"     {step.effect}"
+
+
+def _heading(lines: list[WhyLine]) -> str:
+    first = lines[0]
+    return f"{first.file.rpartition('/')[2]}, in {first.function}"
+
+
+def _code(lines: list[WhyLine]) -> Iterator[str]:
+    """Return numbered lines; values stand beside a line if there is room, and else below it."""
+    indent = min(len(line.code) - len(line.code.lstrip()) for line in lines)
+    for line in lines:
+        text = f"{'>' if line.is_marked else ' '} {line.line:>4}  {line.code[indent:]}"
+        if line.values and len(text) + len(line.values) + 4 > _WIDTH:
+            yield text
+            yield f"{'':12}# {line.values}"
+        else:
+            yield f"{text}  # {line.values}" if line.values else text
