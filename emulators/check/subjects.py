@@ -70,8 +70,9 @@ def device(index: int) -> Subject:
 
 def as_subjects(about: Subjects) -> tuple[Subject, ...]:
     """Return one subject or several as a tuple. Raises `TypeError` for anything else."""
-    several = isinstance(about, Iterable) and not isinstance(about, (Subject, str))
-    subjects = tuple(about) if several else (about,)
+    given: Any = about
+    is_single = isinstance(given, (Subject, str)) or not isinstance(given, Iterable)
+    subjects = (given,) if is_single else tuple(given)
     found = tuple(subject for subject in subjects if isinstance(subject, Subject))
     if len(found) < len(subjects):
         raise TypeError('about takes subjects, such as about.value(1, "routing_table", 5)')

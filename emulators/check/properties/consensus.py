@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import devices, listed
 from emulators.check.property import Property, frozen
+from emulators.check.subjects import Subjects
 from emulators.inspection.readers import class_names
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
@@ -138,7 +139,12 @@ class Consensus(Property):
         return [*lies[-_MOST_LIES:], *decided, *ends]
 
     def violated(
-        self, reason: str, *events: RawEvent, hint: str = "", notes: Sequence[str] = ()
+        self,
+        reason: str,
+        *events: RawEvent,
+        hint: str = "",
+        notes: Sequence[str] = (),
+        about: Subjects = (),
     ) -> None:
         """Store a violation. If something was decided that is no value, that is its cause."""
         super().violated(reason, *events, hint=self._slip or hint, notes=notes or _notes(events))
