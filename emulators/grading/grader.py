@@ -251,6 +251,9 @@ def judged(case: Case, submission: Submission) -> Verdict:
     """Test one case, whatever the result of the cases that it depends on."""
     submission = submission.judged_by(case)
     verdict = _verdict(case, submission)
+    evidence = verdict.evidence
+    if evidence and evidence.trace and submission.evidence and submission.traces:
+        verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
     has_runs = verdict.outcome in (Outcome.PASSED, Outcome.FAILED)
     return replace(verdict, looked_at=str(submission.coverage)) if has_runs else verdict
 
@@ -296,9 +299,9 @@ def _verdict(case: Case, submission: Submission) -> Verdict:
 
 
 def _fits_hint(verdict: NotPassed) -> bool:
-    """Return whether the hint of a case is about what happened: an exception is another matter."""
+    """Return whether the hint of a case is about what happened: a run speaks for itself."""
     is_unjudged = verdict.outcome in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
-    return not is_unjudged and verdict.expected not in SENTENCES_OF_ANY_RUN
+    return not (is_unjudged or verdict.evidence or verdict.expected in SENTENCES_OF_ANY_RUN)
 
 
 def _is_sound(case: Case, submission: Submission) -> bool:

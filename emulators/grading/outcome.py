@@ -5,7 +5,8 @@ Much of the text is a student's own. It is made so that every report can show it
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
 from enum import Enum
 from pathlib import Path
 from typing import Any
@@ -50,7 +51,7 @@ class Evidence:
     what the page of a run needs to play its last events. `exempt` names the devices that were not
     judged, with the reasons. A stored result has `options`: those of `replay` that name no file.
     `checks` judge a replay of the recording. `share` is how many runs have failed, and of how
-    many, where that was counted.
+    many, where that was counted. `trace` returns the `why`; it is called once the verdict is fixed.
     """
 
     run: str
@@ -64,9 +65,14 @@ class Evidence:
     checks: tuple[str, ...] = field(default=(), compare=False)
     share: tuple[int, int] | None = field(default=None, compare=False)
     why: Why | None = None
+    trace: Callable[[], Why] | None = field(default=None, repr=False, compare=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "lines", tuple(map(shown_text, self.lines)))
+
+    def with_why(self, why: Why) -> Evidence:
+        """Return the evidence with what tracing its run has found."""
+        return replace(self, why=why, lines=tuple(why.text()), trace=None)
 
     @property
     def algorithm(self) -> str:

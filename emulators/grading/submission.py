@@ -82,6 +82,8 @@ class Submission:
     """The cases that the reference solution passes, where that cannot be tried when it matters."""
     until_failure: bool = False
     """Whether the first run that fails ends a case, because only its points matter."""
+    traces: bool = True
+    """Whether a failed run is traced with its verdict; else that is left to `Evidence.trace`."""
 
     @property
     def is_original(self) -> bool:
