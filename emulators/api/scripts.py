@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from emulators.kernel.scheduler import Scheduler
     from emulators.kernel.time_units import Limits, seconds
     from emulators.network.scenario import Network
+    from emulators.picture.asking.inquiry import ask_why
     from emulators.runs.config import RunConfig
     from emulators.runs.stepping.run_in_steps import in_steps
     from emulators.simulation.faults.adversary import Adversary
@@ -46,6 +47,7 @@ __all__ = [
     "SyncEmulator",
     "Trace",
     "UsageError",
+    "ask_why",
     "concurrent",
     "ensure",
     "explore",

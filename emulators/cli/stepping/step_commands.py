@@ -15,6 +15,7 @@ from pathlib import Path
 from emulators.base.errors import UsageError, safe_str
 from emulators.base.usage_error import closest_match
 from emulators.cli.stepping.step_teller import Teller
+from emulators.cli.stepping.step_why import Answers
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.kernel.time_units import seconds
 from emulators.picture.description import NOBODY
@@ -42,6 +43,7 @@ class Walk:
         self.stepper = stepper
         self.teller = Teller(config, stepper)
         self.left = False
+        self._answers = Answers(stepper, self.teller)
         self._show_all = show_all
 
     def close(self) -> None:
@@ -280,6 +282,12 @@ class Walk:
         with self._progress():
             self.teller.tell_state(device)
 
+    def why(self, question: str) -> None:
+        """Go to the step that has made something so, and print the lines that have done it."""
+        with self._progress():
+            lines = self._answers.answer(question)
+        print("\n".join(lines))
+
     def acting_device(self) -> int:
         """Return the device that sent or received the last message."""
         last = self.stepper.last
@@ -336,7 +344,8 @@ def _action(syntax: Syntax) -> Command:
 def _help(walk: Walk, text: str) -> None:
     print("An empty line makes one step. Commands:")
     for command in COMMANDS.values():
-        print(f"  {f'{command.word} {command.takes}':23}{command.does}")
+        does = command.does.replace("\n", "\n" + " " * 25)
+        print(f"  {f'{command.word} {command.takes}':23}{does}")
 
 
 COMMANDS = {
@@ -395,6 +404,14 @@ COMMANDS = {
             "state 2",
         ),
         Command(
+            "why",
+            "[QUESTION]",
+            "to the step that made it so: why 1 table[5], why message 7, why not 7 (it had\n"
+            "no effect), why 1 (it waits); alone: this step or failure, then its message",
+            lambda walk, text: walk.why(text),
+            "why 1 table[5]",
+        ),
+        Command(
             "save",
             "FILE",
             "write the run so far to a file, for --replay",
@@ -406,6 +423,7 @@ COMMANDS = {
 }
 _ALSO = {
     "?": "help",
+    "why?": "why",
     "q": "quit",
     "b": "back",
     "n": "next",
@@ -451,6 +469,7 @@ KEYS = (
     ("e", "swap sync and async"),
     ("b", "one step back (also: left, page up)"),
     ("p", "state of a device, and the line at which it stands"),
+    ("w", "why: the step and the lines behind a value, a message or a failure"),
     (":", "type a command; :help shows all"),
     ("?", "this list"),
 )

@@ -98,6 +98,7 @@ class ByKeys:
             "s": self._pick,
             "e": lambda: walk.act("swap"),
             "p": self._state,
+            "w": self._why,
             ":": self._command,
             "?": print_keys,
         }
@@ -179,6 +180,11 @@ class ByKeys:
         answer = self._ask("Only which device, or class of messages? (enter: all) ")
         if answer is not None:
             do(self._walk, f"only {answer}")
+
+    def _why(self) -> None:
+        answer = self._ask("Why what? (such as 1 table[5], or not; enter: this) ")
+        if answer is not None:
+            do(self._walk, f"why {answer}")
 
     def _command(self) -> None:
         answer = self._ask(":")

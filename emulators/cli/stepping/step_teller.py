@@ -13,6 +13,7 @@ from emulators.cli.stepping.step_text import (
     state_lines,
 )
 from emulators.inspection.source import lines_of
+from emulators.picture.asking.inquiry import Inquiry
 from emulators.picture.description import NOBODY, Failure, Step
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.step_filter import StepFilter
@@ -32,6 +33,7 @@ class Teller:
     def __init__(self, config: RunConfig, stepper: Stepper) -> None:
         self.filter = StepFilter()
         self._config, self._stepper, self._lookahead = config, stepper, Lookahead()
+        self.inquiry = Inquiry(config, stepper, self._lookahead)
 
     def close(self) -> None:
         """End the copy of the run."""

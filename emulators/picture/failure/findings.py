@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from emulators.base import errors
 from emulators.check.judgement import BAD, GOOD, HOLDS, NOT_OVER, Judgement, exempt_in_words, worst
+from emulators.check.violation import Violation
 from emulators.picture.description import EventRow, Failure, Light, Part, Step
 from emulators.picture.failure.failures import DEADLOCK, Failures, title_of
 from emulators.picture.sentences import names_of, sentence_of, shown
@@ -18,13 +19,15 @@ from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import Verdict, is_stuck, judgements_of, verdict_of
 
 _FINISHED = "Finished"
+_NO_FAILURE = "no_failure"
 _VIOLATED = ("violated: ", "also violated: ")
 
 
 class Findings(NamedTuple):
     """What is known of a run so far. `rules` say what each light stands for while it is open.
 
-    The `deed` is the event that completes the failure, if that is no message.
+    The `deed` is the event that completes the failure, if that is no message. `violation` is the
+    failure as `emulators.why` explains it.
     """
 
     lights: tuple[Light, ...] = ()
@@ -32,6 +35,7 @@ class Findings(NamedTuple):
     failure: Failure | None = None
     verdict: Verdict | None = None
     deed: EventRow | None = None
+    violation: Violation | None = None
 
 
 def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = None) -> Findings:
@@ -49,13 +53,13 @@ def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = No
     first = min(_ways(result, failures, judgements, steps, verdict), key=_earliest, default=None)
     if first is None or (first.step == failures.last and verdict is None):
         return Findings(lights, rules, None, verdict)
-    told, key = narrator.sightings.told, (first.step, first.reason)
+    told, key = narrator.sightings.told, (first.step, first.violation.reason)
     failure = told.get(key) or first.describe()
     if first.step < narrator.count:  # no later event belongs to that step
         told[key] = failure
     guilty = [narrator.rows[row] for row in failure.focus.guilty[-1:]] if failure.focus else []
     deeds = (row for row in guilty if row.step == failure.step and not row.message)
-    return Findings(lights, rules, failure, verdict, next(deeds, None))
+    return Findings(lights, rules, failure, verdict, next(deeds, None), first.violation)
 
 
 class _Way(NamedTuple):
@@ -63,7 +67,7 @@ class _Way(NamedTuple):
 
     step: int
     rank: int
-    reason: str
+    violation: Violation
     describe: Callable[[], Failure]
 
 
@@ -91,12 +95,15 @@ def _ways(
             is_of_error = any(event[0] == "fail" for event in judgement.violation.events)
             rank = _FOLLOWS if judgement.violation.at_end or is_of_error else _IN_THE_RUN
             tell = partial(failures.of_violation, title_of(judgement.name), judgement.violation)
-            ways.append(_Way(step, rank, judgement.detail, partial(tell, step)))
+            ways.append(_Way(step, rank, judgement.violation, partial(tell, step)))
     for error in [error for error in result.failures if not _is_deadlock(error)][:1]:
         step = failures.step_of_error(error)
-        ways.append(_Way(step, _ERROR, error.problem, partial(failures.of_error, error, step)))
+        raised = Violation(_NO_FAILURE, "", error.problem)
+        ways.append(_Way(step, _ERROR, raised, partial(failures.of_error, error, step)))
     if verdict and verdict.tone == BAD and is_deadlocked:
-        ways.append(_Way(failures.last, _STUCK, DEADLOCK, failures.of_deadlock))
+        ways.append(
+            _Way(failures.last, _STUCK, Violation(DEADLOCK, "", DEADLOCK), failures.of_deadlock)
+        )
     return ways
 
 
@@ -106,7 +113,7 @@ def _is_deadlock(error: errors.Failure) -> bool:
 
 def judged(step: Step, findings: Findings) -> Step:
     """Return a step with the lights and the failure of its moment; the end with its verdict."""
-    lights, rules, failure, verdict, deed = findings
+    lights, rules, failure, verdict, deed, _ = findings
     if failure is not None and failure.step <= step.number:
         step = replace(step, failure=failure, is_focused=step.is_end or failure.step == step.number)
     if deed and deed.step == step.number and not step.is_end and deed.device != step.actor:

@@ -1,0 +1,52 @@
+"""The command why of the stepping terminal: asks, goes to the step of the answer, and prints it."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from emulators.base.errors import UsageError
+from emulators.cli.stepping.step_teller import Teller, failure_in_words
+from emulators.cli.stepping.step_text import headline
+from emulators.picture.asking.inquiry import next_subject
+from emulators.runs.stepping.stepper import Stepper
+from emulators.stdlib.output_capture import without_output
+from emulators.why.answer import Why
+
+
+class Answers:
+    """Answers typed questions. Without a text, why follows the last answer while the run stands
+    where that has left it.
+    """
+
+    def __init__(self, stepper: Stepper, teller: Teller) -> None:
+        self._stepper, self._teller = stepper, teller
+        self._last, self._place = Why(), tuple[object, ...]()
+
+    @property
+    def _here(self) -> tuple[object, ...]:
+        branch = self._stepper.branch
+        return branch, len(branch.actions), self._stepper.position
+
+    def answer(self, text: str) -> list[str]:
+        """Move to the step that answers a question; return the lines to print."""
+        stepper, teller, before = self._stepper, self._teller, self._stepper.position
+        if text.strip(" ?") or self._place != self._here:
+            subject = teller.inquiry.of_text(text)
+        elif (subject := next_subject(self._last)) is None:
+            raise UsageError("no message has led to this; ask for a value, as in: why 1 table[5]")
+        why, step = teller.inquiry.answer(subject), teller.step()
+        lines = [failure_in_words(step.failure)] if subject is None and step.failure else []
+        if subject is not None and why.step is not None and why.step != before:
+            with without_output():
+                stepper.go_to(why.step)
+            lines = [headline(teller.step())]
+        self._last, self._place = why, () if why.problem else self._here
+        ways = [f"why again follows message {why.message} to its sender"] * bool(why.message)
+        ways += [f"goto {before} returns"] * (stepper.position != before)
+        return [*lines, *_indented(why), *[f"({'; '.join(ways)})"] * bool(ways)]
+
+
+def _indented(why: Why) -> list[str]:
+    """Return an answer as lines, with the number that goto takes behind each step."""
+    steps = tuple(replace(step, text=f"{step.text} (step {step.step})") for step in why.steps)
+    return [f"  {line}".rstrip() for line in replace(why, steps=steps).text()]

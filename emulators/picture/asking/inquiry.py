@@ -1,0 +1,90 @@
+"""Inquiry: asks why of the branch and the position at which a stepper stands."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from dataclasses import replace
+from functools import partial
+
+from emulators.base.usage_error import UsageError
+from emulators.check import subjects
+from emulators.check.subjects import Subject
+from emulators.picture.asking.questions import device_in, subject_of_message, subject_of_text
+from emulators.picture.description import Step
+from emulators.picture.lookahead import Lookahead
+from emulators.runs.config import RunConfig
+from emulators.runs.stepping.stepper import Stepper
+from emulators.stdlib.output_capture import without_output
+from emulators.why import questions
+from emulators.why.answer import Why
+
+
+class Inquiry:
+    """Asks why of a stepper, whose steps a `lookahead` describes. It never moves the stepper."""
+
+    def __init__(self, config: RunConfig, stepper: Stepper, lookahead: Lookahead) -> None:
+        self._config, self._stepper, self._lookahead = config, stepper, lookahead
+        self._step_at = partial(lookahead.step, config, stepper)
+
+    @property
+    def _step(self) -> Step:
+        return self._step_at(self._stepper.position)
+
+    def of_text(self, text: str) -> Subject | None:
+        """Return the subject of a typed question. Raises `UsageError` if there is no such thing.
+
+        Without a text it is the message of the present step, or None for a failure that shows here.
+        """
+        if text.strip(" ?"):
+            if (device := device_in(text)) is not None:
+                self._lookahead.select(self._config, device)
+            return subject_of_text(text, self._step, self._lookahead.rows)
+        step = self._step
+        if step.is_focused:
+            return None
+        if step.event < 0:
+            raise UsageError("this step has no message; ask for a value, as in: why 1 table[5]")
+        return self.of_message(self._lookahead.rows[step.event].message)
+
+    def of_message(self, serial: int) -> Subject:
+        """Return what one asks of a message: why it was sent, or why it has changed nothing."""
+        count = self._step.rows
+        return subject_of_message(serial, self._lookahead.rows[:count], self._step_at)
+
+    def answer(self, subject: Subject | None) -> Why:
+        """Return why a subject is as it is at this step; for None, why the run has failed."""
+        stepper, branch = self._stepper, self._stepper.branch
+        finding = None if stepper.emulator.is_altered else self._config.finding
+        config = replace(
+            self._config,
+            seed=branch.seed,
+            actions=tuple(branch.actions),
+            steps=None,
+            finding=finding,
+        )
+        if subject is not None:
+            return questions.ask(config, subject, stepper.position, program=branch.program)
+        violation = self._lookahead.findings.violation if self._step.failure else None
+        if violation is None:
+            return Why(problem="The run has not failed up to this step.")
+        return questions.explain(config, violation, program=branch.program)
+
+
+def next_subject(why: Why) -> Subject | None:
+    """Return what one asks next to follow an answer: why its message was sent."""
+    return subjects.message(why.message) if why.message else None
+
+
+def ask_why(config: RunConfig, stepper: Stepper, question: str = "") -> Why:
+    """Ask a stepper why, as in the terminal, and move it to the step that has made it so.
+
+    `question` is such as ``1 routing_table[5]``, ``message 7`` or ``not 7``. Raises `UsageError`.
+    """
+    with closing(Lookahead()) as lookahead:
+        inquiry = Inquiry(config, stepper, lookahead)
+        subject = inquiry.of_text(question)
+        why = inquiry.answer(subject)
+    if subject is not None and why.step is not None:
+        with without_output():
+            stepper.go_to(why.step)
+    return why
