@@ -44,7 +44,8 @@ class Shape(Struct, frozen=True, gc=False):
     `anchor` (start, middle or end) and the y of its middle.
     `ink` is the color of a text or an outline, and `fill` that of the inside: a color of the theme
     such as ``muted`` or ``on_color``, ``device 3``, ``#rrggbb``, or none.
-    `dash` is ``dashed``, ``dotted`` or none.
+    `dash` is ``dashed``, ``dotted`` or none. A box with a `text` is not seen: it is the area in
+    which a click means the mark of that name.
     """
 
     kind: str

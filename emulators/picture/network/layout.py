@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -119,6 +119,20 @@ class NetworkPicture:
         around = Box.around(point, 0.3, 0.3)
         return [piece for piece in self.pieces[::-1] if piece.box and piece.box.overlaps(around)]
 
+    def mark_areas(self) -> Iterator[tuple[Box, int, str]]:
+        """Return where marks are shown, the foremost first, each with its device and name."""
+        for piece in reversed(self.pieces):
+            for shape in piece.shapes if piece.owner >= 0 else ():
+                if shape.kind == "box" and shape.text:
+                    x, y, width, height, _ = shape.at
+                    area = Box(piece.at.x + x, piece.at.y + y, width, height)
+                    yield area, piece.owner, shape.text
+
+    def mark_at(self, point: Point) -> tuple[int, str] | None:
+        """Return the device and the name of the mark at a point, or None."""
+        spot = Box(*point, 0, 0)
+        return next((found[1:] for found in self.mark_areas() if spot.is_inside(found[0])), None)
+
     def channel_at(self, point: Point) -> tuple[int, int] | None:
         """Return the closest channel near a point."""
         links = ((link.source, link.destination) for link in self._channels)
@@ -220,10 +234,11 @@ class NetworkPicture:
 
     def _strips(self, table: Table) -> None:
         (wide, high), away = table.size, self._radius + 0.5
-        for (x, y), strip in zip(self.centers, table.strips, strict=True):
+        for index, ((x, y), strip) in enumerate(zip(self.centers, table.strips, strict=True)):
             left, top = (x - wide / 2, y + away) if table.is_row else (x + away + 0.1, y - high / 2)
             self._sheet.front += [
-                Piece(spot.tile.shapes, Point(left + spot.x, top + spot.y)) for spot in strip
+                Piece(spot.tile.shapes, Point(left + spot.x, top + spot.y), owner=index)
+                for spot in strip
             ]
             self._sheet.taken.append(Box(left, top, wide, high))
         self._enlarge({index: table.rests[index] for index in self._front if table.rests[index]})
@@ -239,7 +254,7 @@ class NetworkPicture:
                 ways = cards[index].front if index in front else cards[index].back
                 at_home = ways if index not in front and len(cards) > FEW else ways[:WHOLE]
                 at_home = (*cards[index].front[:2], *at_home) if is_large else at_home
-                self._card(self.centers[index], ways, at_home, sides[index], lines)
+                self._card(index, ways, at_home, sides[index], lines)
         if not stage.room:
             self._enlarge({index: cards[index].front or ((),) for index in self._front})
         if self._ring:
@@ -252,13 +267,14 @@ class NetworkPicture:
 
     def _card(
         self,
-        center: Point,
+        index: int,
         ways: Sequence[Rows],
         at_home: Sequence[Rows],
         sides: Sequence[Side],
         lines: Sequence[Line],
     ) -> None:
         """Put a card where it covers no line; or else on its own side, on any side, or folded."""
+        center = self.centers[index]
         tries = itertools.chain(
             itertools.product(at_home[:WHOLE], sides[:1], [lines]),
             ((rows, side, lines) for side in sides[1:] for rows in ways[:WHOLE]),
@@ -272,7 +288,8 @@ class NetworkPicture:
             box = beside(center, self._radius, side, size, self._sheet.frame)
             if self._sheet.is_free(box, avoided):
                 share = (center.x - box.x) / (box.width or 1)
-                self._sheet.write(rows, box, 0 if share < 0.4 else 1 if share > 0.6 else 0.5)
+                align = 0 if share < 0.4 else 1 if share > 0.6 else 0.5
+                self._sheet.write(rows, box, align, index)
                 return
 
     def _enlarge(self, devices: Mapping[int, Sequence[Rows]]) -> None:
@@ -295,7 +312,7 @@ class NetworkPicture:
                 Piece(self._disc(index), Point(left + 0.2 + size / 2, top + size / 2))
             )
             for row, x, y in fit[0]:
-                sheet.put(row, left + indent + x, top + drop + y)
+                sheet.put(row, left + indent + x, top + drop + y, index)
             sheet.taken.append(Box(left, top, width, high))
             top, height = top + high + 0.4, height - high - 0.4
 

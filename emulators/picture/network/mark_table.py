@@ -21,6 +21,7 @@ from emulators.picture.network.mark_tiles import (
     Company,
     length_of,
     parts_of,
+    with_area,
 )
 from emulators.picture.tiles import (
     LINE,
@@ -111,7 +112,9 @@ def _without(face: Face, keys: Sequence[_Key]) -> Face:
 
 @lru_cache(maxsize=4096)
 def _part(mark: Mark | None, width: float, company: Company, lines: int = 2) -> Tile:
-    return below(flowed(parts_of(mark, width, company, lines), width), 0.5) if mark else Tile()
+    if mark is None:
+        return Tile()
+    return with_area(below(flowed(parts_of(mark, width, company, lines), width), 0.5), mark)
 
 
 @lru_cache(maxsize=4096)
@@ -331,4 +334,5 @@ def _cells(
         left = lefts[last - span.start] + 0.2
         tiles += [(left, was)] if left + was.width <= room else []
     shapes = (shifted(tile.shapes, x, (height - tile.height) / 2) for x, tile in tiles)
-    return Tile(0, height, sum(shapes, ()))
+    width = max((round(x + tile.width, 2) for x, tile in tiles), default=0)
+    return with_area(Tile(width, height, sum(shapes, ())), mark)

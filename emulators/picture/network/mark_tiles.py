@@ -48,6 +48,16 @@ class Company(NamedTuple):
 @lru_cache(maxsize=4096)
 def rows_of(mark: Mark, width: float, company: Company) -> Rows:
     """Return a mark with its name."""
+    return tuple(with_area(row, mark) for row in _rows(mark, width, company))
+
+
+def with_area(tile: Tile, mark: Mark) -> Tile:
+    """Return a tile on which a click means a mark."""
+    area = Shape("box", (0, 0, tile.width, tile.height, 0), text=mark.name)
+    return Tile(tile.width, tile.height, (*tile.shapes, area))
+
+
+def _rows(mark: Mark, width: float, company: Company) -> Rows:
     if mark.kind == "role":
         return parts_of(mark, width, company)
     name = wrapped("holds" if mark.kind == "holds" else mark.name, width, "muted", most=2)

@@ -24,7 +24,7 @@ def crosses(line: Line, box: Box) -> bool:
 
 class Piece(NamedTuple):
     """Shapes that are drawn `at` a point. In its `box` a click means a `device`, or the message
-    of a `row`. One that moves has its `start`.
+    of a `row`. One that moves has its `start`. The marks in it are those of its `owner`.
     """
 
     shapes: Sequence[Shape]
@@ -33,6 +33,7 @@ class Piece(NamedTuple):
     device: int = -1
     row: int = -1
     start: Point | None = None
+    owner: int = -1
 
 
 class Sheet:
@@ -52,18 +53,18 @@ class Sheet:
         around = box.grown(0.15)
         return not any(crosses(line, around) for line in lines)
 
-    def put(self, tile: Tile, x: float, y: float) -> None:
+    def put(self, tile: Tile, x: float, y: float, owner: int = -1) -> None:
         """Put a tile at a point."""
-        self.front.append(Piece(tile.shapes, Point(x, y)))
+        self.front.append(Piece(tile.shapes, Point(x, y), owner=owner))
         self.taken.append(Box(x, y, tile.width, tile.height))
 
-    def write(self, rows: Rows, box: Box, align: float = 0.0) -> None:
+    def write(self, rows: Rows, box: Box, align: float = 0.0, owner: int = -1) -> None:
         """Put rows into a box, on a ground that lines hardly show through."""
         y = box.y
         for row in rows:
             ground = Shape("box", (0, 0, row.width, row.height, 0.3), fill="surface", opacity=0.85)
             at = Point(box.x + align * (box.width - row.width), y)
-            self.front.append(Piece((ground, *row.shapes), at))
+            self.front.append(Piece((ground, *row.shapes), at, owner=owner))
             y += row.height + LEADING
         self.written.append(box)
         self.taken.append(Box(box.x - 0.5, box.y - 0.2, box.width + 1, box.height + 0.4))

@@ -242,3 +242,18 @@ def test_a_log_tells_what_has_been_overwritten_and_what_has_become_final():
     before, now = (marks_of({"cells": {"log": log}}) for log in ((["A", "B"], 0), (["A", "C"], 1)))
     (mark,) = compared(before, now)
     assert (mark.replaced, mark.newly_final, mark.new) == ("B", 1, (1,))
+
+
+@pytest.mark.parametrize("arrangement", ["circle", "row", "column"])
+def test_a_point_on_a_mark_tells_its_device_and_its_name(arrangement):
+    looks = [
+        {"role": f"r{at}", "values": {"term": f"t{at}"}, "cells": {"log": [f"c{at}"]}}
+        for at in range(3)
+    ]
+    picture = picture_of(step_of(looks, arrangement))
+    for at, (letter, name) in itertools.product(
+        range(3), {"r": "role", "t": "term", "c": "log"}.items()
+    ):
+        (text,) = shapes(picture, kind="text", text=f"{letter}{at}")
+        assert picture.mark_at(box_of(text).center) == (at, name)
+    assert picture.mark_at(picture.centers[0]) is None
