@@ -11,6 +11,7 @@ from emulators.api.lectures import (
     Event,
     Missing,
     Property,
+    about,
     attribute,
     frozen,
     index_of,
@@ -85,7 +86,8 @@ class EveryoneKnowsAll(Property):
             f"device {index} {lack if missing else few}",
             hint="where did its own secret go? What it hears has to be added to that"
             if index in missing
-            else f"did anybody tell device {index}, and did it listen and keep what it heard?",
+            else "",
+            about=[about.value(index, "secrets", *missing[:1]), about.device(index)],
         )
 
     def not_judged(self) -> str:
@@ -137,6 +139,7 @@ class NothingInvented(Property):
                 "and has not heard of it",
                 event,
                 hint="a message carries what its sender knows at that moment, and no more",
+                about=about.message(event, "secrets"),
             )
 
     def looked_at(self) -> str:

@@ -12,6 +12,7 @@ from emulators.api.lectures import (
     Event,
     Missing,
     Property,
+    about,
     frozen,
     index_of,
     peek,
@@ -151,7 +152,8 @@ class ShortestRoutes(Property):
     ) -> None:
         super().__init__()
         self._network, self._patient = network, patient
-        self._told: dict[tuple[int, int], Any] = {}
+        self._told: dict[tuple[int, int], Envelope] = {}
+        self._offers: dict[tuple[int, int], Any] = {}
         self._heard: dict[tuple[int, int], Any] = {}
         self._crashed: set[int] = set()
         self._routes, self._is_early = 0, False
@@ -184,11 +186,11 @@ class ShortestRoutes(Property):
         read = table_reader(run.devices, network)
         tables = {index: read(rows) for index, rows in tables.items()}
         told = {link: envelope.field("table") for link, envelope in self._told.items()}
-        self._told = {link: read(rows) for link, rows in told.items() if isinstance(rows, dict)}
-        for reason, hint in self._flaws(network, tables):
+        self._offers = {link: read(rows) for link, rows in told.items() if isinstance(rows, dict)}
+        for reason, hint, subjects in self._flaws(network, tables):
             self._is_early = self._patient and any(map(self._is_news, under_way(run)))
             if not self._is_early:
-                self.violated(reason, hint=hint)
+                self.violated(reason, hint=hint, about=subjects)
             return
 
     def not_judged(self) -> str:
@@ -211,8 +213,10 @@ class ShortestRoutes(Property):
             self._heard.get((envelope.sender, envelope.destination))
         )
 
-    def _flaws(self, network: Network, tables: dict[int, Any]) -> Iterator[tuple[str, str]]:
-        """Return what is wrong with the tables, each with a hint."""
+    def _flaws(
+        self, network: Network, tables: dict[int, Any]
+    ) -> Iterator[tuple[str, str, list[about.Subject]]]:
+        """Return what is wrong with the tables, each with a hint and its subjects."""
         reach = cache(partial(distances, network))
         for start, rows in tables.items():
             if start in self._crashed:
@@ -220,11 +224,11 @@ class ShortestRoutes(Property):
             self._routes += len(reach(start)) - 1
             for to, far in reach(start).items():
                 if far and (wrong := _flaw(reach, start, to, rows.get(to))):
-                    yield wrong, self._hint(network[start], tables, start, to, far)
+                    yield wrong, *self._cause(network, tables, start, to)
             for to, row in rows.items():
                 if to not in reach(start) and not self._is_infinite(row):
                     route = f"device {start} has a route to device {to}, {row!r}"
-                    yield f"{route}, and no way leads there", _LOST
+                    yield f"{route}, and no way leads there", _LOST, [_row(start, to)]
 
     def _is_infinite(self, row: Any) -> bool:
         """Return whether a row of a routing table says that there is no route."""
@@ -232,23 +236,33 @@ class ShortestRoutes(Property):
         longest = min(self.number_of_devices, _INFINITY)
         return distance is None or (isinstance(distance, (int, float)) and distance >= longest)
 
-    def _hint(
-        self, hops: Collection[int], tables: dict[int, Any], start: int, to: int, far: int
-    ) -> str:
-        """Return which neighbor knows the way, and whether it has told; else an empty text."""
+    def _cause(
+        self, network: Network, tables: dict[int, Any], start: int, to: int
+    ) -> tuple[str, list[about.Subject]]:
+        """Return a hint and the subjects of a wrong row: who knows the way, and has it told?"""
+        row, far = _row(start, to), distances(network, start)[to]
         found = _distance(tables[start].get(to))
         if isinstance(found, (int, float)) and found <= far:  # it has missed no offer
-            return _SHORT if found < far else "the next hop is the neighbor that made the offer"
-        for hop in hops:
-            told = self._told.get((hop, start)) or {}
-            if hop == to or _distance(told.get(to)) == far - 1:
-                return _BETTER
+            return _SHORT if found < far else _NEXT_HOP, [row]
+        for hop in network[start]:
+            offers, told = self._offers.get((hop, start), {}), self._told.get((hop, start))
+            if hop == to or _distance(offers.get(to)) == far - 1:
+                return _BETTER, [row, *map(about.ignored, filter(None, [told]))]
             if _distance(tables.get(hop, {}).get(to)) == far - 1:
                 changed = "the way is in its table, which has changed since it was sent"
-                return f"look at device {hop}: {changed if self._told else 'does it tell the way?'}"
-        return ""
+                hint = f"look at device {hop}: {changed if told else 'does it tell the way?'}"
+                return hint, [about.missing(hop, "RipMessage"), _row(hop, to), row]
+        for hop in network[start]:  # the row of a device on the way is wrong, too
+            if hop in tables and distances(network, hop).get(to) == far - 1:
+                return "", self._cause(network, tables, hop, to)[1]
+        return "", [row]
 
 
+def _row(device: int, to: Hashable) -> about.Subject:
+    return about.value(device, "routing_table", to)
+
+
+_NEXT_HOP = "the next hop is the neighbor that made the offer"
 _LOST = "a route that is lost has to go, or to get a distance that means infinity"
 _SHORT = "a route is one link longer than what its next hop offers"
 _BETTER = "an offer is better when its distance and one link more are less than the row has"
@@ -307,6 +321,7 @@ class AllRoutes(Property):
                     f"before it knew device {min(unknown)}",
                     event,
                     hint="`run` has to go on while tables may still change",
+                    about=[about.device(index), _row(index, min(unknown))],
                 )
 
 
@@ -404,7 +419,7 @@ class Delivery(Property):
         self.violated(
             f"a message for device {self._last(envelope)} came as far as device {device}",
             event,
-            hint=f"what did device {device} do with it?" if kind == "receive" else "",
+            about=about.ignored(event) if kind == "receive" else about.message(event),
         )
 
     def not_judged(self) -> str:
@@ -495,7 +510,7 @@ class NoLoops(Property):
                 self._events[passed],
                 event,
                 notes=["first time", "third time"],
-                hint="who is the next hop of whom? Replace a route only by a newer or shorter one",
+                about=about.message(event, "destination"),
             )
         self._events.setdefault(passed, event)
 
@@ -529,10 +544,11 @@ class NoLoops(Property):
             if hop in way:
                 members = way[way.index(hop) :]
                 circle = " - ".join(map(str, [*members, hop]))
+                name = "routing_table" if self._paths is next_hops else "forward_path"
                 self.violated(
                     f"the next hops of {words.devices(members)} towards device {last} "
                     f"lead in a circle: {circle}",
-                    hint="replace a route only by a newer one, or a shorter one of the same age",
+                    about=[about.value(device, name, last) for device in members],
                 )
                 return
             way.append(hop)
@@ -575,6 +591,7 @@ class NeighborsOnly(Property):
                     f"device {sender} sends to device {to}, which is not its neighbor",
                     event,
                     hint=f"the neighbors of device {sender} are {sorted(network.get(sender, ()))}",
+                    about=about.message(event, "destination"),
                 )
                 return
 

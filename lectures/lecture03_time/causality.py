@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from emulators.api.lectures import Event, Property, happened_before, required
+from emulators.api.lectures import Event, Property, about, happened_before, required
 from lectures.lecture03_time.chat import Name, written
 
 _RETURN = "does each of the two methods return the stamp?"
@@ -79,7 +79,13 @@ class _OfStamps(Property):
         leading = (cause for cause in self.causes[last] if first in self.past[cause])
         return [*self.chain(first, min(leading, key=lambda cause: len(self.past[cause]))), last]
 
-    def blame(self, reason: str, first: Name, second: Name, hint: str) -> None:
+    def stamping(self, name: Name) -> about.Subject:
+        """Return the call that has made the stamp of an event."""
+        return about.call(name[0], f"stamp_{self._events[name].kind}")
+
+    def blame(
+        self, reason: str, first: Name, second: Name, hint: str, *subjects: about.Subject
+    ) -> None:
         """Report two events, with the chain between them, or that there is none."""
         chain = self.chain(first, second) or self.chain(second, first)
         names = chain or [name for name in self._events if name in (first, second)]
@@ -89,7 +95,7 @@ class _OfStamps(Property):
         elif first != second:
             reason += f"\n  no chain leads from {' to '.join(told)}, or back"
         events = [self._events[name] for name in names]
-        self.violated(reason, *events, hint=hint, notes=[*map(self._note, names)])
+        self.violated(reason, *events, hint=hint, notes=[*map(self._note, names)], about=subjects)
 
     def _note(self, name: Name) -> str:
         return f"stamp {written(self.stamps[name])}" if name in self.stamps else "no stamp yet"
@@ -103,12 +109,12 @@ class _OfStamps(Property):
             hint = "does the clock move on at each event, and keep what it has returned last?"
         stamp, other = written(self.stamps[effect]), written(self.stamps[cause])
         reason = f"device {effect[0]} stamps {what} with {stamp}, although a cause has {other}"
-        self.blame(reason, cause, effect, hint)
+        self.blame(reason, cause, effect, hint, self.stamping(effect), self.stamping(cause))
 
     def blame_form(self, name: Name, wanted: str) -> None:
         """Report a stamp that is none."""
         reason = f"device {name[0]} makes the stamp {written(self.stamps[name])}: not {wanted}"
-        self.blame(reason, name, name, _RETURN)
+        self.blame(reason, name, name, _RETURN * (self.stamps[name] is None), self.stamping(name))
 
 
 class ClockCondition(_OfStamps):
@@ -168,6 +174,8 @@ class StrongClockCondition(_OfStamps):
             larger,
             f"device {larger[0]} has not heard of {_called(smaller)}: why is its entry for "
             f"device {smaller[0]} not smaller? Who may add to an entry, and when?",
+            self.stamping(larger),
+            self.stamping(smaller),
         )
 
 
@@ -190,21 +198,21 @@ class Comparison(_OfStamps):
         pairs = [pair for pair in earlier if all(name in self.stamps for name in pair)]
         for first, second in sorted(pairs, key=lambda pair: pair[0] == pair[1]):
             if earlier[first, second] != (first in self.past[second]):
-                return self._blame_answer(first, second, earlier[first, second])
+                return self._blame_answer(event.device, first, second, earlier[first, second])
         return None
 
-    def _blame_answer(self, first: Name, second: Name, answer: bool) -> None:
+    def _blame_answer(self, device: int, first: Name, second: Name, answer: bool) -> None:
         if not answer:
-            truth, hint = "the first event is a cause", "may some entries be equal?"
+            truth, hint = "the first event is a cause", ""
         elif first == second:
             truth, hint = "this is one event", "does an event happen before itself?"
         elif second in self.past[first]:
             truth, hint = "the second event is a cause", "which of the two has to be smaller?"
         else:
-            truth = "the events are concurrent"
-            hint = "does every entry count? < on lists stops at the first difference"
+            truth, hint = "the events are concurrent", "every entry counts"
         call = f"happened_before({written(self.stamps[first])}, {written(self.stamps[second])})"
-        self.blame(f"{call} is {answer}, although {truth}", first, second, hint)
+        answering = about.call(device, "happened_before")
+        self.blame(f"{call} is {answer}, although {truth}", first, second, hint, answering)
 
     def looked_at(self) -> str:
         """Return how many pairs were compared."""

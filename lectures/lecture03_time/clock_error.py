@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterator
 from typing import NamedTuple
 
-from emulators.api.lectures import ROUND, CannotTell, Event, Property, frozen, seconds
+from emulators.api.lectures import ROUND, CannotTell, Event, Property, about, frozen, seconds
 from lectures.lecture03_time import DRIFT
 
 FIRST_READING = 4.5
@@ -165,7 +165,8 @@ class BoundedError(Property):
             lines.append(f"the exchange below: {', '.join(notes[1:])}")
         notes.append(f"{error:+.3f} s wrong")
         events = exchange[:4] if exchange else ()
-        self.violated("\n  ".join(lines), *events, reading, hint=hint, notes=notes)
+        subjects = [about.value(reading.device, "correction"), *map(about.ignored, events[-1:])]
+        self.violated("\n  ".join(lines), *events, reading, hint=hint, notes=notes, about=subjects)
 
     def _failures(self, reading: Event) -> int:
         """Return how many requests of a client had no answer in time."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Event, Property, ticks
+from emulators.api.lectures import Event, Property, about, ticks
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -47,7 +47,7 @@ class CarriesOn(Property):
                 self.violated(
                     f"device {device} does not enter any more, for more than {REPAIR} s",
                     *sorted(last, key=lambda event: event.time),
-                    hint="where is the token, and who should have noticed that it is lost?",
+                    about=about.device(device),
                 )
 
     def looked_at(self) -> str:

@@ -14,7 +14,7 @@ from dataclasses import replace
 from io import StringIO
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Event, Property, consensus, frozen, index_of
+from emulators.api.lectures import Event, Property, about, consensus, frozen, index_of
 from lectures.lecture06_consensus import properties
 
 if TYPE_CHECKING:
@@ -99,6 +99,11 @@ class Observed(consensus.Consensus):
         if self.violation and not self._has_told and not self.decisions and not run.standing:
             hint = "call self._application.consensus_reached(value), or print it in print_result"
             self.violation = replace(self.violation, hint=hint)
+
+    def deciding(self, *deciders: int) -> list[about.Subject]:
+        """Return the calls by which some devices have told their decisions, or printed them."""
+        printing = [about.call(device, "print_result") for device in deciders]
+        return super().deciding(*deciders) or printing
 
     def _leave_out_liars(self) -> None:
         said = self._said.items()

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from typing import Any
 
-from emulators.api.lectures import Event, Property, frozen
+from emulators.api.lectures import Event, Property, about, frozen
 
 Attempt = tuple[int, Hashable]
 """A proposer and its number."""
@@ -73,7 +73,8 @@ class ProposerRules(Property):
                 f"under which it has proposed {self.proposed[attempt]}",
                 *self._events[attempt],
                 event,
-                hint="promises that come after the majority change nothing: ask once",
+                hint="under one number a proposer asks once",
+                about=about.message(event),
                 notes=[f"proposes {self.proposed[attempt]}", f"proposes {value}"],
             )
 
@@ -86,17 +87,18 @@ class ProposerRules(Property):
                 f"after promises of {len(promises)} of {self.number_of_devices} acceptors",
                 *promises,
                 event,
-                hint="count each acceptor once, and only its promise for the present number",
+                about=about.message(event),
                 notes=[*[""] * len(promises), "has no majority"],
             )
         allowed = [_newest(promises[:count]) for count in range(majority, len(promises) + 1)]
         if allowed and allowed[-1] and all(told and told[1] != value for told in allowed):
+            newest = max(filter(_told, promises), key=lambda one: one.envelope.required("prev_uid"))
             self.violated(
                 f"device {event.device} proposes {value} under number {_uid(event)}, "
                 f"though it was told of {allowed[-1][1]}, accepted under {allowed[-1][0]}",
                 *promises,
                 event,
-                hint="after a majority of promises: whose value has to be proposed?",
+                about=[about.message(event, "value"), about.ignored(newest)],
                 notes=[*map(_news, promises), f"proposes {value}"],
             )
 
@@ -131,6 +133,7 @@ class AcceptorRules(Property):
                 before,
                 event,
                 hint="who promises or accepts a number ignores all below it from then on",
+                about=[about.message(event), about.message(before)],
                 notes=[f"has {deed} {_uid(before)}", f"accepts {uid}"],
             )
         if accepts:
@@ -142,5 +145,9 @@ class AcceptorRules(Property):
                 self._accepted[device],
                 event,
                 hint="keep the number and the value that were accepted, and tell both",
+                about=[
+                    *(about.message(event, field) for field in ("prev_uid", "prev_value")),
+                    about.message(self._accepted[device]),
+                ],
                 notes=[f"accepts {_uid(self._accepted[device])}", "does not tell it"],
             )

@@ -10,6 +10,7 @@ from emulators.api.lectures import (
     Event,
     Property,
     PropertyFactory,
+    about,
     consensus,
     frozen,
     words,
@@ -59,6 +60,7 @@ class OwnVote(consensus.Consensus):
                     f"{words.listed(map(str, numbers))}",
                     event,
                     hint="a device begins with its own value, the initial_value of its application",
+                    about=about.message(event, "value"),
                 )
 
     def looked_at(self) -> str:
@@ -96,6 +98,11 @@ class DecisionOfAMajority(consensus.Decision):
             for device in run.standing.keys() - self.decisions.keys():
                 self.leave_out(device, "after a crash the others have left it without a majority")
         super().end(run)
+
+    def undecided(self, device: int) -> list[about.Subject]:
+        """Return what is missing at a device that has not decided: first of all, another try."""
+        tries = (about.missing(device, kind) for kind in ("PrepareMessage", "RequestAcceptMessage"))
+        return [*tries, *super().undecided(device)]
 
 
 def _traitors(constants: Mapping[str, Any]) -> set[int]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Declared, Event, Property, PropertyFactory, election
+from emulators.api.lectures import Declared, Event, Property, PropertyFactory, about, election
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -59,7 +59,7 @@ class ElectionEnds(Property):
             self.violated(
                 "the devices still hold an election when the run is over",
                 self._last,
-                hint="what does a device still ask when it knows its leader?",
+                about=about.message(self._last),
             )
 
 

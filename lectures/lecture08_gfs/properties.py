@@ -13,7 +13,7 @@ from dataclasses import replace
 from itertools import combinations, pairwise, product
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import ROUND, Event, Property, attribute, index_of, parts, table
+from emulators.api.lectures import ROUND, Event, Property, about, attribute, index_of, parts, table
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -63,6 +63,11 @@ def silent_servers(heartbeats: Mapping[int, Sequence[int]], now: int) -> set[int
     return {server for server, times in heartbeats.items() if now - times[-1] > 2 * longest}
 
 
+def copy_at(server: int, handle: Any) -> about.Subject:
+    """Return the copy of a chunk at a server, as the subject of a violation."""
+    return about.value(server, "localchunks", handle)
+
+
 def _count(number: int, noun: str) -> str:
     return f"{number} {noun}{'s' * (number != 1)}"
 
@@ -104,10 +109,12 @@ class Replicas(Property):
             held = {server: self.chunks_of(left[server]) for server in servers if server in left}
             yield handle, {server: content(held[server].get(handle, "")) for server in held}
 
-    def violated_in_the_end(self, reason: str, *events: Event, hint: str) -> None:
+    def violated_in_the_end(
+        self, reason: str, *events: Event, hint: str = "", about: Sequence[about.Subject] = ()
+    ) -> None:
         """Store a violation that only the end shows: a device that has raised may be its cause."""
         is_first = self.violation is None
-        self.violated(reason, *events, hint=hint)
+        self.violated(reason, *events, hint=hint, about=about)
         if is_first and self.violation is not None:
             self.violation = replace(self.violation, at_end=True)
 
@@ -222,6 +229,7 @@ class SameRecords(Replicas):
             f"device {second} …{copy[start : start + 24]!r}",
             *self._requests_at(handle, place, model, copy),
             hint="the primary decides the order; a replica waits for what comes before",
+            about=[copy_at(second, handle), copy_at(first, handle)],
         )
 
     def _requests_at(self, handle: Any, place: int, *copies: Content) -> list[Event]:
@@ -252,6 +260,7 @@ class SameRecords(Replicas):
             hint=f"follow the record: all that other replicas sent to device {server} has arrived"
             if was_told
             else f"pass the record on: no other replica has sent anything to device {server}",
+            about=[copy_at(server, handle), copy_at(holder, handle)],
         )
 
     def _named(self, handle: Any, server: int) -> str:
@@ -376,7 +385,7 @@ class Acknowledged(Replicas):
                 f"{in_one_line(record)}; {doubt}",
                 self._asked[request],
                 event,
-                hint="count the confirmations before the answer; who must confirm?",
+                about=about.message(event),
                 notes=["asks", "says ok"],
             )
 
@@ -402,7 +411,7 @@ class Acknowledged(Replicas):
                             f"but device {server} does not hold it in chunk {handle}",
                             self._asked[answer[0]],
                             self._told[answer],
-                            hint=f"what did device {server} do when the record reached it?",
+                            about=[copy_at(server, handle), about.message(self._told[answer])],
                         )
 
     def not_judged(self) -> str:

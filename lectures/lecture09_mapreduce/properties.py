@@ -23,6 +23,7 @@ from emulators.api.lectures import (
     Event,
     Property,
     PropertyFactory,
+    about,
     index_of,
     required,
     words,
@@ -147,6 +148,7 @@ class WordCounts(Property):
         self.reducing: set[int] = set()
         self.reducers: set[int] = set()  # those that have reported
         self._reports: list[Event] = []
+        self._answers: dict[tuple[int, int], Event] = {}  # the last from a device to a reducer
         self._unjudged = "no job was started"
         self._looked_at = ""
 
@@ -165,6 +167,8 @@ class WordCounts(Property):
         elif envelope.is_a("ReducingDoneMessage"):
             self.reducers.add(sender)
             self._reports.append(event)
+        elif type(envelope.destination) is int and envelope.destination in self.reducing:
+            self._answers[sender, envelope.destination] = event
 
     def books(self) -> list[str]:
         """Return the books that have to be counted."""
@@ -192,12 +196,27 @@ class WordCounts(Property):
             self._report(
                 f"the results {', '.join(files)} cannot be read: {words.describe(error)}",
                 "write a word and its count on each line, and report the name of the file",
+                *(about.message(report, "result_filename") for report in self._reports[:1]),
             )
             return
         if files or counted:
             self._compare(counted, self._expected())
         else:
-            self._report("the client has no results when the run is over", self.what_is_open())
+            self._report(
+                "the client has no results when the run is over",
+                self.what_is_open(),
+                self._awaited(),
+            )
+
+    def _awaited(self) -> about.Subject:
+        """Return the message that a job without results waits for."""
+        if self.mapping:
+            return about.missing(min(self.mapping), "MappingDoneMessage")
+        if late := self.reducing - self.reducers:
+            return about.missing(min(late), "ReducingDoneMessage")
+        return about.missing(
+            None, "ClientJobCompletedMessage" if self.reducing else "ReduceTaskMessage"
+        )
 
     def what_is_open(self) -> str:
         """Return in words where a job without results has stopped."""
@@ -211,8 +230,15 @@ class WordCounts(Property):
             return "look at master and client: every reducer has reported"
         return "look at the master: it has given no reducer a task"
 
-    def _report(self, reason: str, hint: str) -> None:
-        self.violated(reason, *self._reports, hint=hint)
+    def _way_of(self, word: str) -> list[about.Subject]:
+        """Return the messages that bring a word to a reducer, and its report; else all reports."""
+        answers = [one for one in self._answers.values() if word in one.envelope.carried()]
+        reducers = {one.envelope.destination for one in answers} or self.reducers
+        reports = [about.message(one) for one in self._reports if one.device in reducers]
+        return [*map(about.ignored, answers[-2:]), *reports[:2]]
+
+    def _report(self, reason: str, hint: str, *subjects: about.Subject) -> None:
+        self.violated(reason, *self._reports, hint=hint, about=subjects)
         if self.violation is not None:  # a device that has raised may be the cause
             self.violation = replace(self.violation, at_end=True)
 
@@ -267,9 +293,8 @@ class WordCounts(Property):
                 f"the word {word!r} is counted {counted[word]} times, and is there "
                 f"{expected[word]} times; "
                 f"{len(wrong)} of {len(expected | counted)} words are wrong",
-                "too few: is a mapper, a book or a partition left out, or a count replaced?"
-                if counted[word] < expected[word]
-                else "too many: does something come twice, or from the run before?",
+                "",
+                *self._way_of(word),
             )
         elif not expected:
             self._unjudged = "the books have no words"

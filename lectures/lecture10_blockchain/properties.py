@@ -18,6 +18,7 @@ from emulators.api.lectures import (
     Liar,
     Missing,
     Property,
+    about,
     attribute,
     index_of,
     required,
@@ -64,6 +65,16 @@ def chain_of(miner: Any) -> Chain:
     for name in ("index", "transactions", "previous_hash", "hash") if chain else ():
         required(chain[0], name)
     return chain
+
+
+def chain_at(miner: int) -> about.Subject:
+    """Return the chain of a miner as the subject of a violation."""
+    return about.value(miner, "blockchain", "chain")
+
+
+def pool_at(miner: int) -> about.Subject:
+    """Return the transactions that wait at a miner as the subject of a violation."""
+    return about.value(miner, "blockchain", "unconfirmed_transactions")
 
 
 def _byzantine(run: RunView) -> Mapping[int, Liar]:
@@ -232,9 +243,13 @@ class ValidChains(OfMiners):
         for miner, chain in found.items():
             may_come = miner in run.standing or self._exempt  # the first block, from another miner
             if (chain or not may_come) and (wrong := flaw(chain, zeros)):
-                self.violated(f"the chain of miner {miner} is not valid: {wrong}")
+                self.violated(
+                    f"the chain of miner {miner} is not valid: {wrong}", about=chain_at(miner)
+                )
         if len({chain[0].hash for chain in found.values() if chain}) > 1:
-            self.violated("the miners do not begin with the same genesis block")
+            firsts = {chain[0].hash: chain_at(miner) for miner, chain in found.items() if chain}
+            reason = "the miners do not begin with the same genesis block"
+            self.violated(reason, about=firsts.values())
         most = max(map(len, found.values()))
         self._idle = "" if most > 1 else "no miner has found a block"
         self._looked_at = f"{counted(len(found), 'chain')} of up to {most} blocks"
@@ -259,7 +274,9 @@ class AlwaysValid(ValidChains):
         genesis = next((hash_of(chain[0]) for _, chain, _ in held if chain), "")
         for miner, chain, events in (*held, *((*pair, []) for pair in found.items())):
             if chain and (wrong := flaw(chain, zeros, genesis)):
-                self.violated(f"the chain of miner {miner} is not valid: {wrong}", *events)
+                subjects = [about.message(event, "chain") for event in events] or [chain_at(miner)]
+                reason = f"the chain of miner {miner} is not valid: {wrong}"
+                self.violated(reason, *events, about=subjects)
         super().judge(run, found)
 
 
@@ -337,11 +354,15 @@ class CommonPrefix(OfMiners):
             forks = {other: _fork(settled, found[other]) for other in longest.values()}
             for other, block in () if None in forks.values() else forks.items():
                 if not self._exempt or self.shown_at(run, miner, found[other]) is not None:
+                    shown = self.showing((miner, found[other]))
                     self.violated(
                         f"from block {block} on, the chain of miner {miner} is another one than "
                         f"that of miner {other}, which has {most} blocks",
-                        *self.showing((miner, found[other])),
-                        hint="the longest valid chain takes the place of one's own",
+                        *shown,
+                        hint="the longest valid chain takes the place of one's own"
+                        if shown
+                        else "",
+                        about=[*map(about.ignored, shown), chain_at(miner), chain_at(other)],
                     )
         self._looked_at = f"{len(informed)} of {len(found)} chains compared"
         if len(found) < 2:
@@ -371,10 +392,12 @@ class OneChain(CommonPrefix):
                 theirs = resting[other]
                 is_tie = len(chain) == len(theirs) and hash_of(chain[-1]) != hash_of(theirs[-1])
                 if is_tie and self._keeps(run, miner, theirs) and self._keeps(run, other, chain):
+                    shown = self.showing((miner, theirs), (other, chain))
                     self.violated(
                         f"miners {miner} and {other} end with different chains of {len(chain)} "
                         f"blocks, from block {_fork(chain, theirs)} on",
-                        *self.showing((miner, theirs), (other, chain)),
+                        *shown,
+                        about=[*map(about.ignored, shown)] or [chain_at(miner), chain_at(other)],
                         hint="each has seen the chain of the other: which of two equally long "
                         "chains counts? All miners must make the same choice",
                     )
@@ -451,6 +474,7 @@ class LongestChain(OfMiners):
                         f"valid chain of {len(shown)} by device {event.envelope.sender}",
                         event,
                         hint="a longer valid chain takes the place of one's own",
+                        about=[about.ignored(event), chain_at(miner)],
                     )
                     return
         received = sum(self._received[miner] for miner in found)
@@ -477,6 +501,7 @@ class NoTransactionLost(OfMiners):
         self.sent: Counter[str] = Counter()
         self.on_links: Counter[str] = Counter()
         self._events: dict[str, Event] = {}
+        self._chains: list[Event] = []  # that miners send and receive
 
     def on_send(self, event: Event) -> None:
         """Note a transaction that a client sends."""
@@ -485,8 +510,14 @@ class NoTransactionLost(OfMiners):
             self.sent[text] += 1
             self.on_links[text] += 1
             self._events.setdefault(text, event)
-        elif self._dropped_with_blocks and event.envelope.is_a("BlockchainMessage"):
+            return
+        self._keep_chain(event)
+        if self._dropped_with_blocks and event.envelope.is_a("BlockchainMessage"):
             self.mined.update(map(str, transactions(chain_in(event))))
+
+    def _keep_chain(self, event: Event) -> None:
+        if len(self._chains) < _MOST_EVENTS:
+            self._chains.append(event)
 
     def on_duplicate(self, event: Event) -> None:
         """Note a transaction that the network sends once more."""
@@ -497,6 +528,36 @@ class NoTransactionLost(OfMiners):
         super().on_receive(event)
         if event.envelope.is_a("TransactionMessage"):
             self.on_links[_text(event)] -= 1
+        else:
+            self._keep_chain(event)
+
+    def _chains_after(self, sent: Event) -> list[tuple[Event, bool]]:
+        """Return the chains that a miner has dealt with since a transaction; which have it?"""
+        miner, text = sent.envelope.destination, _text(sent)
+        return [
+            (event, text in map(str, transactions(chain_in(event))))
+            for event in self._chains
+            if event.device == miner
+            and event.time >= sent.time
+            and event.envelope.is_a("BlockchainMessage")
+        ]
+
+    def _doubling(self, sent: Event) -> list[about.Subject]:
+        """Return the first chain with a transaction that its miner has received, and the pool."""
+        chains = self._chains_after(sent)
+        shown = [about.ignored(event) for event, has in chains if has and event.kind == "receive"]
+        return [*shown[:1], pool_at(sent.envelope.destination)]
+
+    def _dropping(self, sent: Event) -> list[about.Subject]:
+        """Return the chain that can have replaced the last one with a transaction, and the pool."""
+        length = 0
+        rivals: list[about.Subject] = []
+        for event, has in self._chains_after(sent):
+            if has and event.kind == "send":
+                length, rivals = len(chain_in(event)), []
+            elif not has and event.kind == "receive" and len(chain_in(event)) >= length:
+                rivals.append(about.ignored(event))
+        return [*rivals[:2], pool_at(sent.envelope.destination)]
 
     def waiting(self, run: RunView) -> set[str]:
         """Return the transactions in the pools of the miners."""
@@ -523,15 +584,15 @@ class NoTransactionLost(OfMiners):
                     f"the transaction {text!r} is in the chain {counts[text]} times, "
                     f"and was sent {often}",
                     sent,
-                    hint="what is in the chain already does not stay in the pool",
+                    hint="what is in the chain already does not belong in the pool",
+                    about=self._doubling(sent),
                 )
             elif not counts[text] and text not in elsewhere and self.on_links[text] <= 0:
                 self.violated(
                     f"the transaction {text!r} is neither in the chain nor in the pool of a miner",
                     sent,
-                    hint=f"miner {sent.envelope.destination} has received it. Whoever takes "
-                    "another chain keeps "
-                    "what that one lacks, from its pool and from the blocks that it drops",
+                    hint=f"miner {sent.envelope.destination} has received it",
+                    about=self._dropping(sent),
                 )
         mined = sum(min(counts[text], self.sent[text]) for text in owed)
         self._looked_at = f"{mined} of {sum(self.sent[text] for text in owed)} in a chain"
@@ -573,6 +634,7 @@ class MiningEnds(OfMiners):
                     f"the transaction {_text(event)!r} is in no chain",
                     event,
                     hint=f"miner {event.device} does not end: why does it not mine this one?",
+                    about=[pool_at(event.device), about.ignored(event)],
                 )
         self._idle = "" if mined else "no transaction is in a block"
         self._looked_at = f"{counted(len(mined), 'transaction')} in a chain"

@@ -2,14 +2,11 @@
 
 from dataclasses import replace
 
-from emulators.api.lectures import Limits, textbook, ticks, words
+from emulators.api.lectures import Limits, about, textbook, ticks, words
 from emulators.api.suites import Failed, case
 from lectures.lecture01_gossip import original
 from lectures.lecture01_gossip.properties import NothingInvented, required_secrets, told
 
-WHO_TELLS = (
-    "who should have told it: did that device know by then, and was this one still listening?"
-)
 CHATTY = 300  # messages among 10 devices: task 1 allows that, but 50 devices would take too long
 BRIEF = {"max_time": 20, "max_messages": 3_000}
 
@@ -92,6 +89,27 @@ def secrets(run):
     return own, heard
 
 
+def carrying(run, kind, secret):
+    """The events of a kind whose messages have a secret."""
+    return [event for event in run.trace.of(kind) if secret & told(event)]
+
+
+def untold(run, index, owner, secret):
+    """Where the secret of one device has stopped on its way to another one."""
+    for event in carrying(run, "send", secret):
+        if event.envelope.destination == index:  # and it was never received
+            return [about.device(index), about.ignored(event)]
+    arrivals = {event.device: event for event in reversed(carrying(run, "receive", secret))}
+    arrivals.pop(owner, None)
+    newest = sorted(arrivals.values(), key=lambda event: event.time)[-1:]
+    to_it = [event for event in run.trace.of("send") if event.envelope.destination == index]
+    return [
+        *(about.message(event, "secrets") for event in to_it[-1:]),
+        *map(about.ignored, newest),
+        about.device(newest[0].device if newest else owner),
+    ]
+
+
 def everybody_learns_everything(run):
     """Every device receives the secret of every other device, and keeps it."""
     own, heard = secrets(run)
@@ -102,22 +120,30 @@ def everybody_learns_everything(run):
             reason = f"device {index} never received the secret of {words.devices(missing)}"
             for event, message in run.messages("undeliverable"):
                 why = f"device {event.device} sends to nobody: the destination is"
-                return run.wrong(f"{reason}; {why} {message.destination!r}", event, at_end=True)
+                return run.wrong(
+                    f"{reason}; {why} {message.destination!r}",
+                    event,
+                    at_end=True,
+                    about=about.message(event, "destination"),
+                )
             listens = any(event.device == index for event, _ in run.messages("receive"))
             is_told = any(message.destination == index for _, message in run.messages())
             why = "does not receive what is sent to it" if is_told else "is told nothing by anybody"
-            hint = WHO_TELLS if listens else f"device {index} {why}"
-            return run.wrong(reason, hint=hint, at_end=True)
+            hint = "" if listens else f"device {index} {why}"
+            stopped = untold(run, index, missing[0], own[missing[0]] - known)
+            return run.wrong(reason, hint=hint, at_end=True, about=stopped)
     for index, device in enumerate(run.devices):
         if run.is_original:
             known = original.kept(run, index, set().union(*own)) | own[index]
         else:
             known = required_secrets(device)
         if lost := [other for other, secret in enumerate(own) if secret - known]:
+            arrivals = carrying(run, "receive", own[lost[0]])
+            brought = [event for event in arrivals if event.device == index][-1:]
             return run.wrong(
                 f"device {index} has had the secret of {words.devices(lost)}, "
                 "and has not kept it in _secrets",
-                hint="add what comes to what is known: `a.update(b)` changes a, `a.union(b)` not",
+                about=[about.value(index, "secrets", lost[0]), *map(about.ignored, brought)],
             )
     return None
 
@@ -125,7 +151,8 @@ def everybody_learns_everything(run):
 def only_neighbors_talk(run):
     """A device sends to its left and its right neighbor only."""
     for event in run.trace.of("undeliverable"):
-        return run.wrong(f"device {event.device} sends to a device that does not exist", event)
+        reason = f"device {event.device} sends to a device that does not exist"
+        return run.wrong(reason, event, about=about.message(event, "destination"))
     for number, (event, message) in enumerate(run.messages()):
         apart = (message.destination - event.device) % run.config.devices
         starts_itself = apart == number == 0
@@ -134,11 +161,22 @@ def only_neighbors_talk(run):
                 f"device {event.device} sends to device {message.destination}, "
                 "which is not beside it on the ring",
                 event,
+                about=about.message(event, "destination"),
             )
     return None
 
 
 # -- how many messages
+
+
+def superfluous(run):
+    """The first message that tells its receiver nothing new, or else the last one."""
+    known, _ = secrets(run)
+    for event in run.trace.of("receive"):
+        if told(event) <= known[event.device]:
+            return about.message(event)
+        known[event.device] |= told(event)
+    return [about.message(event) for event in run.trace.of("send")][-1:]
 
 
 def as_few_as_possible(run):
@@ -148,7 +186,8 @@ def as_few_as_possible(run):
         return None
     if run.is_original and original.has_fewest_calls(run):
         return None
-    return f"{sent} messages were sent among {devices} devices; {2 * devices - 2} are enough"
+    reason = f"{sent} messages were sent among {devices} devices; {2 * devices - 2} are enough"
+    return run.wrong(reason, about=superfluous(run))
 
 
 def the_fewest(submission):
@@ -161,7 +200,8 @@ def fewer_than_everybody_to_everybody(run):
     devices, sent = run.config.devices, run.statistics.sent
     if sent < devices * (devices - 1):
         return None
-    return f"{sent} messages were sent, at least as many as when everybody tells everybody"
+    reason = f"{sent} messages were sent, at least as many as when everybody tells everybody"
+    return run.wrong(reason, about=superfluous(run))
 
 
 # -- the cases

@@ -7,7 +7,7 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 from itertools import pairwise
 
-from emulators.api.lectures import CannotTell, Liar, UsageError, required
+from emulators.api.lectures import CannotTell, Liar, UsageError, about, required
 from emulators.api.suites import (
     CouldNotRun,
     Failed,
@@ -23,6 +23,7 @@ from lectures.lecture10_blockchain.original import HEEDED
 from lectures.lecture10_blockchain.properties import (
     Attacking,
     CommonPrefix,
+    chain_at,
     chain_in,
     chains,
     counted,
@@ -30,6 +31,7 @@ from lectures.lecture10_blockchain.properties import (
     exempt_miners,
     flaw,
     hash_of,
+    pool_at,
     transactions,
 )
 
@@ -38,6 +40,7 @@ FORKS = {"settings": {"difficulty": 2}, **LONG}  # easy blocks are found at the 
 DEEP = {"types": ("async",), "latency": (0, 1), "settings": {"difficulty": 2}, **LONG}  # long forks
 TIES = {"types": ("async",), "latency": (1.5, 1.5), **LONG}
 SIGNED = "SignedBlockchainNetwork"
+GIVEN = "the template does that: what has become of it?"
 
 
 class Counting(Liar):
@@ -147,6 +150,7 @@ def only_messages_bring_transactions(run):
                         f"miner {event.device} has “{one}” in its chain before a message brings it",
                         event,
                         hint="what do all miners have in common that only one of them should have?",
+                        about=[pool_at(event.device), about.message(event, "chain")],
                     )
     return None
 
@@ -154,13 +158,15 @@ def only_messages_bring_transactions(run):
 def idleness(run):
     """What a run lacks to be of any use: transactions, chains that are sent, or blocks."""
     if not any(run.messages(of="TransactionMessage")):
-        return "no client sends a TransactionMessage"
+        reason = "no client sends a TransactionMessage"
+        return run.wrong(reason, hint=GIVEN, about=about.missing(None, "TransactionMessage"))
     honest = chains(run)
     if honest and all(len(chain) < 2 for chain in honest.values()):
-        return "no miner has found a block"
+        return run.wrong("no miner has found a block", hint=GIVEN, about=chain_at(min(honest)))
     receivers = (message.destination for _, message in run.messages(of="BlockchainMessage"))
     if run.config.devices > 2 and not any(receiver in honest for receiver in receivers):
-        return "no honest miner is sent a chain"
+        reason = "no honest miner is sent a chain"
+        return run.wrong(reason, hint=GIVEN, about=about.missing(None, "BlockchainMessage"))
     return None
 
 
@@ -178,9 +184,7 @@ def satisfy(asked, *judgements):
         if not idle or not all(idle) or not chains(next(iter(asked))):
             raise
     if all(idle):
-        first = next(iter(asked))
-        violation = first.wrong(idle[0], hint="the template does that: what has become of it?")
-        raise asked.blame(first, "as in all others", violation)
+        raise asked.blame(next(iter(asked)), "as in all others", idle[0])
 
 
 def no_shorter_chain_goes_on(run):
@@ -201,6 +205,7 @@ def no_shorter_chain_goes_on(run):
                     f"shown a valid chain of {len(longer)}",
                     before,
                     event,
+                    about=[about.ignored(before), about.message(event, "chain")],
                 )
     return None if shown else run.nothing_to_judge("no miner was shown a chain")
 
@@ -220,7 +225,7 @@ def one_lies(submission, kind, **options):
     return submission.runs(devices=sizes, network=scenario, **LIES, **options)
 
 
-def lie_taken(run, wrong_with, hint):
+def lie_taken(run, wrong_with):
     """The violation if an honest miner sends, or ends with, a chain of which something is wrong."""
     miners = chains(run)
     for name in FIELDS:
@@ -241,7 +246,8 @@ def lie_taken(run, wrong_with, hint):
             ]
             lies.sort(key=lambda event: len(blocks ^ {*map(hash_of, chain_in(event))}))
             what = "has taken a chain that is a lie" if lies else "has a chain that is not valid"
-            return run.wrong(f"miner {miner} {what}: {wrong}", *lies[:1], hint=hint)
+            subjects = [*map(about.ignored, lies[:1])] or chain_at(miner)
+            return run.wrong(f"miner {miner} {what}: {wrong}", *lies[:1], about=subjects)
     if any(wrong_with(chain_in(event)) for event in shown):
         return None
     return run.nothing_to_judge("no lie has reached an honest miner")
@@ -252,8 +258,7 @@ def nothing_invalid_is_taken(run):
     sent = (chain_in(event) for event, _ in run.messages(of="BlockchainMessage"))
     genesis = next((hash_of(chain[0]) for chain in sent if chain), "")  # the truth comes first
     zeros = difficulty(run)
-    hint = "what makes a chain valid? Check it from its first block to its last"
-    return lie_taken(run, lambda chain: chain and flaw(chain, zeros, genesis), hint)
+    return lie_taken(run, lambda chain: chain and flaw(chain, zeros, genesis))
 
 
 def nothing_forged_is_taken(run):
@@ -263,7 +268,7 @@ def nothing_forged_is_taken(run):
         is_forged = any(block.timestamp == FORGED and block.transactions for block in chain)
         return "one of its transactions is forged" if is_forged else ""
 
-    return lie_taken(run, forgery, "a miner can lie, too: what do you verify of its chain?")
+    return lie_taken(run, forgery)
 
 
 # -- the cases
@@ -382,6 +387,7 @@ def transactions_are_signed(run):
                 f"client {event.device} sends a transaction that has no room for a signature",
                 event,
                 hint="a signature of Ed25519 has 64 bytes: is it part of message.transaction?",
+                about=about.message(event, "transaction"),
             )
     return None
 
@@ -397,7 +403,7 @@ def everything_signed_is_in_the_chain(run):
             return run.wrong(
                 f"a transaction of client {event.device} is in no block",
                 event,
-                hint="does a miner accept it, and does a block keep it with its signature?",
+                about=about.ignored(event),
                 at_end=True,
             )
     return None
@@ -417,7 +423,7 @@ def no_forged_transaction_is_taken(run):
                         f"a transaction of client {client} was altered on its way, and is in the "
                         f"chain of miner {miner}",
                         event,
-                        hint="what does the signature cover, and who verifies it before the pool?",
+                        about=about.ignored(event),
                     )
     return None if sent else run.nothing_to_judge("no client sends a transaction")
 
@@ -492,22 +498,32 @@ def history_is_rewritten(submission):
     attacks = submission.runs(
         devices=(10,), seeds=3, settings=settings, network={"byzantine": majority}, **LONG
     )
-    dropped = []
+    dropped, last = [], []
 
     def blocks_are_dropped(run):
         """Devices with an even index are miners, as in the given network."""
         dropped.append(rewritten_blocks(run))
-        odd = [miner for miner in chains(run) if miner % 2]
-        return f"device {odd[0]} is a miner, and should be a client" if odd else None
+        last[:] = [run]
+        for odd in (miner for miner in chains(run) if miner % 2):
+            reason = f"device {odd} is a miner, and should be a client"
+            return run.wrong(reason, about=about.value(odd, "blockchain"))
+        return None
 
     rules = ("valid_chains", "longest_chain", no_shorter_chain_goes_on)
     attacks.satisfy(*rules, blocks_are_dropped, each=True)
     if max(dropped) < REWRITTEN:
-        raise Failed(
+        run = last[0]
+        shown = [
+            about.message(event)
+            for event, _ in run.messages("receive", of="BlockchainMessage")
+            if event.device in chains(run)
+        ]
+        too_few = run.wrong(
             f"the honest miner has dropped {counted(max(dropped), 'block')} at most, "
             f"in {counted(len(attacks), 'run')}",
-            hint="who mines on which chain, and when do the others get to see the fork?",
+            about=shown[-1:] or about.missing(0, "BlockchainMessage"),
         )
+        raise attacks.blame(run, "the last of them", too_few)
 
 
 @case(ATTACKED, bonus=True, points=3, task="6")

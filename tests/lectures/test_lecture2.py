@@ -4,7 +4,17 @@ from collections import Counter
 from dataclasses import replace
 from functools import partial
 
-from emulators.api.lectures import Missing, index_of, peek, required, table, textbook, ticks, words
+from emulators.api.lectures import (
+    Missing,
+    about,
+    index_of,
+    peek,
+    required,
+    table,
+    textbook,
+    ticks,
+    words,
+)
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case, graded_run
 from lectures.lecture02_routing import original
 from lectures.lecture02_routing.properties import (
@@ -22,6 +32,7 @@ FIELDS = ("first_node", "last_node", "content")
 RING = ("RipCommunication.__init__",)
 TABLES = (*RING, "merge_tables")
 RULE = (*TABLES, "routing_table_complete")
+NO_ROUTABLE = about.missing(None, "RoutableMessage")
 
 
 def line_of(run):
@@ -101,7 +112,8 @@ def tables_go_around_the_ring(run):
     beside = ring(run.config.devices)
     heard = {device: set() for device in beside}
     for event in run.trace.of("undeliverable"):
-        return run.wrong(f"device {event.device} sends to a device that does not exist", event)
+        reason = f"device {event.device} sends to a device that does not exist"
+        return run.wrong(reason, event, about=about.message(event, "destination"))
     for event, message in run.messages(of="RipMessage"):
         if message.destination not in beside[event.device]:
             return leaves_the_ring(run, event, message)
@@ -109,7 +121,10 @@ def tables_go_around_the_ring(run):
     for device, told in heard.items():
         if told != beside[device]:
             missing = ", ".join(map(str, sorted(beside[device] - told)))
-            return f"device {device} never sends its table to its neighbor {missing}"
+            return run.wrong(
+                f"device {device} never sends its table to its neighbor {missing}",
+                about=[about.value(device, "neighbors"), about.missing(device, "RipMessage")],
+            )
     return None
 
 
@@ -118,6 +133,7 @@ def leaves_the_ring(run, event, message):
         f"device {event.device} sends to device {message.destination}, "
         "which is not beside it on the ring",
         event,
+        about=about.message(event, "destination"),
     )
 
 
@@ -128,7 +144,8 @@ def the_tables_come_to_rest(run):
     if "messages" not in run.ended and sent < taken + 20 * run.config.devices:
         return None  # those that are on their way are few
     last = [event for event, _ in run.messages(of="RipMessage")][-1:]
-    return run.wrong("more and more tables are sent, though nothing can change any more", *last)
+    reason = "more and more tables are sent, though nothing can change any more"
+    return run.wrong(reason, *last, about=map(about.message, last))
 
 
 def reader(run):
@@ -173,7 +190,7 @@ def acts_as_rule(run, name):
 
 
 def rule_of(run):
-    """A function that says what the rule of a device says."""
+    """The name of the rule, and a function that says what it says of a device."""
     kind, name = type(run.devices[0]), RULE[-1]
     if run.is_original:
         name = original.rule_name(kind, partial(acts_as_rule, run))
@@ -184,7 +201,7 @@ def rule_of(run):
         vars(device).update(flags)
         return answer(device, name)
 
-    return says_complete
+    return name, says_complete
 
 
 def new_flags(device):
@@ -213,7 +230,7 @@ def right_rows(run, device):
 
 def complete_in_the_end(run):
     """When the tables are right, `routing_table_complete` says so."""
-    read, says_complete = reader(run), rule_of(run)
+    read, (rule, says_complete) = reader(run), rule_of(run)
     for device in run.devices:
         rows = table(device, "routing_table")
         if detour(run, index_of(device), read(rows)):  # no fault of the rule
@@ -223,6 +240,7 @@ def complete_in_the_end(run):
                 f"device {index_of(device)}: its table is complete, "
                 "but routing_table_complete() returns False",
                 hint="a table has a row for every other device; it need have none for itself",
+                about=about.call(index_of(device), rule),
             )
     return None
 
@@ -231,21 +249,22 @@ def not_complete_at_first(run):
     """`routing_table_complete` says no while a device knows its neighbors only."""
     if run.config.devices < 5:
         return run.nothing_to_judge("the neighbors are nearly all that there is")
-    device, says_complete = run.devices[0], rule_of(run)
+    device, (rule, says_complete) = run.devices[0], rule_of(run)
     whole, near = table(device, "routing_table"), {0, *ring(run.config.devices)[0]}
     set_table(device, {to: row for to, row in whole.items() if to in near})
     if says_complete(device, new_flags(device)):
         return run.wrong(
             f"device 0 knows 2 of {run.config.devices - 1} destinations, "
             "but routing_table_complete() returns True",
-            hint="is there a row for every other device?",
+            hint="a complete table has a row for every other device",
+            about=about.call(0, rule),
         )
     return None
 
 
 def never_complete_too_early(run):
     """`routing_table_complete` says no while a distance is still wrong."""
-    read, says_complete = reader(run), rule_of(run)
+    read, (rule, says_complete) = reader(run), rule_of(run)
     flags = [first_flags(device, says_complete) for device in run.devices]
     asked = False
     for event, message in run.messages(of="RipMessage"):
@@ -256,7 +275,8 @@ def never_complete_too_early(run):
             spared = original.spared_rows(event.device, rows, run.config.devices)
         wrong = detour(run, event.device, read(rows), spared)
         if wrong and says_complete(device, flags[event.device]):
-            return run.wrong(f"{wrong}, and its rule says that the table is complete", event)
+            reason = f"{wrong}, and its rule says that the table is complete"
+            return run.wrong(reason, event, about=about.call(event.device, rule))
         asked = asked or bool(wrong)
     return None if asked else run.nothing_to_judge("no table was ever incomplete")
 
@@ -286,7 +306,7 @@ def the_network_is_used(run):
     if what_was_sent_far(run):
         return None
     reason = "no device sends a RoutableMessage before it stops"
-    return run.wrong(reason, hint="task 5 comes first: is use_network reached?")
+    return run.wrong(reason, hint="task 5 comes first", about=NO_ROUTABLE)
 
 
 def ends_of(message):
@@ -323,8 +343,18 @@ def all_arrive(run):
                 f"the message of device {ends[0]} for device {ends[1]} does not arrive",
                 event,
                 at_end=True,
+                about=last_hop(run, ends),
             )
     return None
+
+
+def last_hop(run, ends):
+    """The last hop of a message, and the device that has not taken it out of its inbox."""
+    events = run.trace.of("send", "receive")
+    hops = (event for event in events if event.envelope.is_a("RoutableMessage"))
+    *_, last = (event for event in hops if ends_of(event.message) == ends)
+    unread = [about.device(last.envelope.destination)] if last.kind == "send" else []
+    return [*unread, about.ignored(last)]
 
 
 def the_link_has_worked(run):
@@ -337,6 +367,7 @@ def the_link_has_worked(run):
     return run.wrong(
         f"no table ever goes between {words.devices(ends)}",
         hint="the devices begin as a ring, and the link fails after a while",
+        about=about.value(0, "neighbors"),
     )
 
 
@@ -456,13 +487,13 @@ def test_messages_reach_far_devices(submission):
         nothing = "no RoutableMessage is sent by any device"
         if submission.is_original or submission.is_unfinished():
             raise NotYetImplemented(nothing)
-        hint = "use_network is called only when routing_table_complete returns True: does it?"
-        raise made.blame(run, "in none of them", run.wrong(nothing, hint=hint))
+        raise made.blame(run, "in none of them", run.wrong(nothing, about=NO_ROUTABLE))
     if any(sent):
         raise CouldNotRun("every run was over while its RoutableMessage was still on its way")
     nobody = "no RoutableMessage is sent to a device that is not a neighbor"
     hint = "choose a device on the other side of the ring"
-    raise made.blame(run, "in none of them", run.wrong(nobody, hint=hint))
+    near = [about.message(event, "last_node") for event, _ in what_was_sent_far(run)[:1]]
+    raise made.blame(run, "in none of them", run.wrong(nobody, hint=hint, about=near))
 
 
 @case(

@@ -2,6 +2,7 @@
 
 from statistics import mean
 
+from emulators.api.lectures import about
 from emulators.api.suites import case
 from lectures.lecture03_time import DRIFT
 from lectures.lecture03_time.chat import written
@@ -45,6 +46,7 @@ def same_past_same_stamp():
                         f"sent and received just the same, and its stamp was {other}",
                         event,
                         hint="a logical clock reads no time, and no variable that devices share",
+                        about=about.call(index, f"stamp_{event.kind}"),
                     )
         return None
 
@@ -85,7 +87,7 @@ def close_to_the_true_time(run):
     for reading, error in errors(run):
         if abs(error) > LARGEST_ERROR:
             reason = f"the clock of device {reading.device} is {abs(error):.3f} s wrong"
-            return run.wrong(reason, reading, hint="does an answer lie in the inbox for long?")
+            return run.wrong(reason, reading, about=about.value(reading.device, "correction"))
     return None
 
 
@@ -95,7 +97,7 @@ def few_requests(run):
         sends = [event for event in run.trace.of("send") if event.device == client]
         if len(sends) > MOST_REQUESTS:
             reason = f"device {client} sends {len(sends)} requests"
-            return run.wrong(reason, hint="does it pause when it has set its clock?")
+            return run.wrong(reason, about=about.message(sends[-1]))
     return None
 
 
@@ -135,6 +137,7 @@ def judge_first_setting(submission):
             "when answers are: it knows more than its messages can tell",
             hint="use only the own clock and the answers: not the start of the run, and nothing "
             "that devices share",
+            about=about.value(1, "correction"),
         )
         raise runs.blame(run, violation=knows_too_much)
 

@@ -9,7 +9,7 @@ from collections import Counter
 from dataclasses import replace
 from functools import partial, wraps
 
-from emulators.api.lectures import Missing, attribute, textbook, ticks
+from emulators.api.lectures import Missing, about, attribute, textbook, ticks
 from emulators.api.students import WorkerDevice
 from emulators.api.suites import (
     Bounds,
@@ -43,7 +43,8 @@ def everyone_works(run):
             run.exempt(index, "it coordinates, and never asks")
             continue
         times = {0: "never entered", 1: "entered only once"}[entries[index]]
-        return run.wrong(f"device {index} has {times} when the run ends", at_end=True)
+        reason = f"device {index} has {times} when the run ends"
+        return run.wrong(reason, at_end=True, about=about.device(index))
     return None
 
 
@@ -66,15 +67,15 @@ def waits(run):
 
 
 def overtaken(run, asked):
-    """Who received an older message of a device after the newest one, in words."""
+    """The first event in which an older message of a device comes after the newest one."""
     newest = {}
     for event in run.trace.of("receive"):
         sent = event.envelope
         if sent.sender == asked.device and event.time >= asked.time:
             if sent.serial < newest.get(event.device, 0):
-                return f"; device {event.device} received its request, and then an older message"
+                return event
             newest[event.device] = sent.serial
-    return ""
+    return None
 
 
 def late_messages_undo_nothing(run):
@@ -82,7 +83,11 @@ def late_messages_undo_nothing(run):
     for asked, until in waits(run):
         if until - asked.time > ticks(30):
             reason = f"device {asked.device} waits for the critical section for more than 30 s"
-            return run.wrong(reason + overtaken(run, asked), asked)
+            subjects = [about.device(asked.device)]
+            if late := overtaken(run, asked):
+                reason += f"; device {late.device} received its request, and then an older message"
+                subjects.insert(0, about.ignored(late))
+            return run.wrong(reason, asked, about=subjects)
     return None if any(run.trace.of("ask")) else run.nothing_to_judge("nobody asks to enter")
 
 
@@ -195,7 +200,9 @@ def all_name_the_largest(run):
         if known != living[-1]:
             whom = "knows no leader" if known is None else f"follows device {known}"
             return run.wrong(
-                f"device {index} {whom}; the leader is device {living[-1]}", at_end=True
+                f"device {index} {whom}; the leader is device {living[-1]}",
+                at_end=True,
+                about=[about.value(device, "leader") for device in (index, living[-1])],
             )
     return None
 
@@ -259,7 +266,7 @@ def those_that_live_go_on(run):
         return run.wrong(
             f"{len(returned)} of {run.config.devices} devices end their run; at most half may",
             *returned,
-            hint="what ends the loop in run?",
+            about=about.device(returned[0].device),
         )
     for event in returned:
         run.exempt(event.device, "its run returns, which counts as a failure")
@@ -271,7 +278,7 @@ def those_that_live_go_on(run):
             failed = f"; failed: {sorted(gone)}" if gone else ""
             shown = sorted(filter(None, [*last.values(), entries.get(index)]), key=lambda e: e.time)
             reason = f"device {index} does not enter any more after {REPAIR} s{failed}"
-            return run.wrong(reason, *shown, at_end=True)
+            return run.wrong(reason, *shown, at_end=True, about=about.device(index))
     return None
 
 
@@ -286,7 +293,8 @@ def devices_say_that_they_live(run):
             return None
         else:
             on_their_way[event.envelope.serial] = says
-    return "nothing but the token is sent: nobody can notice that a device has failed"
+    reason = "nothing but the token is sent: nobody can notice that a device has failed"
+    return run.wrong(reason, about=about.device(0))
 
 
 def words(message):
@@ -313,18 +321,25 @@ def ring_satisfies(submission, *judgements, **options):
         ring().satisfy(*judgements, each=True)
 
 
-def speaks_unasked(submission):
-    """Whether a device that hears nothing sends more than once, as no given algorithm does."""
+def demand_heartbeats(submission):
+    """Demand that a device that hears nothing sends more than once, as no given algorithm does."""
     for alone in range(3):
         others = {"crash": [{"device": other, "at": "0s"} for other in {0, 1, 2} - {alone}]}
         runs = replace(submission, seeds=1, in_turns=False).runs(
             devices=(3,), network=others, max_time=REPAIR, max_messages=200
         )
         for config in runs.configs:  # whatever else a device does that is left alone
-            sent = graded_run(config).trace.of("send")
+            run = graded_run(config)
+            sent = run.trace.of("send")
             if len({event.time for event in sent if event.envelope.destination != alone}) > 1:
-                return True
-    return False
+                return
+    silence = run.wrong(
+        "a device that hears nothing from the others sends no heartbeats",
+        hint="a heartbeat is sent because time has passed, not because a message has come",
+        about=about.device(alone),
+    )
+    sentence = "Devices tell each other regularly that they are alive."
+    raise runs.blame(run, "as in all others", replace(silence, sentence=sentence))
 
 
 @case(RING, bonus=True, points=1, task="5.1")
@@ -337,12 +352,7 @@ def test_the_ring_works_while_nobody_fails(submission):
         devices_say_that_they_live,
         seeds=4,
     )
-    if not speaks_unasked(ring_of(submission)):
-        raise Failed(
-            "a device that hears nothing from the others sends no heartbeats",
-            "Devices tell each other regularly that they are alive.",
-            "a heartbeat is sent because time has passed, not because a message has come",
-        )
+    demand_heartbeats(ring_of(submission))
 
 
 @case(
@@ -401,11 +411,16 @@ def test_a_new_device_joins_the_ring(submission):
 # -- extracurricular: work that goes on beside
 
 
+def few_runs(submission):
+    """One short run in each type of network."""
+    once = replace(submission, seeds=1, in_turns=False)
+    return once.runs(devices=(3,), max_rounds=100, max_time=10)
+
+
 def why_not_beside(submission):
     """In words, why the work does not go on beside `run`; or an empty text."""
     watcher = WorkBeside()
-    once = replace(submission, seeds=1, in_turns=False)
-    for config in once.runs(devices=(3,), max_rounds=100, max_time=10).configs:
+    for config in few_runs(submission).configs:
         graded_run(config, observers=[watcher], repair=watcher.attach_to)
         if watcher.in_thread and watcher.goes_on:
             return ""
@@ -427,7 +442,15 @@ def test_work_beside_lets_never_two_in(submission):
     submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(textbook.MutualExclusion)
     submission.stress(runs=16).satisfy("mutual_exclusion")
     if reason := why_not_beside(submission):
-        raise Failed(reason, hint="do_work() starts a thread, and returns at once")
+        runs = few_runs(submission)
+        run = graded_run(runs.configs[0])
+        entries, hint = (
+            list(run.trace.of("enter")),
+            "do_work() starts a thread, and returns at once",
+        )
+        working = [about.call(event.device, "do_work") for event in entries[:1]]
+        wrong = run.wrong(reason, *entries[:1], hint=hint, about=working)
+        raise runs.blame(run, "as in all others", wrong)
 
 
 @case(

@@ -8,7 +8,7 @@ from collections import defaultdict
 from functools import partial
 from itertools import combinations
 
-from emulators.api.lectures import ROUND, Property, frozen, multicast, textbook
+from emulators.api.lectures import ROUND, Property, about, frozen, multicast, textbook
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case
 
 GIVEN = (
@@ -55,6 +55,7 @@ class NothingHeldBack(multicast.Multicast):
                 sent,
                 event,
                 hint="what is held back must not wait for another content: one may be the last",
+                about=self.undelivered(sent.device, content),
             )
         self.latest = now
         self.on_way += {"send": 1, "receive": -1}.get(kind, 0)
@@ -79,7 +80,11 @@ class MostIsDelivered(multicast.Multicast):
         old = [one for one in self.senders if self.is_old(run, self.sending(one))]
         missing = [one for one in old if self.missing(run, one)]
         if (len(missing) * 2 > len(old) or not self.given) and not self.is_busy(run):
-            self.violated(f"{len(missing)} of {len(old)} contents are not delivered by all devices")
+            first = [(self.missing(run, one)[0], one) for one in missing[:1]]
+            self.violated(
+                f"{len(missing)} of {len(old)} contents are not delivered by all devices",
+                about=self.undelivered(*first[0]) if first else about.missing(None, "deliver"),
+            )
 
 
 class OrderOfArrival(Property):
@@ -127,6 +132,7 @@ class GroupsOverlap(multicast.Multicast):
             self.violated(
                 "no device sends to two groups that overlap",
                 hint="keep the groups of FifoGroupMulticast, and its choice between them",
+                about=about.call(None, "send"),
             )
 
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 from functools import partial
 from random import Random
 
-from emulators.api.lectures import Limits, Missing, consensus, frozen
+from emulators.api.lectures import Limits, Missing, about, consensus, frozen
 from emulators.api.suites import CouldNotRun, Failed, NotAsked, NotYetImplemented, byzantine, case
 from lectures.lecture06_consensus import original_properties as original
 
@@ -14,6 +14,7 @@ MANY = {**LONG, "max_messages": 120_000}
 LATE = {**LONG, "latency": (0, 1)}
 ROUNDS = {"types": ("sync",), "max_rounds": 100, "max_messages": 20_000, **APART}
 ATTACKED = Limits(rounds=200, time=100, messages=20_000)
+STEPS = ("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage")
 ROLES = (
     "Proposer.check_prepare",
     "Proposer.handle_promise",
@@ -158,10 +159,16 @@ def everybody_listens(run):
     if not deaf:
         return None
     others = len(heard[deaf[0]]) - 1
+    unheard = [event for event in run.trace.of("send") if event.device not in heard[deaf[0]]]
+    unread = [event for event in unheard if event.envelope.destination == deaf[0]][:1]
+    silent = min(heard.keys() - heard[deaf[0]])
     return run.wrong(
         f"device {deaf[0]} receives messages from {others} of the {len(heard) - 1} others",
-        hint="all send to all, wait for the next round, and take all that has come: receive_all()",
+        hint="more was sent to it: wait for the next round, and take all that has come"
+        if unread
+        else "the rest send it nothing",
         at_end=True,
+        about=[*map(about.ignored, unread), about.device(deaf[0] if unread else silent)],
     )
 
 
@@ -280,7 +287,8 @@ def device_0_lies(run):
     for words in told.values():
         if len(set(words.values())) > 1 or len(words) < run.config.devices - 1:
             return None
-    return "device 0 tells all devices the same"
+    first = [about.message(event) for event in run.trace.of("send") if event.device == 0][:1]
+    return run.wrong("device 0 tells all devices the same", about=first or about.device(0))
 
 
 @case(
@@ -318,10 +326,18 @@ def late_paxos(submission, runs):
     return attacked(submission, runs=runs, faults=("delay",), devices=devices)
 
 
+def unless_sent(run, kind, reason):
+    """What is wrong if no message of a kind is sent: it is about the step that Paxos stops at."""
+    if any(run.messages(of=kind)):
+        return None
+    sent = [event.envelope for event in run.trace.of("send")]
+    first = next(step for step in STEPS if not any(one.is_a(step) for one in sent))
+    return run.wrong(reason, about=about.missing(None, first))
+
+
 def something_is_accepted(run):
     """A value is proposed, and acceptors accept it."""
-    accepted = any(True for _ in run.messages(of="AcceptMessage"))
-    return None if accepted else "nobody accepts a value"
+    return unless_sent(run, "AcceptMessage", "nobody accepts a value")
 
 
 @case(
@@ -338,7 +354,7 @@ def test_paxos_numbers_are_unique(submission):
 
 def proposals_are_made(run):
     """Somebody asks for promises."""
-    return None if any(run.messages(of="PrepareMessage")) else "nobody asks for a promise"
+    return unless_sent(run, "PrepareMessage", "nobody asks for a promise")
 
 
 @case(
@@ -361,8 +377,7 @@ def test_paxos_proposers_follow_the_rules(submission):
 
 def a_value_is_proposed(run):
     """Somebody asks to accept a value."""
-    asks = any(run.messages(of="RequestAcceptMessage"))
-    return None if asks else "nobody asks to accept a value"
+    return unless_sent(run, "RequestAcceptMessage", "nobody asks to accept a value")
 
 
 @case(

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from emulators.api.lectures import ROUND, Limits, Missing, attribute
+from emulators.api.lectures import ROUND, Limits, Missing, about, attribute
 from emulators.api.suites import Failed, NotAsked, case
 from lectures.lecture07_bully import original
 
@@ -55,6 +55,20 @@ def announcements(run):
     ]
 
 
+def unknown_leader(run, device, wanted):
+    """Why a device does not follow a leader: it was told in vain, or it was not told."""
+    told = [event for event, vote in announcements(run) if vote == wanted]
+    to_it = [about.ignored(event) for event in told if event.envelope.destination == device]
+    if to_it:
+        return [to_it[-1], about.value(device, "leader")]
+    if told:
+        return [about.message(told[-1], "destination"), about.value(device, "leader")]
+    return [
+        about.missing(wanted, "Vote"),
+        *(about.value(one, "leader") for one in (wanted, device)),
+    ]
+
+
 def all_follow(run, living, leaders):
     """What is wrong unless all `living` devices follow one and the same of `leaders`."""
     found = {device: leader(run, device) for device in living}
@@ -64,22 +78,33 @@ def all_follow(run, living, leaders):
         if vote in range(run.config.devices) and vote not in leaders:
             hint = f"which larger device was alive, and why has device {event.device} not waited?"
             reason = f"device {event.device} announces device {vote} as leader"
-            return run.wrong(reason, event, hint=hint * (vote == event.device))
+            answers = [
+                about.ignored(answer)
+                for answer in run.trace.of("receive")
+                if answer.device == event.device < answer.envelope.sender
+                and answer.time <= event.time
+            ]
+            subjects = [about.message(event), *answers[-1:]]
+            return run.wrong(reason, event, hint=hint * (vote == event.device), about=subjects)
     crashes = list(run.trace.of("crash"))
     for device in living:
         if found[device] not in leaders:
             whom = "knows no leader" if found[device] is None else f"follows device {found[device]}"
             wanted = " or ".join(map(str, sorted(leaders)))
             reason = f"device {device} {whom}; the leader is device {wanted}{waiting(run)}"
-            return run.wrong(reason, *crashes, at_end=True)
+            subjects = unknown_leader(run, device, min(leaders))
+            return run.wrong(reason, *crashes, at_end=True, about=subjects)
     if len(set(found.values())) > 1:
-        return run.wrong(f"the devices follow different leaders: {found}", *crashes, at_end=True)
+        followers = {known: about.value(device, "leader") for device, known in found.items()}
+        reason = f"the devices follow different leaders: {found}"
+        return run.wrong(reason, *crashes, at_end=True, about=followers.values())
     heard = {(event.device, event.envelope.sender) for event in run.trace.of("receive")}
     for device in living:
         if found[device] != device and (device, found[device]) not in heard:
             return run.wrong(
                 f"device {device} never hears from its leader, device {found[device]}",
                 hint="a leader is known by its announcement: the largest index may have failed",
+                about=about.value(device, "leader"),
             )
     return None
 
@@ -105,7 +130,9 @@ def the_largest_alive_wins(run):
             run.exempt(device, "it never says a word, and counts as failed")
             failed.add(device)
     living = [device for device in range(run.config.devices) if device not in failed]
-    return all_follow(run, living, {living[-1]}) if living else "no device says anything"
+    if not living:
+        return run.wrong("no device says anything", about=about.missing(None, "Vote"))
+    return all_follow(run, living, {living[-1]})
 
 
 def somebody_else_starts(run):
@@ -116,6 +143,7 @@ def somebody_else_starts(run):
         "device 0, the starter, has failed, and nobody else starts an election",
         *run.trace.of("crash"),
         hint="a long silence starts an election, also at a device that has not held one yet",
+        about=about.missing(None, "Vote"),
     )
 
 
@@ -127,7 +155,13 @@ def who_is_asked_asks_on(run):
         asks = (event for event in sends if event.device == device < event.envelope.destination)
         is_on = any(event.time <= soon for event in (*asks, *(event for event, _ in told)))
         if not is_on and device < run.config.devices - 1:
-            return run.wrong(f"device {device} answers, and asks no larger device", answer)
+            asked = [
+                about.ignored(event)
+                for event in run.trace.of("receive")
+                if event.device == device and event.time <= answer.time
+            ]
+            reason = f"device {device} answers, and asks no larger device"
+            return run.wrong(reason, answer, about=asked[-1:])
     return None
 
 

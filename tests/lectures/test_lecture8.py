@@ -9,12 +9,13 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 from itertools import combinations, islice, pairwise
 
-from emulators.api.lectures import Liar, attribute, index_of, required, seconds, table, words
+from emulators.api.lectures import Liar, about, attribute, index_of, required, seconds, table, words
 from emulators.api.suites import Adversary, CouldNotRun, Failed, NotYetImplemented, case
 from lectures.lecture08_gfs import original
-from lectures.lecture08_gfs.properties import as_text, content, in_one_line
+from lectures.lecture08_gfs.properties import as_text, content, copy_at, in_one_line
 
 MASTER = 0
+NO_RECORD = "no client asks for a record to be appended"
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}  # for servers that stay
 SOME = {"devices": (7, 10), **LONG}
 MANY = {"devices": (20, 50), "seeds": 2, **LONG, "max_messages": 100_000}
@@ -68,13 +69,41 @@ def brings(event, record):
     return any(record in text for text in texts(event))
 
 
-def without_record(run, server, record, reason):
+def arrivals(run, record):
+    """The events in which a chunk server receives a record."""
+    everybody, received = servers(run), run.trace.of("receive")
+    return [event for event in received if event.device in everybody and brings(event, record)]
+
+
+def unanswered(run, record):
+    """The subjects of a record without an answer: who owes it, and where the record came last."""
+    way = arrivals(run, record)
+    if not way:
+        return [about.ignored(request) for request in way_of(run, record)]
+    requests = [event for event in way if event.envelope.is_a("RecordAppendReqMessage")] or way
+    return [about.missing(requests[0].device, "RecordAppendRspMessage"), about.ignored(way[-1])]
+
+
+def no_record(run):
+    """The violation that no record is to be appended."""
+    return run.wrong(NO_RECORD, about=about.missing(None, "RecordAppendReqMessage"))
+
+
+def allocation(run):
+    """The master's choice of the replicas, as subjects."""
+    requests = run.messages(of="AllocateChunkReqMessage")
+    chosen = [about.message(event, "chunkservers") for event, _ in requests]
+    return chosen[-1:] or [about.missing(MASTER, "AllocateChunkReqMessage")]
+
+
+def without_record(run, server, handle, record, reason):
     """The violation that a server does not have a record, with the way that the record took."""
     way = way_of(run, record, server)
     hint = f"no message has brought it to chunk server {server}: who should have sent it there?"
     if way[1:]:
         hint = f"it has reached chunk server {server}: what became of it there?"
-    return run.wrong(reason, *way, *run.trace.of("crash"), hint=hint, at_end=True)
+    subjects = [*map(about.ignored, way[-1:]), copy_at(server, handle)]
+    return run.wrong(reason, *way, *run.trace.of("crash"), hint=hint, at_end=True, about=subjects)
 
 
 def answered(run):
@@ -161,23 +190,30 @@ def there_is_one_chunk(run):
         for _, request in run.messages(of="File2ChunkReqMessage")
     }
     if not wanted:
-        return "no client asks the master for a chunk"
+        reason = "no client asks the master for a chunk"
+        return run.wrong(reason, about=about.missing(None, "File2ChunkReqMessage"))
     if not 0 < len(places) <= len(wanted):
-        return f"chunk servers are asked for space for {len(places)} chunks, not for {len(wanted)}"
+        reason = (
+            f"chunk servers are asked for space for {len(places)} chunks, not for {len(wanted)}"
+        )
+        return run.wrong(reason, about=allocation(run))
     for planned in places.values():
         if len(planned) < 2:
-            return f"only {words.devices(planned)} gets the chunk: one copy is no replica"
+            reason = f"only {words.devices(planned)} gets the chunk: one copy is no replica"
+            return run.wrong(reason, about=allocation(run))
     told = {
-        event.device: required(message, "locations")
+        event.device: (event, required(message, "locations"))
         for event, message in run.messages("receive", of="File2ChunkRspMessage")
     }
     for event, _ in run.messages(of="File2ChunkReqMessage"):
-        there = told.get(event.device)
+        answer, there = told.get(event.device, (None, None))
         if there is None:
             reason = f"client {event.device} asks for the chunk, and the master does not answer"
-            return run.wrong(reason, event, at_end=True)
+            subjects = about.missing(MASTER, "File2ChunkRspMessage"), about.ignored(event)
+            return run.wrong(reason, event, at_end=True, about=subjects)
         if {*there} - failed(run) not in map(set, places.values()):
-            return f"client {event.device} is told {there}, which are not the replicas of a chunk"
+            reason = f"client {event.device} is told {there}, which are not the replicas of a chunk"
+            return run.wrong(reason, about=about.message(answer, "locations"))
     return None
 
 
@@ -199,7 +235,7 @@ def everyone_is_answered(run):
     """Every client hears of each of its records that it is stored."""
     records, answers = asked(run), answered(run)
     if not records:
-        return "no client asks for a record to be appended"
+        return no_record(run)
     for client, own in records.items():
         if answers[client] < len(own):
             return run.wrong(
@@ -208,6 +244,7 @@ def everyone_is_answered(run):
                 *way_of(run, list(own)[answers[client]]),
                 *run.trace.of("crash"),
                 at_end=True,
+                about=unanswered(run, list(own)[answers[client]]),
             )
     return None
 
@@ -222,17 +259,20 @@ def every_replica_has_all(run):
     """Every replica has every record, once unless its client has asked twice."""
     places = replicas(run)
     if not asked(run):
-        return run.nothing_to_judge("no client asks for a record to be appended")
+        return run.nothing_to_judge(NO_RECORD)
     if not any(places.values()):
         return run.nothing_to_judge("there is no replica, or all have failed")
     if any(len(left) < 2 for left in places.values()):
         cause = "the others have failed" if failed(run) else "the master asks for no more"
-        return run.wrong(f"there is one copy only: {cause}", hint="one copy is no replica")
+        return run.wrong(
+            f"there is one copy only: {cause}", hint="one copy is no replica", about=allocation(run)
+        )
     for first, second in combinations(sorted(set().union(*places.values())), 2):
         if chunks(run, first) is chunks(run, second):
             return run.wrong(
                 f"chunk servers {first} and {second} share one localchunks: that is no second copy",
                 hint="each chunk server makes its own in __init__",
+                about=about.value(second, "localchunks"),
             )
     for place, handle, found in contents(run):
         there, records = Counter(found), asked(run, handle)
@@ -241,12 +281,14 @@ def every_replica_has_all(run):
             what = in_one_line(record)
             if not there[record]:
                 reason = f"chunk server {place} does not have {what} of client {clients[0]}"
-                return without_record(run, place, record, reason)
+                return without_record(run, place, handle, record, reason)
             if not len(clients) <= there[record] <= times:
                 who = f"{len(clients)} clients have" if clients[1:] else f"client {clients[0]} has"
                 has = f"chunk server {place} has {what} {there[record]} times"
                 way = way_of(run, record, place)
-                return run.wrong(f"{has}; {who} asked {times} times", *way, at_end=True)
+                came = [about.ignored(one) for one in arrivals(run, record) if one.device == place]
+                reason, subjects = f"{has}; {who} asked {times} times", [copy_at(place, handle)]
+                return run.wrong(reason, *way, at_end=True, about=subjects + came[-2:])
     return None
 
 
@@ -265,7 +307,7 @@ def records_are_appended(run):
             answers[client] += 1
             if answers[client] == len(waiting[client]):
                 stored.update(waiting[client])
-    for place, _, found in contents(run):
+    for place, handle, found in contents(run):
         for number, record in enumerate(found, start=1):
             for late in found[number:]:
                 if late in before[record]:
@@ -276,6 +318,7 @@ def records_are_appended(run):
                         *way_of(run, late, place),
                         *way_of(run, record, place),
                         hint="a record is appended: it goes behind all that are there",
+                        about=copy_at(place, handle),
                         at_end=True,
                     )
     return None if stored else run.nothing_to_judge("no client is answered")
@@ -383,6 +426,7 @@ def what_comes_again_is_confirmed_again(run):
                             *steps[:2],
                             before,
                             hint="the first confirmation was lost: how else can the primary know?",
+                            about=about.ignored(before),
                             at_end=True,
                         )
     return None
@@ -462,10 +506,12 @@ def who_asks_again_is_answered(run):
             is_repeated = True
             if not answered(run)[client]:
                 requests = run.messages(of="RecordAppendReqMessage")
+                twice = [event for event, _ in requests if event.device == client][:2]
                 return run.wrong(
                     f"client {client} asks {times} times for {in_one_line(record)}, "
                     "and is not answered again",
-                    *[event for event, _ in requests if event.device == client][:2],
+                    *twice,
+                    about=about.ignored(twice[-1]),
                     hint="the first answer was lost: a repeated request needs an answer, too",
                     at_end=True,
                 )
@@ -503,7 +549,7 @@ def master_down(devices, seed):
 def clients_read(run):
     """Every client gets the places of the chunk from a shadow, then all that it has stored."""
     if not asked(run):
-        return "no client asks for a record to be appended"
+        return no_record(run)
     for client, own in asked(run).items():
         shown = [
             (event, places)
@@ -513,16 +559,28 @@ def clients_read(run):
             and (places := required(message, "locations"))
         ]
         if not shown:
-            return f"no shadow has told client {client} where the chunk is"
+            reason = f"no shadow has told client {client} where the chunk is"
+            return run.wrong(reason, about=last_question(run, client))
         first, places = shown[0]
         if set(places) not in map(set, replicas(run).values()):
-            return run.wrong(f"a shadow tells client {client} that the chunk is on {places}", first)
+            reason = f"a shadow tells client {client} that the chunk is on {places}"
+            return run.wrong(reason, first, about=about.message(first, "locations"))
         text = "\n".join(received(run, client, first.time))
         missing = [record for record in list(own)[: answered(run)[client]] if record not in text]
         if missing:
             reason = f"client {client} has stored {in_one_line(missing[0])}, and has not read it"
-            return run.wrong(reason, *way_of(run, missing[0]), first, at_end=True)
+            subjects = about.ignored(first), about.device(client)
+            return run.wrong(reason, *way_of(run, missing[0]), first, at_end=True, about=subjects)
     return None
+
+
+def last_question(run, client):
+    """The last question of a client for the chunk: a shadow's answer, or why it asks the master."""
+    questions = run.messages(of="File2ChunkReqMessage")
+    own = [event for event, _ in questions if event.device == client]
+    to_shadows = [about.ignored(event) for event in own if event.envelope.destination != MASTER]
+    to_master = [about.message(event, "destination") for event in own]
+    return to_shadows[-1:] or [*to_master[-1:], about.device(client)]
 
 
 def received(run, client, since):
@@ -536,14 +594,17 @@ def only_the_master_creates(run):
     """Only the first master asks chunk servers for space."""
     for event, _ in run.messages(of="AllocateChunkReqMessage"):
         if event.device != MASTER:
-            return run.wrong(f"device {event.device} creates a chunk", event)
+            return run.wrong(
+                f"device {event.device} creates a chunk", event, about=about.message(event)
+            )
     return None
 
 
 def there_is_a_shadow(run):
     """One device is neither the first master, nor a chunk server, nor a client."""
     others = {*range(run.config.devices)} - {MASTER, *servers(run), *asked(run)}
-    return None if others else "every device but the master is a chunk server or a client"
+    reason = "every device but the master is a chunk server or a client"
+    return None if others else run.wrong(reason, about=about.call(None, "__new__"))
 
 
 @case(SHADOW, bonus=True, task="6", hint="do all devices have the role that their index says?")
@@ -615,7 +676,7 @@ def who_is_left_has_all(run):
                         f"chunk server {place} does not have {in_one_line(record)}, "
                         f"which client {client} was told to be stored"
                     )
-                    return without_record(run, place, record, reason)
+                    return without_record(run, place, handle, record, reason)
     if not answers:
         return run.nothing_to_judge("no client is answered")
     return None if copies else run.nothing_to_judge("there is no replica, or all have failed")

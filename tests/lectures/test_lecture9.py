@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.api.lectures import Limits, Missing, attribute, required
+from emulators.api.lectures import Limits, Missing, about, attribute, required
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case
 from ex9data.files import books_folder
 from lectures.lecture09_mapreduce import original
@@ -123,6 +123,12 @@ def files(run, kind):
     return [book for _, message in run.messages(of=kind) for book in required(message, "filenames")]
 
 
+def field_of(run, kind, field):
+    """A field of the last message of a kind as a subject, or that there is no such message."""
+    fields = [about.message(event, field) for event, _ in run.messages(of=kind)]
+    return fields[-1] if fields else about.missing(None, kind)
+
+
 def taken_over(run):
     """The mappers whose books all went to others, too: a master has given up waiting for them."""
     shares = defaultdict(list)
@@ -149,18 +155,21 @@ def the_books_are_dealt_out(run):
     """Every book goes to a mapper, and every partition to one reducer."""
     books = files(run, "ClientJobStartMessage")
     if not books:
-        return "the client asks for no book to be counted"
+        reason = "the client asks for no book to be counted"
+        return run.wrong(reason, about=field_of(run, "ClientJobStartMessage", "filenames"))
     dealt = Counter(files(run, "MapTaskMessage"))
     if run.is_original:
         books = original.first_books(books, dealt)
     wrong = [book for book in books if not dealt[book]]  # twice where a mapper is slow
     if wrong:
-        return f"{wrong[0]} goes to no mapper"
+        reason = f"{wrong[0]} goes to no mapper"
+        return run.wrong(reason, about=field_of(run, "MapTaskMessage", "filenames"))
     partitions = sorted(
         required(task, "my_partition") for task in told(run, "ReduceTaskMessage").values()
     )
     if not partitions or partitions != list(range(len(partitions))):
-        return f"reducers have the partitions {partitions}"
+        reason = f"reducers have the partitions {partitions}"
+        return run.wrong(reason, about=field_of(run, "ReduceTaskMessage", "my_partition"))
     return None
 
 
@@ -199,8 +208,24 @@ def every_word_has_one_partition(run):
                         f"mapper {other} has {word!r} in partition {home}, "
                         f"mapper {mapper} in partition {partition}",
                         hint="the partition of a word depends on the word alone",
+                        about=[
+                            about.value(mapper, "M_stored_results", partition, word),
+                            about.value(other, "M_stored_results", home, word),
+                        ],
                     )
     return miscounted(run, counted)
+
+
+def stored_at(run, word):
+    """The counts of a word at the mappers, as subjects; where none has it, their partitions."""
+    mappers = told(run, "MapTaskMessage")
+    counts = [
+        about.value(mapper, "M_stored_results", partition, word)
+        for mapper in mappers
+        for partition, words in stored(run.devices[mapper]).items()
+        if word in words
+    ]
+    return counts or [about.value(mapper, "M_stored_results") for mapper in mappers]
 
 
 def miscounted(run, counted):
@@ -212,9 +237,10 @@ def miscounted(run, counted):
         return None  # a slow mapper may have counted, or not
     for word in sorted(expected.keys() | counted.keys()):
         if counted[word] != expected[word]:
-            return (
+            return run.wrong(
                 f"the mappers have stored {word!r} {counted[word]} times in their partitions, "
-                f"and it is {expected[word]} times in the books"
+                f"and it is {expected[word]} times in the books",
+                about=stored_at(run, word)[:3],
             )
     return None
 
@@ -284,11 +310,19 @@ def every_reducer_visits_every_mapper(run):
                 why = why_not(sent, reducer, mapper)
                 news = between(run, mapper, MASTER)[:1] + between(run, MASTER, reducer)
                 reason = f"reducer {reducer} never visits mapper {mapper}{why}"
-                return run.wrong(reason, *news, at_end=True)
+                of_it = [event for event in news if event.envelope.field("mapper") == mapper]
+                visit = about.missing(reducer, "ReducerVisitMapperMessage")
+                subjects = [
+                    *map(about.ignored, of_it[-1:]),
+                    visit if news else about.device(mapper),
+                ]
+                return run.wrong(reason, *news, at_end=True, about=subjects)
             visit = sent.index((reducer, mapper))
             if (mapper, reducer) not in sent[visit:]:
                 reason = f"mapper {mapper} does not answer the visit of reducer {reducer}"
-                return run.wrong(reason, *between(run, reducer, mapper)[:1], at_end=True)
+                visits = between(run, reducer, mapper)[:1]
+                subjects = [*map(about.ignored, visits)] or about.device(mapper)
+                return run.wrong(reason, *visits, at_end=True, about=subjects)
     return None
 
 
@@ -336,7 +370,8 @@ def words_come_by_visits(run):
         found = [text for text in texts(event) if text in words]
         if event.device == MASTER and len(found) > 2:  # one or two may be there by chance
             reason = f"the master is sent words of the books: {found[0]!r}"
-            return run.wrong(reason, event, hint="the master only says which mapper has finished")
+            hint = "the master only says which mapper has finished"
+            return run.wrong(reason, event, hint=hint, about=about.message(event))
     reducers = told(run, "ReduceTaskMessage")
     brought = {
         text
@@ -347,7 +382,12 @@ def words_come_by_visits(run):
     everything = " ".join(brought)
     for word in sorted(words.keys() - brought - lost_before(run)):
         if word not in everything:
-            return f"no message brings the word {word!r} to a reducer"
+            mappers = told(run, "MapTaskMessage")
+            answers = [
+                event for one in mappers for to in reducers for event in between(run, one, to)
+            ]
+            subjects = [*map(about.message, answers[:1]), *stored_at(run, word)[:1]]
+            return run.wrong(f"no message brings the word {word!r} to a reducer", about=subjects)
     return None
 
 
@@ -443,7 +483,12 @@ def no_further_harm(kind, settings):
             )
             left_out.add(len(mappers) - len(visited))  # the same in all runs, or they do harm
             if sorted(partners[:-1]) + partners[-1:] != [*visited, MASTER] or len(left_out) > 1:
-                return f"reducer {reducer} does not report after one answer of each mapper"
+                reports = run.messages(of="ReducingDoneMessage")
+                own = [about.message(event) for event, _ in reports if event.device == reducer]
+                return run.wrong(
+                    f"reducer {reducer} does not report after one answer of each mapper",
+                    about=own[:1] or about.missing(reducer, "ReducingDoneMessage"),
+                )
         counts = any_counts.fork()
         counts.excused = lost_before(run)
         for event in run.trace.of("send"):
@@ -513,9 +558,10 @@ def test_the_books_are_counted(submission):
 def each_partition_has_a_reducer(run):
     """There are as many reducers as NUMBER_OF_PARTITIONS says."""
     wanted, found = run.config.settings["NUMBER_OF_PARTITIONS"], len(told(run, "ReduceTaskMessage"))
-    return (
-        None if found == wanted else f"NUMBER_OF_PARTITIONS is {wanted}, and {found} devices reduce"
-    )
+    if found == wanted:
+        return None
+    reason = f"NUMBER_OF_PARTITIONS is {wanted}, and {found} devices reduce"
+    return run.wrong(reason, about=field_of(run, "ReduceTaskMessage", "destination"))
 
 
 @case(

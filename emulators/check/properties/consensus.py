@@ -12,9 +12,10 @@ from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from types import MethodType
 from typing import TYPE_CHECKING, Any
 
+from emulators.check import subjects as about
 from emulators.check.describe_violations import devices, listed
 from emulators.check.property import Property, frozen
-from emulators.check.subjects import Subjects
+from emulators.check.subjects import Subject, Subjects
 from emulators.inspection.readers import class_names
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
@@ -138,6 +139,11 @@ class Consensus(Property):
         ends = [event for device, event in self._ends.items() if lies and device in deciders]
         return [*lies[-_MOST_LIES:], *decided, *ends]
 
+    def deciding(self, *deciders: int) -> list[Subject]:
+        """Return the calls by which some devices have told their decisions."""
+        told = {device for device, _ in self._events}
+        return [about.call(device, "consensus_reached") for device in deciders if device in told]
+
     def violated(
         self,
         reason: str,
@@ -147,7 +153,8 @@ class Consensus(Property):
         about: Subjects = (),
     ) -> None:
         """Store a violation. If something was decided that is no value, that is its cause."""
-        super().violated(reason, *events, hint=self._slip or hint, notes=notes or _notes(events))
+        hint, notes = self._slip or hint, notes or _notes(events)
+        super().violated(reason, *events, hint=hint, notes=notes, about=about)
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Check all decisions of correct devices. Subclasses override this."""
@@ -189,7 +196,8 @@ class Agreement(Consensus):
                 self.violated(
                     f"device {device} decides {value!r}, and has decided {before!r} before",
                     *self.told((device, before), (device, value)),
-                    hint="a decision is final: when is the last phase over?",
+                    hint="a decision is final",
+                    about=self.deciding(device),
                 )
         other, first = decided[0]
         for device, value in decided:
@@ -197,7 +205,7 @@ class Agreement(Consensus):
                 self.violated(
                     f"device {device} decides {value!r}, device {other} has decided {first!r}",
                     *self.told(decided[0], (device, value)),
-                    hint=self._hint(device, other),
+                    about=self.deciding(device, other),
                 )
                 return
 
@@ -205,14 +213,6 @@ class Agreement(Consensus):
         """Return that there are no two decisions to compare, where that is so."""
         is_alone = len(self.decisions) == 1 < len(self.correct)
         return "only one device has decided" if is_alone else super().not_judged()
-
-    def _hint(self, device: int, other: int) -> str:
-        if not self.faulty:
-            return f"see what device {device} had not heard, or had counted differently"
-        return (
-            f"compare what devices {device} and {other} heard from faulty {devices(self.faulty)}: "
-            "was one sure too soon, or did it not wait for the round that settles it?"
-        )
 
 
 class Validity(Consensus):
@@ -255,7 +255,7 @@ class Validity(Consensus):
                     f"device {device} decides {value!r}; proposed were "
                     f"{listed(sorted(map(repr, proposed)))}",
                     *self.told((device, value)),
-                    hint=f"where does {value!r} come from? See what the messages carry",
+                    about=self.deciding(device),
                 )
                 return
 
@@ -288,8 +288,7 @@ class ByzantineIntegrity(Consensus):
                     f"device {device} decides {value!r}, although {devices(proposers)} proposed "
                     f"{next(iter(proposed))!r}",
                     *self.told((device, value)),
-                    hint=f"count the votes that device {device} had: "
-                    + ("how many lies outweigh the rest?" if self.faulty else "for which values?"),
+                    about=self.deciding(device),
                 )
                 return
 
@@ -328,7 +327,12 @@ class Decision(Consensus):
                 hint=f"device {min(silent)} stood at {stood}. {question}"
                 if stood
                 else f"device {min(silent)} returned without a decision",
+                about=self.undecided(min(silent)),
             )
+
+    def undecided(self, device: int) -> list[Subject]:
+        """Return what is missing at a device that has not decided."""
+        return [about.missing(device, "consensus_reached"), about.device(device)]
 
 
 class OneChosen(Property):
@@ -377,8 +381,7 @@ class OneChosen(Property):
                     f"number {before} by {devices(self.accepted[before, other])}",
                     *self._events[before, other],
                     *self._events[number, value],
-                    hint="a proposer has to take over the newest value that its majority accepted, "
-                    "and an acceptor keeps its promise",
+                    about=about.message(self._events[number, value][-1], "value"),
                     notes=[*self._notes(before, other), *self._notes(number, value)],
                 )
         self.chosen.append((number, value))
@@ -416,6 +419,7 @@ class OwnNumbers(Property):
                 event,
                 notes=[f"uses {number}", f"uses {number}, too"],
                 hint="let the number say whose it is, as in round * number_of_devices + index",
+                about=[about.message(one, "uid") for one in (event, self._events[number])],
             )
 
     def not_judged(self) -> str:

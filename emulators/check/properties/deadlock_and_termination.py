@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from emulators.check import subjects as about
 from emulators.check.describe_violations import devices, wait
 from emulators.check.property import Property
 from emulators.Device import serves
@@ -87,6 +88,7 @@ class Deadlock(Property):
             self.violated(
                 f"{devices(run.standing)} {wait(run.standing)} for ever, and nothing can come",
                 hint="look at who should have sent or released what the others wait for",
+                about=map(about.device, run.standing),
             )
 
     def not_judged(self) -> str:
@@ -103,7 +105,7 @@ class Deadlock(Property):
             f"{devices(waiting)} {wait(waiting)} for the critical section, nobody is inside, "
             f"no message is on its way, and nothing has happened for {quiet} rounds",
             *(self._asked[device] for device in waiting),
-            hint="find a circle: whose answer does each of them wait for?",
+            about=map(about.device, waiting),
         )
 
 
@@ -150,7 +152,11 @@ class Termination(Property):
         self._is_silent = not getattr(run, "sent", True)
         self._servers = {device._id for device in run.devices if serves(device)}
         if self.failed:
-            self.violated(f"{devices(self.failed)} failed", hint="see the report of the failure")
+            self.violated(
+                f"{devices(self.failed)} failed",
+                hint="see the report of the failure",
+                about=about.device(min(self.failed)),
+            )
         lasting = [device for device in run.standing if device not in self.crashed]
         if lasting:
             stood = run.standing[lasting[0]]
@@ -159,6 +165,7 @@ class Termination(Property):
             self.violated(
                 f"{devices(lasting)} had not ended when the run was over",
                 hint=f"device {lasting[0]} stood at {stood}. {question}",
+                about=map(about.device, lasting),
             )
 
     def not_judged(self) -> str:
@@ -208,5 +215,5 @@ class MessageBudget(Property):
                 f"device {event[2]} sends message number {self.sent}; "
                 f"{self.allowed} are enough for {self.number_of_devices} devices",
                 event,
-                hint="look for messages that tell their receiver nothing new",
+                about=about.message(event),
             )

@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.cannot_tell import Missing
+from emulators.check import subjects as about
 from emulators.check.describe_violations import devices
 from emulators.check.property import Property
 from emulators.inspection.readers import attribute, required
@@ -104,6 +105,12 @@ class Election(Property):
             device: leader for device, leader in known if not (leader in fallen and leader > device)
         }
 
+    def beliefs(self, *believers: int) -> list[about.Subject]:
+        """Return whom some devices take for the leader; the devices, if a function reads that."""
+        if self._leader is not leader_of:
+            return [about.device(device) for device in believers]
+        return [about.value(device, "leader") for device in believers]
+
     def not_judged(self) -> str:
         """Return that nobody takes part, or that nobody leads."""
         if not self._taking_part:
@@ -132,12 +139,14 @@ class EveryoneKnows(Election):
         ignorant = [device for device, leader in leaders.items() if leader is None]
         self._is_cut_off = bool(ignorant) and _goes_on(run)
         if ignorant and not self._is_cut_off:
+            first = ignorant[0] if self._following else max(leaders)
             self.violated(
                 f"{devices(ignorant)} {'knows' if len(ignorant) == 1 else 'know'} no leader "
                 "when the run is over",
-                hint="who tells the others, and whom does it leave out?"
+                hint=""
                 if self._following
-                else f"nobody leads: what keeps device {max(leaders)}, the largest, from it?",
+                else f"nobody leads: what keeps device {first}, the largest, from it?",
+                about=[*self.beliefs(first), about.device(first)],
             )
 
     def not_judged(self) -> str:
@@ -167,7 +176,7 @@ class OneLeader(Election):
                 self.violated(
                     f"device {first} takes {first_leader} for the leader, "
                     f"device {device} takes {leader}",
-                    hint="two elections were won: who should have given way to whom?",
+                    about=self.beliefs(first, device),
                 )
 
 
@@ -189,5 +198,5 @@ class RightLeader(Election):
             if leader not in right:
                 self.violated(
                     f"device {device} takes {leader} for the leader; the largest is {largest}",
-                    hint=f"follow what device {device} has heard of device {largest}",
+                    about=self.beliefs(device),
                 )

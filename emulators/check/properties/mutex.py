@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
+from emulators.check import subjects as about
 from emulators.check.property import Property
 from emulators.check.slowest_message import longest_way
 from emulators.kernel.time_units import ROUND
@@ -151,7 +152,8 @@ class EveryoneEnters(Waiting):
         for asked in self._asked.values():
             if run.deadlocked:
                 reason = f"device {asked[2]} asks for the critical section and waits for ever"
-                self.violated(reason, asked, hint="see the report of the deadlock")
+                hint = "see the report of the deadlock"
+                self.violated(reason, asked, hint=hint, about=about.device(asked[2]))
             self._judge(asked, run.time, "is not inside when the run ends,")
 
     def looked_at(self) -> str:
@@ -170,7 +172,7 @@ class EveryoneEnters(Waiting):
                 f"{(now - asked[1]) / ROUND:.0f} rounds later; {allowed} are allowed",
                 asked,
                 *more,
-                hint=f"follow the request of device {asked[2]}: who got it, and who never answered",
+                about=about.device(asked[2]),
             )
 
 
@@ -231,7 +233,7 @@ class Fairness(Waiting):
                     f"{self._most} times are allowed",
                     self._asked[waiting],
                     event,
-                    hint=f"see why the request of device {waiting} is passed over",
+                    about=about.device(waiting),
                     notes=["asks", f"enters {entered[device]} times"],
                 )
 
@@ -312,7 +314,6 @@ class EntryOrder(Waiting):
                     self._asked[other],
                     self._asked[device],
                     event,
-                    hint=f"see who let device {device} go before device {other}",
                     notes=["asks first", "asks later", "enters first"],
                 )
         super().on_enter(event)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from emulators.check import subjects as about
 from emulators.check.property import Property
 from emulators.inspection.readers import class_names
 from emulators.trace.events import AnyEvent, RawEvent
@@ -56,6 +57,7 @@ class AllReceived(Property):
                     f"that device {sender} sends to it",
                     self._latest[device, sender],
                     hint=f"what tells device {device} that it is done?",
+                    about=[about.device(device), about.ignored(self._latest[device, sender])],
                 )
 
     def not_judged(self) -> str:

@@ -13,6 +13,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Hashable
 from typing import TYPE_CHECKING
 
+from emulators.check import subjects as about
 from emulators.check.describe_violations import devices
 from emulators.check.properties.order import CONTENTS, SENDING, View, require_calls, seen_among
 from emulators.check.property import Property, frozen
@@ -31,7 +32,7 @@ PATIENCE = 30
 _QUICK = 10 * ROUND
 """… for each so many ticks that the slowest message takes."""
 _KEPT = 1_000
-"""Received messages that are kept for a hint."""
+"""Received messages that are kept for a report."""
 LATELY = 10
 """Rounds in which a device that works has received something."""
 
@@ -128,6 +129,26 @@ class Multicast(Property):
         members = set(self.members(run, content))
         return sorted(members - set(self.given.get(content, ())) - self.crashed)
 
+    def arrivals(self, device: int, content: Hashable) -> list[RawEvent]:
+        """Return the events in which a device has received a content, as far as they are kept."""
+        got = (one for one in self._received if one[2] == device)
+        return [one for one in got if content in map(frozen, named_envelope(one[3]).carried())]
+
+    def undelivered(self, device: int, content: Hashable) -> list[about.Subject]:
+        """Return the subjects of a content that a device has not delivered."""
+        received = map(about.ignored, self.arrivals(device, content)[:1])
+        return [*received, about.missing(device, "deliver") if self.calls else about.device(device)]
+
+    def where_it_is(self, device: int, content: Hashable) -> str:
+        """Return a hint: whether a device has received a content, if that is known."""
+        if self.arrivals(device, content):
+            return f"device {device} has received it: why does it not hand it up?"
+        if type(content) is not str or not 0 < len(self._received) < _KEPT:
+            return ""
+        if device == self.senders.get(content):
+            return "a device belongs to its own group: it sends to itself, too"
+        return f"device {device} has received no message with it"
+
     def is_old(self, run: RunView, event: RawEvent) -> bool:
         """Return whether an event was so long ago that its message should have arrived."""
         patience = self._patience * ROUND
@@ -186,7 +207,6 @@ class Integrity(Multicast):
                 self._events[content, -1],
                 self._events[content, device],
                 event,
-                hint="remember what was delivered",
             )
         elif callable(self._members) and device not in self._members(content):
             self.violated(
@@ -194,7 +214,6 @@ class Integrity(Multicast):
                 "does not belong to",
                 self._events[content, -1],
                 event,
-                hint="who gets the messages of a group?",
             )
 
     def looked_at(self) -> str:
@@ -223,22 +242,14 @@ class Validity(Multicast):
                 self.violated(
                     f"device {sender} has sent {self._view.show(content)} and not delivered it",
                     sent,
-                    hint=self._where_it_is(content, sender),
+                    hint=self.where_it_is(sender, content),
+                    about=self.undelivered(sender, content),
                 )
 
     def looked_at(self) -> str:
         """Return how many contents their senders have delivered."""
         own = [pair for pair in self.senders.items() if pair[1] not in self.crashed]
         return _so_far(sum(pair in self._events for pair in own), len(own), "their senders")
-
-    def _where_it_is(self, content: Hashable, sender: int) -> str:
-        """Return a hint: the sender has received the content, or has not."""
-        if not self._heard:
-            return f"was it sent to device {sender} itself, received, or is it held back?"
-        got = (one for one in self._received if one[2] == sender)
-        if any(frozen(part) == content for one in got for part in named_envelope(one[3]).carried()):
-            return f"device {sender} has received it: why does it not hand it up?"
-        return "a device belongs to its own group: it sends to itself, too"
 
     def is_queued(self, run: RunView, content: Hashable, sender: int) -> bool:
         """Return whether a sender still delivers earlier contents, before this one."""
@@ -277,8 +288,8 @@ class Agreement(Multicast):
                     f"{devices(missing)} {'has' if len(missing) == 1 else 'have'} not",
                     self._events.get((content, -1), first),
                     first,
-                    hint=f"follow the message to device {missing[0]}: was it sent, received, "
-                    "or is it held back?",
+                    hint=self.where_it_is(missing[0], content),
+                    about=self.undelivered(missing[0], content),
                 )
 
 
@@ -291,9 +302,11 @@ class Delivered(Multicast):
     def end(self, run: RunView) -> None:
         """Report a violation if no application has sent or delivered anything."""
         if not self.senders:
-            self.violated("no application sends anything")
+            self.violated("no application sends anything", about=about.missing(None, "send"))
         elif not self.given:
-            self.violated("no application is given any content")
+            content, sender = next(iter(self.senders.items()))
+            reason = "no application is given any content"
+            self.violated(reason, about=self.undelivered(sender, content))
 
 
 class Grouped(Multicast):
@@ -307,4 +320,7 @@ class Grouped(Multicast):
         """Report a violation if every content was delivered by all devices."""
         told_apart = [given for content, given in self.given.items() if self.times[content] == 1]
         if told_apart and all(set(run.ids) <= set(given) for given in told_apart):
-            self.violated("every content is delivered by all devices, as if there were one group")
+            self.violated(
+                "every content is delivered by all devices, as if there were one group",
+                about=map(about.message, self._received[:1]),
+            )
