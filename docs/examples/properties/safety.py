@@ -1,6 +1,6 @@
 """Properties of an election: ``--check docs/examples/properties/safety.py:one_leader``."""
 
-from emulators.api.lectures import Property, when_quiet
+from emulators.api.lectures import Property, about, when_quiet
 
 
 def one_leader(devices):
@@ -27,5 +27,6 @@ class Faithful(Property):
         leader = self.device[event.device]._leader
         before = self.known.get(event.device)
         if before is not None and leader != before:
-            self.violated(f"device {event.device} goes from {before} to {leader}")
+            reason = f"device {event.device} goes from {before} to {leader}"
+            self.violated(reason, about=about.value(event.device, "_leader"))
         self.known[event.device] = leader
