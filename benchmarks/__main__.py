@@ -29,6 +29,7 @@ NAMES = (
     "unasked",
     "grading",
     "wrong_solutions",
+    "why",
     "large_class",
     "transports",
     "explore",

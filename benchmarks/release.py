@@ -52,7 +52,8 @@ class Side:
     def __init__(self, root: Path, scratch: Path) -> None:
         self._root, self._scratch = root, scratch
 
-    def _python(self, *arguments: object) -> str:
+    def python(self, *arguments: object) -> str:
+        """Run Python in the folder; return what it prints."""
         own = {"PYTHONPATH": str(self._root), "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": ""}
         return subprocess.run(
             [sys.executable, *map(str, arguments)],
@@ -65,13 +66,17 @@ class Side:
 
     def hostile(self, measure: str, folder: Path) -> str:
         """Return a measure of many runs of the Raft in a folder."""
-        return self._python(DATA / "hostile_runs.py", measure, folder)
+        return self.python(DATA / "hostile_runs.py", measure, folder)
+
+    def seconds(self, *arguments: object) -> float:
+        """Run Python in the folder; return its processor time, with that of its workers."""
+        before = _time_of_children()
+        self.python(*arguments)
+        return _time_of_children() - before
 
     def grade(self, *options: str) -> float:
-        """Return the processor time of `grade`, with that of its workers."""
-        before = _time_of_children()
-        self._python("exercise_runner.py", "grade", *options)
-        return _time_of_children() - before
+        """Return the processor time of `grade`."""
+        return self.seconds("exercise_runner.py", "grade", *options)
 
 
 def _time_of_children() -> float:
@@ -118,13 +123,13 @@ def measure_grade(release: Side, today: Side) -> None:
     report("Processor time of grade", heads, rows)
 
 
-def unpack_release(folder: Path) -> bool:
-    """Write the files of the release into a folder, or say why not; return whether it is there."""
+def unpack_release(folder: Path, release: str = RELEASE) -> bool:
+    """Write the files of a release into a folder, or say why not; return whether it is there."""
     archive = subprocess.run(
-        ["git", "archive", "--format=zip", RELEASE], cwd=ROOT, capture_output=True, check=False
+        ["git", "archive", "--format=zip", release], cwd=ROOT, capture_output=True, check=False
     )
     if archive.returncode:
-        print(f"\nThe release {RELEASE} is not here: clone the repository with its history.")
+        print(f"\nThe release {release} is not here: clone the repository with its history.")
         return False
     zipfile.ZipFile(io.BytesIO(archive.stdout)).extractall(folder)
     return True
