@@ -225,9 +225,12 @@ def report_lines(
 
 
 def violation_lines(
-    violation: Violation, witness: SourceLocations, liars: Collection[int] = ()
+    violation: Violation,
+    witness: SourceLocations,
+    liars: Collection[int] = (),
+    chain: Iterable[str] = (),
 ) -> Iterator[str]:
-    """Return a violation as lines of text: the reason, the events and the hint."""
+    """Return a violation as lines of text: the reason, the events, its `chain` and the hint."""
     deadlock = violation.property == "deadlock"
     yield "deadlock:" if deadlock else f"{violation.property} is violated: {violation.sentence}"
     yield f"  {violation.reason}"
@@ -235,6 +238,7 @@ def violation_lines(
         yield f"    {witness.line(event, liars)}"
     if any(map(witness.has_missed, violation.events)):
         yield f"    (--check {violation.property} names the lines of code in so long a run, too)"
+    yield from chain
     if violation.hint:
         yield f"  try: {violation.hint}"
 

@@ -14,7 +14,7 @@ from emulators.commands.hints import used_up
 from emulators.commands.listener import Listener
 from emulators.commands.request import ProgramRequest
 from emulators.commands.result import CommandResult, RecordedRun
-from emulators.commands.run_request import OUTPUT, RECORD, RunRequest
+from emulators.commands.run_request import RunRequest, record_of_find
 from emulators.explore import budget
 from emulators.explore.answer import (
     UNKNOWN,
@@ -121,14 +121,7 @@ class ExploreRequest(ProgramRequest):
     schedule: str | None = option(
         None, "this one schedule only, as a search has printed it", metavar="STEPS"
     )
-    record: PathOption = option(
-        None,
-        "write a run that was found to a file",
-        values.output_path,
-        "FILE",
-        flags=RECORD,
-        group=OUTPUT,
-    )
+    record: PathOption = record_of_find()
 
     def __post_init__(self) -> None:
         if isinstance(self.crashes, int):
@@ -158,7 +151,7 @@ class ExploreResult(CommandResult):
         self.counterexample: Counterexample | None = answer.counterexample
         super().__init__(verdict_line(answer), answer.tone, status=status(answer))
         if (example := answer.counterexample) is not None:
-            self.hint = example.violation.hint
+            self.hint, self.why = example.violation.hint, example.why
             self.status = 1 if example.unsaved else self.status
         elif answer.ended == "time":
             self.hint = used_up(request.budget)
@@ -170,10 +163,10 @@ class ExploreResult(CommandResult):
         """The lines that come before the verdict."""
         return [*self.lines()]
 
-    def lines(self, with_run: bool = True) -> Iterator[str]:
+    def lines(self, with_run: bool = True, in_full: bool = False) -> Iterator[str]:
         """Return the run that was found or the bounds of the search, and how to see more."""
         example, request = self.counterexample, self._request
-        yield from lines(self.answer, with_run)
+        yield from lines(self.answer, with_run, in_full)
         if example is not None and not example.lines and example.recording is None:
             yield f"See it:\n  {self._one_run(example.config)}"
         elif self.answer.unjudged:
@@ -214,6 +207,9 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
         if example is not None:
             if _is_one_run(example) and not (question.in_rounds or listener.is_confined):
                 _explain(example, question)
+            if not (example.is_goal or answer.todos):
+                with Progress("Tracing the run that was found"):
+                    example.why = example.trace()
             checks = _checks_that_show(example, question, request)
             if example.recording is not None:
                 recorded = RecordedRun(example.recording, request.program, checks)

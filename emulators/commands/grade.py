@@ -21,6 +21,7 @@ from emulators.grading.grader import Judging, Report, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel.judging import ParallelJudging
 from emulators.grading.reports import text_and_json as words
+from emulators.grading.reports.causes import causes
 from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, check_imports, names_for, suite
@@ -54,6 +55,9 @@ class GradeResult(CommandResult):
         if first := next(failed, None):
             self.hint, self.place = first.hint, first.place
             self.recorded = _recorded(first, program)
+        self.why = next(
+            filter(None, (cause.verdict.why for cause in causes(graded.verdicts))), None
+        )
 
     @property
     def report(self) -> Sequence[str]:

@@ -12,6 +12,7 @@ from emulators.commands.request import Request
 
 if TYPE_CHECKING:
     from emulators.course.declaration import Score
+    from emulators.why.answer import Why
 
 
 class Row(NamedTuple):
@@ -48,6 +49,8 @@ class CommandResult:
 
     score: Score | None = None
     """What a run has achieved, in a lecture that is a game."""
+    why: Why | None = None
+    """The chain from the first failure back to the lines of the program, if something has failed."""
 
     def __init__(
         self,

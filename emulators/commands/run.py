@@ -6,6 +6,7 @@ import contextlib
 import signal
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from emulators.base.usage_error import UsageError
@@ -20,18 +21,21 @@ from emulators.runs.config import NO_CHECKS, REAL, UNASKED, RunConfig
 from emulators.runs.default_checks import with_promises
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.recording_header import with_finding
-from emulators.runs.recording_reader import check_damage, read_recording
+from emulators.runs.recording_reader import check_damage, following, read_recording
 from emulators.runs.signal_handlers import ENDINGS, handling, interruptible
 from emulators.runs.stuck_code import last_words, say, speaking
-from emulators.start.file_locations import command
+from emulators.start.file_locations import COPIES, command
 from emulators.start.progress import Progress
 from emulators.trace.console_and_log_files import Console, LogFiles
 
 if TYPE_CHECKING:
     from pathlib import Path
 
+    from emulators.check.violation import Violation
     from emulators.runs.run_in_processes import LocalDevice, RealRun
+    from emulators.stdlib.loader import Program
     from emulators.trace.recording import Recorded
+    from emulators.why.answer import Why
 
 
 class RunListener(Listener):
@@ -99,6 +103,33 @@ def _result(request: RunRequest, result: Result, record: Path | None) -> RunResu
     return made
 
 
+def _explained(
+    request: RunRequest,
+    config: RunConfig,
+    violation: Violation,
+    recording: Path | None = None,
+    program: Program | None = None,
+) -> Why:
+    """Repeat a run, and return the chain of one of its violations."""
+    from emulators.why.questions import explain
+
+    with request.in_course(), Progress("Tracing the run"):
+        return explain(config, violation, recording=recording, program=program)
+
+
+def _again(request: RunRequest, seed: int) -> str:
+    """Return the command that repeats a run, or an empty text if there is none."""
+    if request.properties or request.adversary or str(request.program) in COPIES:  # of a script
+        return ""
+    plain = request.without("record", "log")
+    if request.replay:
+        return plain.command_line() if _kept_replay(request) else ""
+    if request.type not in REAL:
+        return replace(plain, seed=seed).command_line()
+    program = {"file": request.file, "exercises": request.exercises, "checks": request.checks}
+    return RunRequest(replay=request.record, **program).command_line() if request.record else ""
+
+
 def _simulated(
     request: RunRequest,
     config: RunConfig,
@@ -107,6 +138,7 @@ def _simulated(
     listener: RunListener,
 ) -> RunResult:
     logs = [LogFiles(request.log)] if request.log else []
+    program: Program = {}
     with prepared(
         config,
         observers=[*request.observers, *logs, *listener.observers],
@@ -117,6 +149,7 @@ def _simulated(
         console=listener.console,
         properties=request.properties,
         adversary=request.adversary,
+        program=program,
     ) as made:
         listener.start(made)
         stuck = speaking(made, lambda result: listener.give_up(_result(request, result, record)))
@@ -124,7 +157,13 @@ def _simulated(
             ended = go(made, recorded)
         if recorded is not None and ended.departure:
             check_damage(config, recorded)
-        listener.end(result := _result(request, ended, record))
+        result = _result(request, ended, record)
+        if result.failed:
+            kept = _kept_replay(request)
+            same = following(ended.config, recorded) if recorded and not kept else ended.config
+            result.explain = partial(_explained, request, same, recording=kept, program=program)
+            result.again = _again(request, ended.seed)
+        listener.end(result)
     return result
 
 
@@ -174,7 +213,11 @@ def _in_processes(
     ):
         with Progress("Running", details=lambda: _reported(made)):
             ended = made.go()
-        listener.end(result := _result(request, ended, record))
+        result = _result(request, ended, record)
+        if result.failed and made.repetition is not None:
+            result.explain = partial(_explained, request, made.repetition)
+            result.again = _again(request, ended.seed)
+        listener.end(result)
     return result
 
 

@@ -21,6 +21,12 @@ RECORD = "--record --save --out"
 """The flags of the option that says where runs are written."""
 
 
+def record_of_find() -> Any:
+    """Return the option of a search that says where the run that it finds is written."""
+    what = "write a run that was found to a file"
+    return option(None, what, values.output_path, "FILE", flags=RECORD, group=OUTPUT)
+
+
 def _object(value: object) -> object:
     if isinstance(value, type):
         raise BadValue(f"{value.__name__} is a class: give an object, as in {value.__name__}()")

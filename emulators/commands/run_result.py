@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import cached_property
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Failure, devices, group_reports
 from emulators.check.describe_violations import report_lines, verdict_as_dict
 from emulators.check.judgement import Judgement
+from emulators.check.violation import Violation
 from emulators.commands.result import CommandResult
 from emulators.course.declaration import NO_LECTURE, Score
 from emulators.runs.advice import advice_on
@@ -19,6 +20,10 @@ from emulators.runs.verdict import Verdict, is_stuck, verdict_of
 from emulators.simulation.deadlock import explain_standstill
 from emulators.trace.statistics import Statistics
 
+if TYPE_CHECKING:  # a run that passes needs neither
+    from emulators.commands.run_causes import Cause
+    from emulators.why.answer import Why
+
 _MANY = 90
 """Messages of a device that receives next to nothing, from which on it sends without end."""
 
@@ -28,7 +33,12 @@ class RunResult(CommandResult):
 
     `devices` have all their attributes, and `seed` repeats the run. `properties` says what each
     property has found, `failures` what else went wrong, and `todos` what is not implemented yet.
+    A run that has failed is traced by `explain`, when its `why` or its report is first asked for.
+    `again` is the command that repeats it.
     """
+
+    explain: Callable[[Violation], Why] | None = None
+    again = ""
 
     def __init__(self, run: Result, verdict: Verdict | None = None, is_replay: bool = False):
         self.run, self._is_replay = run, is_replay
@@ -52,6 +62,21 @@ class RunResult(CommandResult):
 
         return Layout(self.run.config.declaration.picture).score(self.run.devices)
 
+    @cached_property
+    def causes(self) -> list[Cause]:
+        """What has gone wrong, each with its chain; first what the verdict names."""
+        run = self.run
+        if self.explain is None or not self.failed or run.departure or run.ended == "interrupted":
+            return []
+        from emulators.commands.run_causes import causes_of
+
+        return causes_of(run, self._verdict, self.explain)
+
+    @property
+    def why(self) -> Why | None:  # type: ignore[override]
+        """The chain from what the verdict names back to the lines of the program."""
+        return self.causes[0].why if self.causes else None
+
     @property
     def report(self) -> Sequence[str]:
         """The lines that come before the verdict."""
@@ -63,16 +88,26 @@ class RunResult(CommandResult):
         }
         lines = (line for title, lines in parts.items() if lines for line in (title, *lines))
         departure = [f"Replay: {self.run.departure}"] * bool(self.run.departure)
-        reports = group_reports([*self.run.emulator.warnings, *self.failures])
-        return [*lines, *departure, *reports, *self.why_without_end(), *self.how_to_repeat()]
+        reports = [*group_reports(self.run.emulator.warnings), *self.failure_reports()]
+        causes = (line for cause in reversed(self.causes) for line in ("", *cause.lines(self.run)))
+        without_end = self.why_without_end()
+        return [*lines, *departure, *reports, *without_end, *causes, *self.how_to_repeat()]
+
+    def failure_reports(self) -> list[str]:
+        """Return the reports of the failures, but for the one that is among the `causes`."""
+        return group_reports(self.failures)[any(cause.failure for cause in self.causes) :]
 
     def result_lines(self) -> list[str]:
         """Return what the devices have printed; each line of a byzantine one ends with a mark."""
         return marked(self._printed)
 
     def property_lines(self) -> list[str]:
-        """Return what each property has found; unasked, only what the summary has no room for."""
-        run, shown = self.run, self.properties
+        """Return what the properties have found that are not among the `causes`.
+
+        Unasked, that is only what the summary has no room for.
+        """
+        run, traced = self.run, self._chains()
+        shown = [judgement for judgement in self.properties if judgement.name not in traced]
         if run.config.is_unasked:
             is_reported = "deadlock" if run.failures else ""
             shown = [
@@ -81,6 +116,11 @@ class RunResult(CommandResult):
                 if (judgement.violation or judgement.hint) and judgement.name != is_reported
             ]
         return [f"\t{line}" for line in report_lines(shown, run.witness, run.emulator.liars)]
+
+    def _chains(self) -> dict[str, Why]:
+        """Return the chain of each property that was traced, by its name."""
+        own = {cause.violation.property: cause.why for cause in self.causes}
+        return own | {name: why for cause in self.causes for name, why in cause.alike.items()}
 
     def why_without_end(self) -> list[str]:
         """Return in words why a run has hit its limit: all devices wait, or some send for ever."""
@@ -99,8 +139,12 @@ class RunResult(CommandResult):
         return [f"{devices(senders).capitalize()} {ends} without end{where}"]
 
     def how_to_repeat(self) -> list[str]:
-        """Return the line that names the seed of a run that went wrong, if that repeats it."""
+        """Return the line that says how to step through a run that went wrong, or its seed."""
         run, config = self.run, self.run.config
+        if self.causes and self.again:
+            from emulators.runs.replay_hint import step_through
+
+            return [f"  {step_through(self.again)}"]
         is_repeatable = not (self._is_replay or config.actions or config.type in REAL)
         is_wrong = run.failures or (run.violations and not config.is_unasked)
         return [f"Repeat this run with --seed {self.seed}"] if is_repeatable and is_wrong else []
@@ -108,6 +152,7 @@ class RunResult(CommandResult):
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``."""
         run, config, liars = self.run, self.run.config, self.run.emulator.liars
+        chains = {name: {"why": why.as_dict()} for name, why in self._chains().items()}
         return {
             "lecture": None if config.lecture == NO_LECTURE else config.lecture,
             "algorithm": config.algorithm,
@@ -129,11 +174,20 @@ class RunResult(CommandResult):
                 }
                 for failure in self.failures
             ],
-            "properties": [verdict_as_dict(found, run.witness, liars) for found in self.properties],
+            "properties": [
+                verdict_as_dict(found, run.witness, liars) | chains.get(found.name, {})
+                for found in self.properties
+            ],
             "byzantine": sorted(liars),
             "verdict": self._verdict.as_dict(),
             "departure": run.departure,
+            **({"why": self._why_as_dict()} if self.failed else {}),
         }
+
+    def _why_as_dict(self) -> dict[str, Any]:
+        from emulators.why.reporting import as_shown
+
+        return as_shown(self.why, self.failures[0].place if self.failures else None).as_dict()
 
 
 def status_of(run: Result) -> int:

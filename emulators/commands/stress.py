@@ -32,6 +32,7 @@ from emulators.stress.model import Model, models_of
 from emulators.stress.search import Answer
 from emulators.stress.series import Attacker
 from emulators.stress.story import Story, save, story_of
+from emulators.why.answer import Why
 
 _SHRINKING = "Making it short"
 _STATUSES = {words.UNBROKEN: 0, words.BROKEN: 1, words.UNKNOWN: 3}
@@ -64,7 +65,9 @@ class StressResult(CommandResult):
     def lines(self, is_brief: bool = False, in_full: bool = False) -> list[str]:
         """Return the run that was found, and what to do next; in brief, only what is violated."""
         find, story = self.counterexample, None if is_brief else self.story
-        found = words.find_lines(find, story, in_full) if find else ()
+        found = (
+            words.find_lines(find, story, in_full, None if is_brief else self.why) if find else ()
+        )
         return [*found, *(() if is_brief else self.advice)]
 
     def as_dict(self) -> dict[str, Any]:
@@ -73,6 +76,7 @@ class StressResult(CommandResult):
         if self.counterexample and self.story:
             recording = str(self.recording) if self.recording else None
             find = {**words.find_as_dict(self.counterexample, self.story), "recording": recording}
+            find["why"] = (self.why or Why()).as_dict()
         return {
             "verdict": self.verdict,
             **(words.as_dict(self.answer) if self.answer else {}),
@@ -185,6 +189,7 @@ class _Stress:
         result.counterexample, result.hint = find, find.run.flaw.violation.hint
         with Progress("Repeating the run that was found"), self._deferring():
             result.story = story_of(config)
+            result.why = None if find.run.flaw.is_costly else find.trace()
             try:
                 if record is not None:
                     save(replace(config, checks=find.checks), record)

@@ -11,7 +11,7 @@ from emulators.base import input_limits
 from emulators.base.files import Replacement
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest
-from emulators.commands.run_request import OUTPUT, RECORD
+from emulators.commands.run_request import OUTPUT, record_of_find
 from emulators.network.fault_kinds import FAULTS
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
@@ -96,14 +96,7 @@ class StressRequest(ProgramRequest):
     shorten: bool = option(
         False, "do not search: make the failing run of --seed short; give the options of that run"
     )
-    record: PathOption = option(
-        None,
-        "write a run that was found to a file",
-        values.output_path,
-        "FILE",
-        flags=RECORD,
-        group=OUTPUT,
-    )
+    record: PathOption = record_of_find()
     replay: PathOption = option(
         None,
         "do not search: make this recording of a failing run short",

@@ -22,6 +22,8 @@ from emulators.explore.counterexample.schedule_notation import Schedule
 from emulators.kernel.decisions import Decision
 from emulators.runs.config import RunConfig
 from emulators.runs.replay_hint import commands
+from emulators.why.answer import Why
+from emulators.why.reporting import as_shown, has_chain, indented
 
 HOLDS = "holds in every schedule"
 BOUNDED = "holds within bounds"
@@ -48,7 +50,8 @@ class Counterexample:
     `recording` is where it was saved, `unsaved` why it was not. `change` is what would have
     prevented it, in words; `checks` are the names with which a replay shows the violation.
     `unpromised` says what happens in it that the algorithm is not meant for; `overdue` is the part
-    of that which says that a device takes a slow message for a lost one.
+    of that which says that a device takes a slow message for a lost one. `repetition` is the
+    configuration that repeats the run by itself, where `config` does not; `why` is its chain.
     """
 
     violation: Violation
@@ -63,6 +66,19 @@ class Counterexample:
     checks: tuple[str, ...] = ()
     unpromised: str = ""
     overdue: str = ""
+    repetition: RunConfig | None = None
+    why: Why | None = None
+
+    def trace(self) -> Why:
+        """Repeat the run, and return the chain from its violation back to the program."""
+        from emulators.why.questions import explain
+
+        return explain(self.repetition or self.config, self.violation)
+
+    @property
+    def is_goal(self) -> bool:
+        """Whether the run reaches a goal, which is no failure."""
+        return self.violation.property.startswith("goal ")
 
     @property
     def schedule(self) -> str:
@@ -197,11 +213,17 @@ class Answer:
             self.verdict, self.because = UNKNOWN, ["; ".join(map(str, asked)), *self.because]
 
 
-def lines(answer: Answer, with_run: bool = True) -> Iterator[str]:
-    """Return the lines of text that `explore` prints before its verdict: the run, or the bounds."""
+def lines(answer: Answer, with_run: bool = True, in_full: bool = False) -> Iterator[str]:
+    """Return the lines that `explore` prints before its verdict: what was found, or the bounds.
+
+    A chain takes the place of the events of the run, unless these are asked for `in_full`, or
+    are a cycle that the violation speaks of.
+    """
     example = answer.counterexample
     if example is not None:
-        events = example.lines if with_run else []
+        is_cycle = example.violation.property == "livelock"
+        is_needed = in_full or is_cycle or not has_chain(example.why)
+        events = example.lines if with_run and is_needed else []
         if events:
             yield "The run:"
         width = max((len(line.text) for line in example.lines), default=0)
@@ -211,7 +233,7 @@ def lines(answer: Answer, with_run: bool = True) -> Iterator[str]:
                 shown = line.round
                 yield f"## ROUND {shown} ##"
             yield f"  {number:3}  {line.text:{min(width, 60)}}  {where(line.place)}".rstrip()
-        yield from _found(answer.verdict, example)
+        yield from _found(answer.verdict, example, example.why if with_run else None)
         return
     is_unknown = answer.verdict == UNKNOWN
     if is_unknown and answer.unjudged:
@@ -262,8 +284,13 @@ def _searched(answer: Answer) -> str:
     complete = "everything" if answer.verdict == HOLDS else "everything within bounds"
     is_part = answer.ended or (answer.walks and answer.verdict != HOLDS)
     what = f"Searched {'a part' if is_part else complete}"
-    walks = f" and {answer.walks:,} random runs" if answer.walks else ""
-    return f"{what}: {answer.states:,} states{walks} in {answer.seconds:.1f} s"
+    walks = f" and {answer.walks:,} random run{'s' * (answer.walks > 1)}" if answer.walks else ""
+    return f"{what}: {states_in_words(answer.states)}{walks} in {answer.seconds:.1f} s"
+
+
+def states_in_words(count: int) -> str:
+    """Return ``1 state`` or ``2,000 states``."""
+    return f"{count:,} state{'s' * (count != 1)}"
 
 
 def _result_of(check: str, complete: bool) -> str:
@@ -276,7 +303,7 @@ def _result_of(check: str, complete: bool) -> str:
 _NONE = {"deadlock": "deadlock", "no_failure": "failure"}
 
 
-def _found(verdict: str, example: Counterexample) -> Iterator[str]:
+def _found(verdict: str, example: Counterexample, why: Why | None) -> Iterator[str]:
     """Return lines that say what is wrong with a run, and how to see it again."""
     violation = example.violation
     name, reason, sentence = violation.property, violation.reason, violation.sentence
@@ -291,8 +318,9 @@ def _found(verdict: str, example: Counterexample) -> Iterator[str]:
         own = sentence.startswith("In every state: ")  # a condition of the user's own
         yield f"Found a run that violates {name}{'' if own else f': {sentence}'}"
         yield f"  {reason}"
-    if failure := _failure(violation):
+    if (failure := _failure(violation)) and not (why and why.lines):
         yield from failure.whereabouts
+    yield from indented(why.text() if why else ())
     if violation.hint:
         yield f"  try: {violation.hint}"
     if example.change:
@@ -361,4 +389,5 @@ def _example_as_dict(example: Counterexample) -> dict[str, Any]:
         "change": example.change,
         "schedule": example.schedule,
         "recording": str(example.recording) if example.recording else None,
+        **({} if example.is_goal else {"why": as_shown(example.why, place).as_dict()}),
     }

@@ -9,12 +9,12 @@ from typing import Any
 
 from emulators.base.errors import UsageError
 from emulators.check.mistakes import PropertyMistake
-from emulators.explore.answer import HOLDS, Answer, Counterexample, Line
+from emulators.explore.answer import HOLDS, Answer, Counterexample, states_in_words
 from emulators.explore.search_options import SearchOptions
 from emulators.explore.whole_answer import explore
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
-from emulators.grading.evidence import LINES, replay_of
+from emulators.grading.evidence import replay_of
 from emulators.grading.graded_run import FAILS
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed
 from emulators.grading.runs import NO_FAILURE
@@ -69,7 +69,7 @@ def _how_far(answer: Answer, config: RunConfig) -> str:
     return (
         f"all {schedules}"
         if answer.verdict == HOLDS
-        else f"some {schedules} ({answer.states:,} states)"
+        else f"some {schedules} ({states_in_words(answer.states)})"
     )
 
 
@@ -78,14 +78,9 @@ def _evidence(example: Counterexample) -> Evidence:
     replay = replay_of(recording, config) if recording is not None else ""
     return Evidence(
         run=f"{config.algorithm}, one of all schedules, {config.devices} devices",
-        lines=tuple(map(_shown, example.lines[-LINES:])),
         recording=recording,
         replay=replay,
         window=f"{replay} --gui" if replay else "",
         checks=config.checks,
+        trace=example.trace,
     )
-
-
-def _shown(line: Line) -> str:
-    where = f"  (line {line.place.line})" if line.place is not None else ""
-    return f"  {line.text}{where}"

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from emulators.base.errors import SourceLocation, legible
 from emulators.grading.outcome import Evidence, Outcome, shown_text
 from emulators.grading.suites import Case
+from emulators.why.answer import Why
+from emulators.why.reporting import as_shown
 
 
 @dataclass(frozen=True)
@@ -37,6 +39,13 @@ class Verdict:
         for name in ("happened", "expected", "hint", "looked_at", "gist"):
             object.__setattr__(self, name, shown_text(getattr(self, name)))
         object.__setattr__(self, "details", tuple(map(legible, self.details)))
+
+    @property
+    def why(self) -> Why | None:
+        """The chain of a failed case, with the lines of the program that its report shows."""
+        if self.outcome is not Outcome.FAILED:
+            return None
+        return as_shown(self.evidence.why if self.evidence else None, self.place)
 
     @property
     def earns(self) -> bool:

@@ -6,10 +6,17 @@ replay has neither. It shows their finding as long as it is the same run of the 
 
 from __future__ import annotations
 
+import ast
+from collections.abc import Hashable
+from dataclasses import replace
+from enum import Enum
 from typing import TYPE_CHECKING
 
-from emulators.base.errors import legible
+import msgspec
+
+from emulators.base.errors import legible, safe_str
 from emulators.check.property import Property
+from emulators.check.subjects import KINDS, Subject
 from emulators.check.violation import Violation
 from emulators.trace.events import MESSAGE_KINDS, RawEvent
 from emulators.trace.header_shape import EventKey, Finding
@@ -31,7 +38,26 @@ def finding_of(violation: Violation, program: str) -> Finding:
     texts = violation.property, violation.sentence, violation.reason, violation.hint
     name, sentence, reason, hint = map(legible, texts)
     events = tuple(map(identity, violation.events))
-    return Finding(name or _NAMELESS, sentence, reason, hint, events, violation.at_end, program)
+    found = Finding(name or _NAMELESS, sentence, reason, hint, events, violation.at_end, program)
+    about = tuple(
+        (kind, device, tuple(map(_written, path))) for kind, device, path in violation.about
+    )
+    return msgspec.structs.replace(found, about=about, changed=violation.changed)
+
+
+def _written(key: Hashable) -> str:
+    """Return a key of a subject as text; a member of an enum by its name."""
+    return legible(key.name if isinstance(key, Enum) else safe_str(f"{key!r}"))
+
+
+def _read(text: str) -> Hashable:
+    """Return the key that a text is a literal of, or else the text."""
+    try:
+        key: Hashable = ast.literal_eval(text)
+        hash(key)
+    except (ValueError, SyntaxError, TypeError, MemoryError, RecursionError):
+        return legible(text)
+    return key
 
 
 class RecordedViolation(Property):
@@ -56,7 +82,14 @@ class RecordedViolation(Property):
             self._why_not = self._why_not or "you have changed the run"
         if not self._why_not:
             reason, hint = map(legible, (self._finding.reason, self._finding.hint))
-            self.violated(reason, *filter(None, self._events.values()), hint=hint)
+            about = [
+                Subject(kind, device, tuple(map(_read, path)))
+                for kind, device, path in self._finding.about
+                if kind in KINDS
+            ]
+            self.violated(reason, *filter(None, self._events.values()), hint=hint, about=about)
+            assert self.violation is not None
+            self.violation = replace(self.violation, changed=self._finding.changed)
 
     def not_judged(self) -> str:
         """Return why the finding says nothing about this run."""

@@ -1,4 +1,4 @@
-"""The commands with which a student replays a counterexample."""
+"""The command with which a student steps through a failed run."""
 
 from __future__ import annotations
 
@@ -10,14 +10,16 @@ from emulators.start.file_locations import IN_BROWSER, command
 
 
 def commands(recording: Path, exercises: Path, checks: Sequence[str] = ()) -> Iterator[str]:
-    """Return lines that say with which commands to replay a recorded counterexample."""
+    """Return the line with the command that replays a recorded counterexample."""
     typed = command(
         *options_for(exercises),
         "--replay",
         recording,
         *(["--check", ",".join(checks)] if checks else []),
     )
-    yield "See it again:"
-    yield f"  {typed}"
-    if not IN_BROWSER:
-        yield f"  {typed} --type stepping   (in steps, backwards too)"
+    yield step_through(typed)
+
+
+def step_through(typed: str) -> str:
+    """Return the line with the command that shows a run in steps, given the one that repeats it."""
+    return f"See it again: {typed}" if IN_BROWSER else f"Step through it: {typed} --gui"

@@ -33,6 +33,7 @@ from emulators.runs.default_checks import undecided
 from emulators.runs.loaded_run import LoadedRun
 from emulators.runs.prepared_run import open_for_writing
 from emulators.runs.program import check
+from emulators.runs.recording_reader import following
 from emulators.runs.run import Result, config_of, header_of
 from emulators.runs.run import prepared as simulated
 from emulators.runs.schedule import RealRunRecord
@@ -103,7 +104,8 @@ class LocalDevice:
 class RealRun:
     """A run in real processes: starts it, and has its results afterwards.
 
-    To whoever prints a result it looks as the emulator of a simulated run does.
+    To whoever prints a result it looks as the emulator of a simulated run does. `repetition`
+    repeats it in the simulator, if something has gone wrong and the replay shows the same.
     """
 
     def __init__(
@@ -128,6 +130,7 @@ class RealRun:
         self.observers: list[object] = []
         self.devices: list[Device] = []
         self.statistics = RealRunStatistics(config.devices, alone=here is not None)
+        self.repetition: RunConfig | None = None
         self._quiet = quiet
         self._network = check_scenario_for_processes(_asked(config))
         planned = list(plan_crashes(self._network, config.devices, self.seed))
@@ -293,6 +296,8 @@ class RealRun:
             )
             with simulated(config, quiet=True, replay=recorded) as made:
                 result = made.go()
+            if not result.departure and (result.violations or self.failures):
+                self.repetition = following(result.config, recorded)
         self.properties = result.emulator.properties
         self.observers = [*result.emulator.observers]
         if result.departure and self.config.is_unasked:

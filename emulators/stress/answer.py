@@ -15,6 +15,8 @@ from emulators.stress.search import Answer
 from emulators.stress.size import Size, faults_in_words
 from emulators.stress.story import WAITED, Story
 from emulators.stress.trial import EFFORT, NO_FAILURE
+from emulators.why.answer import Why
+from emulators.why.reporting import has_chain, indented
 
 BROKEN, UNBROKEN, UNKNOWN = "broken", "not broken", "cannot tell"
 TONES = {BROKEN: BAD, UNBROKEN: GOOD, UNKNOWN: OPEN}
@@ -84,18 +86,25 @@ def find_line(find: Find, beginning: str = "Broken") -> str:
     return f"{beginning}: {first.rstrip('.:; ')}. {length} {size}."
 
 
-def find_lines(find: Find, story: Story | None, in_full: bool = False) -> Iterator[str]:
-    """Return the story of a failing run, and what the property says about it."""
+def find_lines(
+    find: Find, story: Story | None, in_full: bool = False, why: Why | None = None
+) -> Iterator[str]:
+    """Return what a property says about a failing run, and the chain that leads to it.
+
+    Its whole story is told `in_full`, or if there is no chain; else only the faults of that.
+    """
     config, violation = find.run.config, find.run.flaw.violation
     if story is not None:
         settings = (f"{name}={value!r}" for name, value in config.settings.items())
-        yield f"The run, with {listed([f'{config.devices} devices', *settings])}:"
+        sizes = listed([f"{config.devices} devices", *settings])
+        is_told = in_full or not has_chain(why)
+        yield f"The run, with {sizes}" + (":" if is_told else " (--show-all prints its steps):")
         if config.has_own_clocks:
             yield "  (each device has its own clock, and a message may take any time)"
-        yield from story.told(in_full)
+        yield from story.told(in_full) if is_told else ()
         if config.has_own_clocks and any(WAITED in line.text for line in story.lines):
             yield "  If the algorithm may count on bounded delays and even clocks: --longest-delay"
-        if story.unreceived:
+        if story.unreceived and is_told:
             yield f"  Messages that are not received in it: {story.unreceived:,}"
     is_failure = violation.property in (NO_FAILURE, EFFORT)
     yield (
@@ -104,6 +113,7 @@ def find_lines(find: Find, story: Story | None, in_full: bool = False) -> Iterat
         else f"{violation.property} is violated: {violation.sentence}"
     )
     yield from (f"  {line}" for line in violation.reason.splitlines())
+    yield from indented(why.text() if why else ())
     if violation.hint:
         yield f"  try: {violation.hint}"
 

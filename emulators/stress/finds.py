@@ -6,12 +6,15 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from emulators.base.errors import DEADLOCK
 from emulators.base.usage_error import UsageError
 from emulators.runs.config import RunConfig
 from emulators.stress.model import Model, models_of, named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
 from emulators.stress.shrink import EFFORT, FailingRun, Shrinker, only
 from emulators.stress.size import Size
+from emulators.stress.trial import NO_FAILURE
+from emulators.why.answer import Why
 
 _READABLE = 25
 """Messages and faults of a run that is short enough: no other one is looked for."""
@@ -36,6 +39,15 @@ class Find(NamedTuple):
     def checks(self) -> tuple[str, ...]:
         """What a replay is to be judged by."""
         return only(self.run.config.checks, self.run.flaw)
+
+    def trace(self) -> Why:
+        """Repeat the run, and return the chain from its flaw back to the program."""
+        from emulators.why.questions import explain
+
+        flaw = self.run.flaw
+        is_deadlock = flaw.kind == (NO_FAILURE, DEADLOCK)
+        violation = replace(flaw.violation, property="deadlock") if is_deadlock else flaw.violation
+        return explain(replace(self.run.config, checks=self.checks), violation)
 
 
 def shrink_find(

@@ -50,7 +50,11 @@ EventKey = tuple[str, int, int | None, int | None]
 """Kind, time and device of an event, and the number of its message if it has one."""
 
 
-class Finding(msgspec.Struct, frozen=True):
+KeptSubject = tuple[str, int | None, tuple[str, ...]]
+"""Kind and device of a subject, and each key of its path as Python writes it."""
+
+
+class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
     """A violation as a recording keeps it, with the digest of the `program` that has it."""
 
     name: str
@@ -60,6 +64,8 @@ class Finding(msgspec.Struct, frozen=True):
     events: tuple[EventKey, ...]
     at_end: bool
     program: str
+    about: tuple[KeptSubject, ...] = ()
+    changed: int | None = None
 
 
 class _Options(msgspec.Struct):

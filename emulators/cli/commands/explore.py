@@ -16,6 +16,8 @@ from emulators.cli.options.run_options import (
 from emulators.cli.terminal.presenter import Printer, conclude, scratch_for_page
 from emulators.commands.explore import ExploreRequest, ExploreResult, explore
 
+_IGNORED = tuple(name for name in UNUSED_BY_MANY if name != "show_all")
+
 
 def parser() -> Parser:
     """Return the parser for the command-line options of `explore`."""
@@ -28,8 +30,9 @@ def parser() -> Parser:
         made,
         ExploreRequest,
         "the search",
-        (*OF_ONE_RUN, *UNUSED_BY_MANY),
+        (*OF_ONE_RUN, *_IGNORED),
         quiet="the answer only: no steps of a run that was found",
+        show_all="every event of a run that was found",
         html="write a page that plays a run that was found",
     )
     return made
@@ -40,13 +43,13 @@ def show(options: argparse.Namespace) -> ExploreResult | int:
     if not options.list and print_if_asked(options):
         return 0
     request = request_from(options, ExploreRequest)
-    check_options_of_many(options, request.what, OF_ONE_RUN, UNUSED_BY_MANY)
+    check_options_of_many(options, request.what, OF_ONE_RUN, _IGNORED)
     with scratch_for_page(options) as scratch:
         result = explore(request, Printer(options, scratch))
         answer, example = result.answer, result.counterexample
         if answer.interrupted and not (answer.moves or answer.walks or options.json):
             raise KeyboardInterrupt
-        for line in () if options.json else result.lines(with_run=not options.quiet):
+        for line in () if options.json else result.lines(not options.quiet, options.show_all):
             print(line)
         if example is not None and example.unsaved:
             print(f"Not saved: {example.unsaved}", file=sys.stderr)

@@ -48,6 +48,11 @@ def parser() -> Parser:
     first = {name: declared[name] for name in ("lecture", "algorithm", "exercises")}
     made.declare((first | declared).values(), own)
     add_quiet(own, "no line for each case: what went wrong, and the points")
+    own.add_argument(
+        "--show-all",
+        action="store_true",
+        help="what each passed case has checked, and every failed case in full",
+    )
     made.add_help_option(own)
     add_json(files, "the verdicts")
     for form, what in _FORMS_IN_WORDS.items():
@@ -94,7 +99,7 @@ def _check_together(options: argparse.Namespace, many: ClassRequest) -> None:
             raise UsageError(
                 f"{typed[name]} is for one submission; --gradebook and --results for many"
             )
-    warn_of_ignored(options, ("exercises", "record"), "with --submissions")
+    warn_of_ignored(options, ("exercises", "record", "show_all"), "with --submissions")
 
 
 def _many(options: argparse.Namespace, request: ClassRequest) -> CommandResult | int:
@@ -117,7 +122,7 @@ def _one(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
             sys.exit(f"{trouble}; no file was written: give the command again")
         if result.note:
             print(f"\n{result.note}")
-        for text in () if options.json else words.rest(result.graded, sys.stdout):
+        for text in () if options.json else words.rest(result.graded, sys.stdout, options.show_all):
             print(text)
     if options.json:
         print(FORMS["json"](result.graded).rstrip())
@@ -151,7 +156,10 @@ class _Printer(Printer, GradeListener):
     def judged(self, verdict: Verdict) -> None:
         """Print the lines that are due."""
         if self._judging is None or sys.stdout.isatty():
-            self.announce(words.line(verdict, sys.stdout))
+            self._print(verdict)
             return
         while self._unprinted and self._unprinted[0] in self._judging.known:
-            self.announce(words.line(self._judging.known[self._unprinted.pop(0)], sys.stdout))
+            self._print(self._judging.known[self._unprinted.pop(0)])
+
+    def _print(self, verdict: Verdict) -> None:
+        self.announce(words.line(verdict, sys.stdout, self.options.show_all))

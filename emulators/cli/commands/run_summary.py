@@ -46,6 +46,9 @@ def print_report(result: RunResult) -> None:
     _print_failures(result)
     for line in result.why_without_end():
         print(line, flush=True)
+    for cause in reversed(result.causes):  # the first one stays on the screen
+        stream = sys.stderr if cause.failure else sys.stdout
+        print("", *cause.lines(result.run), sep="\n", file=stream, flush=True)
     for line in result.how_to_repeat():
         print(line, file=sys.stderr)
 
@@ -55,10 +58,9 @@ def _print_failures(result: RunResult) -> None:
         print(colored(f"Replay: {departure}", "red", sys.stderr), file=sys.stderr)
     for report in group_reports(result.run.emulator.warnings):
         print(f"\n{report}", file=sys.stderr)
-    if result.failures:
+    if reports := result.failure_reports():
         print(file=sys.stderr)
-        reports = group_reports(result.failures)
-        if len(reports) > 1:
-            print(colored(f"{len(reports)} failures", "red", sys.stderr), file=sys.stderr)
+        if (count := len(group_reports(result.failures))) > 1:
+            print(colored(f"{count} failures", "red", sys.stderr), file=sys.stderr)
         for report in reports:
             print(report, file=sys.stderr)

@@ -31,7 +31,7 @@ def parser() -> Parser:
         "the adversary",
         (*_REFUSED, *_IGNORED),
         quiet="the answer only: no steps of a run that was found",
-        show_all="every step of a long run that was found",
+        show_all="every step of a run that was found",
         html="write a page that plays a run that was found",
     )
     return made

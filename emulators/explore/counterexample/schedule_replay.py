@@ -16,6 +16,7 @@ from emulators.base.blame import raise_if_ours
 from emulators.base.errors import SourceLocation, UsageError, location_of_method
 from emulators.check.describe_violations import describe_event
 from emulators.check.guard import raise_mistake
+from emulators.check.subjects import IGNORED, MESSAGE
 from emulators.check.violation import Violation
 from emulators.course.given_code import GivenCode
 from emulators.explore.answer import Counterexample, Line
@@ -329,7 +330,20 @@ class ScheduledRun(Observer):
         return next((one for one in self.violations if one.property == name), None)
 
     def counterexample(self, violation: Violation) -> Counterexample:
-        """Return this run as a counterexample; byzantine devices are marked in it."""
+        """Return this run as a counterexample; byzantine devices are marked in it.
+
+        A search numbers its messages in a way of its own, and has no times. So the events and
+        subjects of a violation that it has found are replaced by those of this run.
+        """
+        if own := self.violation(violation.property):
+            violation = replace(
+                own, reason=violation.reason, hint=violation.hint, sentence=violation.sentence
+            )
+        else:
+            of_devices = (
+                subject for subject in violation.about if subject.kind not in (MESSAGE, IGNORED)
+            )
+            violation = replace(violation, events=(), notes=(), about=tuple(of_devices))
         liars = self._emulator.liars
         found, number = [], 0
         for event, place in self._trace:
@@ -343,6 +357,7 @@ class ScheduledRun(Observer):
         example = Counterexample(
             violation, self.schedule, self.config, found, self.events, decisions
         )
+        example.repetition = replace(self.repetition(), checks=self.checks.checks)
         return replace(example, unpromised="; ".join(filter(None, [beyond, late])), overdue=late)
 
 
@@ -371,8 +386,9 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
     example.config, example.recording = replace(config, decisions=example.decisions), path
     named = (factory.kind.name for factory, _ in config.chosen_properties(config.checks))
     is_checked = example.violation.property in (*named, "deadlock", "no_failure")
-    is_goal = example.violation.property.startswith("goal ")  # to reach it is no failure
-    finding = None if is_checked or is_goal else finding_of(example.violation, digest(config))
+    finding = (
+        None if is_checked or example.is_goal else finding_of(example.violation, digest(config))
+    )
     recorded = replace(example.config, finding=finding)
     try:
         with without_output(), prepared(recorded, quiet=True, record=path) as run:

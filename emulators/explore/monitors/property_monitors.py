@@ -13,6 +13,7 @@ from typing import Any
 
 from emulators.base.errors import Failure, Unresponsive, UsageError, describe, safe_str
 from emulators.base.usage_error import closest_match
+from emulators.check import subjects
 from emulators.check.guard import as_seen_by, handlers, without_endless_loop
 from emulators.check.mistakes import is_outside
 from emulators.check.property import Property
@@ -133,13 +134,17 @@ class Condition:
         """Return the violation of the condition, with the attribute values that it read."""
         sentence = f"In every state: {self.text}." if not self.role else f"{self.text}."
         indices = self._expression.indices if self._expression is not None else ()
-        shown = [
-            _values_in_words(index, device, self.attributes or ())
-            for index, device in devices.items()
-            if not indices or index in indices
-        ]
+        read = {index: devices[index] for index in devices if not indices or index in indices}
+        names = self.attributes or ()
+        shown = (_values_in_words(index, device, names) for index, device in read.items())
         reason = "; ".join(filter(None, shown)) or "it does not hold"
-        return Violation(self.name, sentence, reason)
+        about = tuple(
+            subjects.value(index, name)
+            for index, device in read.items()
+            for name in names
+            if _value_of(device, name) is not MISSING
+        )
+        return Violation(self.name, sentence, reason, about=about)
 
 
 def _name_of(function: Predicate) -> str:

@@ -14,6 +14,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
+from emulators.check import subjects
 from emulators.check.describe_violations import devices, wait
 from emulators.check.violation import Violation
 from emulators.Device import Device, serves
@@ -143,7 +144,8 @@ class Judge:
             lasting = [own.index for own, last in pairs if not (last.is_over or own.serves)]
             what = "be let in" if busy else "come to an end"
             reason = f"{devices(busy or lasting)} can never {what} any more, whatever happens"
-            return Violation(name, GRAPH_CHECKS[name], reason), []
+            about = tuple(map(subjects.device, busy or lasting))
+            return Violation(name, GRAPH_CHECKS[name], reason, about=about), []
         if state[-2] in self.system.monitors.violations:
             return None, []
         ways = self._last_transitions(state)
@@ -163,7 +165,8 @@ class Judge:
         if open_parts := self.system.program.open_parts:
             hint = f"write what is not implemented yet: {next(iter(open_parts))}"
         hint = hidden_errors(one.inspect(0).device for one in self.system.automata) or hint
-        violation = Violation(name, QUIESCENT_CHECKS[name], reason, (), hint)
+        about = () if name == "deadlock" else tuple(map(subjects.device, guilty))
+        violation = Violation(name, QUIESCENT_CHECKS[name], reason, (), hint, about=about)
         return violation, [*(ways | guilty).values()]
 
 
@@ -237,7 +240,8 @@ def find_livelock(
                 "of this run again and again"
             )
             path = next(way for at, way in _paths(graph, system.constructions) if at == start)
-            return path + around, Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason)
+            about = tuple(map(subjects.device, waiting))
+            return path + around, Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason, about=about)
     return None
 
 

@@ -8,7 +8,9 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from emulators.base.errors import SourceLocation
 from emulators.base.files import write_whole
+from emulators.grading.batch.received_why import received_why
 from emulators.grading.error_verdicts import REPORT
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence, Outcome
@@ -16,6 +18,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
 from emulators.start.file_locations import command
+from emulators.why.answer import Why
 
 VERSION = 1
 FILES = "submission"
@@ -71,17 +74,20 @@ class Record:
         if known is None:
             reason = self.problem or "no verdict was given"
             return Verdict(case, Outcome.COULD_NOT_RUN, reason)
-        outcome = Outcome(known["outcome"])
+        outcome, why = Outcome(known["outcome"]), received_why(known.get("why"))
+        evidence = _evidence(known, recordings, why)
+        named = why.lines[0] if why and why.lines and evidence is None else None
         return Verdict(
             replace(case, sentence=str(known.get("sentence", case.sentence))),
             outcome,
             str(known["happened"]),
             str(known["expected"]),
             REPORT if outcome is Outcome.FRAMEWORK_ERROR else str(known["hint"]),
-            _evidence(known, recordings),
+            evidence,
             tuple(map(str, known["details"])),
             float(known["seconds"]),
             str(known.get("looked_at", "")),
+            place=SourceLocation(named.file, named.line, named.function) if named else None,
         )
 
 
@@ -100,7 +106,7 @@ _CHECKS = re.compile(r""" (--check) ['"]?([^\s'"]+)""")
 """The option in the command of a failed run that is the same on every computer."""
 
 
-def _evidence(known: dict[str, Any], recordings: Path | None) -> Evidence | None:
+def _evidence(known: dict[str, Any], recordings: Path | None, why: Why | None) -> Evidence | None:
     given = known.get("evidence")
     if not given:
         return None
@@ -115,6 +121,7 @@ def _evidence(known: dict[str, Any], recordings: Path | None) -> Evidence | None
         played=known.get("played"),
         exempt=str(given.get("exempt", "")),
         options=options,
+        why=why,
     )
 
 

@@ -3,7 +3,8 @@
 isolated_process.py starts it with ``python -m``. The job is a line of JSON on the
 standard input; every line of the answer, on what was the standard output, begins with the secret
 of the job. A case is judged in a thread of its own: no frame of `main` can be reached from it, and
-the secret is nowhere else.
+the secret is nowhere else. Failed runs are traced after the last verdict, so that nothing which
+happens then can change the grade.
 """
 
 from __future__ import annotations
@@ -16,10 +17,13 @@ import json
 import os
 import sys
 import threading
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
+from functools import partial
 from importlib import import_module
 from pathlib import Path
 from pkgutil import iter_modules, walk_packages
-from typing import Any
+from typing import Any, TypeVar
 
 import msgspec
 
@@ -43,6 +47,7 @@ from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
 from emulators.start.course_folders import declaration_folders
 from emulators.stdlib.given_programs import give_stand_ins
+from emulators.why.answer import Why
 
 _JUDGING_PACKAGES = (
     *("emulators.api", "emulators.check", "emulators.course", "emulators.explore"),
@@ -54,6 +59,10 @@ _JUDGING_MODULES = (
     *("emulators.grading.schedules", "emulators.simulation.state_bytes"),
 )
 _STACK = 16 * 2**20
+_MOST_TRACING = 30.0
+"""Real seconds for which the tracing of one run is waited for."""
+_UNTRACED = Why(problem="The run could not be traced within the limits of grading.")
+_Result = TypeVar("_Result")
 STUCK = "an endless loop that cannot be interrupted, at "
 """How the last line on standard error begins when the process has given up."""
 
@@ -78,7 +87,7 @@ def main() -> int:
         tell("unloadable", str(error))
         return 1
     options = {name: job[name] for name in ("seeds", "in_turns", "rests_on", "sound_cases")}
-    submission = Submission(job["lecture"], folder, out=Path(job["out"]), **options)
+    submission = Submission(job["lecture"], folder, out=Path(job["out"]), traces=False, **options)
     submission = submission.named(dict(job["names"]))
     _load_all()
     confinement = Confinement(folder, Path(job["scratch"]))
@@ -99,9 +108,9 @@ def main() -> int:
         tell("testing", [len(done), case.name])
         if case.name in job["too_large"]:
             return verdict_of_error(case, submission, MemoryError(), bool)
-        verdict = _in_a_thread(case, submission, confinement)
+        verdict = _judged(case, submission, confinement)
         # A package that patches Python does so once, at its import; student code does it again.
-        return _in_a_thread(case, submission, confinement) if restore() else verdict
+        return _judged(case, submission, confinement) if restore() else verdict
 
     confinement.begin()
     tell("begun", None)
@@ -116,7 +125,7 @@ def main() -> int:
             break
         tell("offences", confinement.offences[told:])
         told = len(confinement.offences)
-        tell("verdict", {**as_case(verdict), "seconds": verdict.seconds, **_played(verdict)})
+        tell("verdict", _plain(verdict))
         done.append(verdict.case.name)
         if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
             hindrances += confinement.hindrances
@@ -125,6 +134,9 @@ def main() -> int:
         tell("hindered", hindrances[-1])
     tell("uses", _within_the_course(used))
     tell("done", None)
+    patience = _MOST_TRACING * limits.patience
+    for found in _traced(map(judging.known.__getitem__, done), confinement, patience):
+        tell("why", found)
     answer.flush()
     os._exit(0)  # what the submission has registered for the end is not asked
 
@@ -203,28 +215,51 @@ def _modules_of(course: Course, lecture: Lecture) -> list[str]:
     ]
 
 
-def _played(verdict: Verdict) -> dict[str, Any]:
-    return {"played": verdict.evidence.played} if verdict.evidence else {}
+def _plain(verdict: Verdict) -> dict[str, Any]:
+    """Return a verdict as plain values. Until its chain follows, its run counts as not traced."""
+    evidence = verdict.evidence
+    if evidence and evidence.trace:
+        verdict = replace(verdict, evidence=evidence.with_why(_UNTRACED))
+    played = {"played": evidence.played} if evidence else {}
+    return {**as_case(verdict), "seconds": verdict.seconds, **played}
 
 
-def _in_a_thread(case: Case, submission: Submission, confinement: Confinement) -> Verdict:
-    verdicts: list[Verdict] = []
+def _judged(case: Case, submission: Submission, confinement: Confinement) -> Verdict:
+    verdict = _in_a_thread(partial(judged, case, submission), confinement)
+    return verdict or Verdict(case, Outcome.FAILED, "the submission ended the judging of this case")
 
-    def judge() -> None:
+
+def _traced(
+    verdicts: Iterable[Verdict], confinement: Confinement, seconds: float
+) -> Iterator[tuple[str, Why]]:
+    """Return the name and the chain of each failed case, up to one that takes too long."""
+    for verdict in verdicts:
+        if verdict.evidence and verdict.evidence.trace:
+            why = _in_a_thread(verdict.evidence.trace, confinement, seconds)
+            if why is None:
+                return
+            yield verdict.case.name, why
+
+
+def _in_a_thread(
+    function: Callable[[], _Result], confinement: Confinement, seconds: float | None = None
+) -> _Result | None:
+    """Return the result of a function that runs student code; None if it gives none in time."""
+    results: list[_Result] = []
+
+    def call() -> None:
         gc.enable()
         try:
-            verdicts.append(judged(case, submission))
+            results.append(function())
         finally:
             gc.disable()  # what they leave behind is not called in our thread
             confinement.settle()
 
     threading.stack_size(_STACK)
-    thread = threading.Thread(target=judge, daemon=True)
+    thread = threading.Thread(target=call, daemon=True)
     thread.start()
-    thread.join()
-    if verdicts:
-        return verdicts[-1]  # ours is the last one
-    return Verdict(case, Outcome.FAILED, "the submission ended the judging of this case")
+    thread.join(seconds)
+    return results[-1] if results else None  # ours is the last one
 
 
 if __name__ == "__main__":

@@ -10,8 +10,10 @@ from pathlib import Path, PurePath
 from typing import Any
 
 from emulators.base.errors import legible
+from emulators.grading.batch.received_why import received_why
 from emulators.grading.batch.record import Record
 from emulators.grading.outcome import Outcome
+from emulators.why.answer import Why
 
 ISOLATED = (
     "in a class the suite runs in an empty folder, and sees no solutions and no temporary files: "
@@ -26,13 +28,18 @@ def read_answer(answer: bytes, secret: str, record: Record, own: Path) -> str:
     """Read the result from the output of a process; reject lines without the secret.
 
     `own` is the folder of the process. Returns the name of the last case that it has begun.
+    Once it is done, only chains are taken, and no line changes the grade.
     """
     case = ""
     for line in answer.splitlines():
         try:
             given, kind, value = json.loads(line)
-        except (ValueError, TypeError):
+        except (ValueError, TypeError, RecursionError):
             given = None
+        if record.done:
+            if given == secret and kind == "why":
+                _why(record, value, own)
+            continue
         if given != secret:
             record.problem = "it wrote into the answer of the grader"
             break
@@ -73,6 +80,19 @@ def _verdict(record: Record, value: dict[str, Any]) -> None:
     elif value["outcome"] == str(Outcome.SUITE_ERROR):
         lacks = re.search(r"\b(FileNotFound|ModuleNotFound)Error\b", value["happened"])
         record.trouble = value["happened"] + f"; {ISOLATED}" * bool(lacks)
+
+
+def _why(record: Record, value: Any, own: Path) -> None:
+    """Add a chain to the verdict on a failed case; ignore whatever is none."""
+    name, plain = value if isinstance(value, list) and len(value) == 2 else (None, None)
+    if (why := received_why(plain)) is None:
+        return
+    why = Why.from_dict(without_folder(own, why.as_dict()))
+    for verdict in record.verdicts:
+        if verdict["name"] == name and verdict["evidence"] and "why" in verdict:
+            verdict["evidence"]["events"] = why.text()
+            named = {} if why.lines else {"lines": verdict["why"]["lines"]}
+            verdict["why"] = why.as_dict() | named
 
 
 def _unloadable(record: Record, value: str) -> None:

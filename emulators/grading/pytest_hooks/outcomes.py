@@ -42,6 +42,7 @@ GRADE = "grade"
 """The attribute of a report that has its `Grade`."""
 _judgings = pytest.StashKey[dict[Path, Judging]]()
 _grade = pytest.StashKey[Grade]()
+_summary = pytest.StashKey[str]()
 
 
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
@@ -80,7 +81,8 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         grade["follows"] = cause is not verdict and _is_reported(cause, judging, pyfuncitem)
     if grade["follows"]:
         pytest.skip(f"{verdict.outcome}: {verdict.happened}")
-    pytest.fail(f"{_reason(cause)}\n\n{text_of(cause)}", pytrace=False)
+    pyfuncitem.stash[_summary] = _reason(cause)
+    pytest.fail(text_of(cause), pytrace=False)
 
 
 def _is_reported(cause: Verdict, judging: Judging, item: pytest.Item) -> bool:
@@ -114,7 +116,8 @@ def pytest_runtest_makereport(
         if isinstance(report.longrepr, tuple):
             report.longrepr = (str(item.path), (item.location[1] or 0) + 1, report.longrepr[2])
         elif item.stash[_grade]["cause"] and (crash := getattr(report.longrepr, "reprcrash", None)):
-            crash.message = crash.message.removeprefix("Failed: ").partition("\n")[0]
+            first = crash.message.removeprefix("Failed: ").partition("\n")[0]
+            crash.message = item.stash.get(_summary, first)
     return report
 
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdict import Verdict
+from emulators.why.reporting import marked_lines
 
 FINE = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
 """The outcomes that need no cause."""
@@ -55,7 +56,7 @@ def identity(verdict: Verdict) -> tuple[object, ...]:
         return verdict.outcome, verdict.happened
     if is_exception(verdict):
         return kind_of(verdict.happened), _PLACE.findall(verdict.happened)[-1]
-    return verdict.expected, verdict.happened
+    return marked_lines(verdict.why) or (verdict.expected, verdict.happened)
 
 
 _PLACE = re.compile(r", at [^,]+, line \d+(?:, in \S+)?$")

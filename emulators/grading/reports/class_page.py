@@ -16,6 +16,7 @@ from emulators.grading.reports.equal_files import EqualFiles
 from emulators.grading.reports.failure_groups import FailureGroups, Group, Member
 from emulators.grading.reports.html_parts import (
     bar,
+    chain,
     counted,
     escaped,
     page,
@@ -197,6 +198,7 @@ class Overview:
             parts["in"] = escaped(evidence.run)
         yield terms(parts)
         if evidence:
+            yield from chain(evidence)
             yield from run(evidence, is_open=not is_open)  # what is open at first stays short
         yield "</div></details>"
 

@@ -74,7 +74,7 @@ class FailureGroups:
                 group.reason = kind_of(reason)
             if hint != group.hint:
                 is_alike = kind_of(hint) == kind_of(group.hint)
-                group.hint = kind_of(hint) if is_alike else verdict.case.hint if case else ""
+                group.hint = kind_of(hint) if is_alike else ""
             if not group.members or group.members[-1] is not member:
                 group.members.append(member)
             self._offer(group, member, verdict)

@@ -10,6 +10,7 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import FINE, Cause, causes
 from emulators.grading.reports.html_parts import (
     bar,
+    chain,
     counted,
     escaped,
     page,
@@ -121,6 +122,7 @@ def _cause(cause: Cause, plays: bool, preparation: str) -> Iterator[str]:
     yield '<div class="about">'
     if table:
         yield f"<pre>{escaped(table)}</pre>"
+    yield from chain(verdict.evidence)
     if verdict.outcome in _OF_FILE:
         words = f"{counted(len(cause.verdicts), 'case')} did not pass because of this"
         yield from _folded(cause.verdicts, words, preparation)
@@ -162,7 +164,8 @@ def _folded(verdicts: list[Verdict], words: str, preparation: str) -> Iterator[s
             continue
         head = row(verdict.outcome, _sentence(verdict), verdict.evidence.run, points_of(verdict))
         yield f'<details class="case {style_of(verdict.outcome)}"><summary>{head}</summary>'
-        yield from ('<div class="about">', *_evidence(verdict, True, preparation), "</div>")
+        yield f'<div class="about"><p>{escaped(verdict.happened)}</p>'
+        yield from (*chain(verdict.evidence), *_evidence(verdict, True, preparation), "</div>")
         yield "</details>"
     yield "</details>"
 

@@ -95,23 +95,24 @@ def terms(parts: Mapping[str, str]) -> str:
     return f"<dl>{items}</dl>" if items else ""
 
 
+def chain(evidence: Evidence | None) -> Iterator[str]:
+    """Return the steps and lines that lead to a failure; the marked ones are bold."""
+    if evidence is not None and evidence.lines:
+        yield "<pre>" + "\n".join(map(_marked, evidence.lines)) + "</pre>"
+
+
 def run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iterator[str]:
-    """Return the commands of a failed run, and below a fold its player and its last events.
+    """Return the commands of a failed run, and below a fold its player.
 
     `preparation` says what the commands need.
     """
     if evidence.replay:
         commands = {"again": _command(evidence.replay), "to watch": _command(evidence.window)}
         yield terms({"to try it": escaped(preparation), **commands})
-    if evidence.played is None and not evidence.lines:
-        return
-    words = "The run" if evidence.played is None else "Play the run"
-    yield f'<details class="fold"{" open" * is_open}><summary>{words}</summary>'
     if evidence.played is not None:
+        yield f'<details class="fold"{" open" * is_open}><summary>Play the run</summary>'
         yield f"{_RUN}{for_player(evidence.played)}</script>"
-    if evidence.lines:
-        yield "<pre>" + "\n".join(map(_event, evidence.lines)) + "</pre>"
-    yield "</details>"
+        yield "</details>"
 
 
 def _command(text: str) -> str:
@@ -120,5 +121,5 @@ def _command(text: str) -> str:
     return f"<code>{words}</code>" if text else ""
 
 
-def _event(line: str) -> str:
+def _marked(line: str) -> str:
     return f"<b>{escaped(line)}</b>" if line.startswith(">") else escaped(line)

@@ -94,7 +94,9 @@ class OwnProject:
             played = evidence.played and {"story": reworded(evidence.played["story"], self.text)}
             lines = tuple(map(self.text, evidence.lines))
             exempt = self.text(evidence.exempt)
-            evidence = Evidence(evidence.run, lines, None, replay, window, played, exempt)
+            evidence = Evidence(
+                evidence.run, lines, None, replay, window, played, exempt, why=evidence.why
+            )
         return replace(
             verdict,
             happened=self.text(verdict.happened),

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import shutil
 import textwrap
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Any, TextIO
 
@@ -11,36 +13,41 @@ from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL, OURS
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence, Outcome
+from emulators.grading.reports.causes import Cause, causes
 from emulators.grading.suites import left_out_of
 from emulators.grading.verdict import Verdict
-from emulators.start.file_locations import IN_BROWSER
+from emulators.runs.replay_hint import step_through
 from emulators.trace.console_and_log_files import colored
+from emulators.why.reporting import has_chain, indented
 
 _WIDTH = 96
-_INDENT = " " * 15
+_INDENT = " " * 12
 
 
-def details(verdict: Verdict) -> Iterator[str]:
-    """Return the lines that explain why a case did not pass."""
-    yield from wrapped(verdict.case.sentence, "  ", "  ")
-    if verdict.expected and verdict.expected != verdict.case.sentence:
-        yield from wrapped(verdict.expected, "    expected:  ", _INDENT)
+def details(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
+    """Return the lines that explain why a case did not pass: one sentence, and then its chain."""
+    word = str(verdict.outcome).upper()
+    heading = f"{verdict.case.sentence} ({points_of(verdict)})"
+    first, *others = wrapped(heading, f"{word}  ", " " * (len(word) + 2))
+    shown = colored(word, _COLORS[verdict.outcome], stream) if stream else word
+    yield from (first.replace(word, shown, 1), *others)
     happened, *table = verdict.happened.splitlines() or [""]
-    yield from wrapped(happened, "    happened:  ", _INDENT)
-    yield from (f"{_INDENT}{row}" for row in table)
-    if verdict.hint:
-        yield from wrapped(verdict.hint, "    look at:   ", _INDENT)
+    yield from wrapped(happened, "  ", "  ")
+    yield from (f"    {row}" for row in table)
     evidence = verdict.evidence
-    if evidence is not None:
-        yield from wrapped(evidence.run, "    in:        ", _INDENT)
-        if evidence.exempt:
-            yield from wrapped(evidence.exempt, "    exempt:    ", _INDENT)
-        yield from (f"      {text}" for text in evidence.lines)
-        if evidence.replay:
-            yield f"    again:     {evidence.replay}"
-        if evidence.replay and not IN_BROWSER:
-            yield f"    to watch:  {evidence.window}"
-    yield from (f"      {text}" for part in verdict.details for text in part.splitlines())
+    yield from indented(evidence.lines if evidence else ())
+    is_told = verdict.expected == verdict.case.sentence or has_chain(evidence and evidence.why)
+    parts = {
+        "expected": "" if is_told else verdict.expected,
+        "look at": verdict.hint,
+        "in": evidence.run if evidence else "",
+        "exempt": evidence.exempt if evidence else "",
+    }
+    for name, words in parts.items():
+        yield from wrapped(words, f"  {name}:".ljust(len(_INDENT)), _INDENT)
+    if evidence and evidence.replay:
+        yield f"  {step_through(evidence.replay)}"
+    yield from (f"    {text}" for part in verdict.details for text in part.splitlines())
 
 
 def text_of(verdict: Verdict) -> str:
@@ -109,41 +116,62 @@ _COLORS = {
     Outcome.FRAMEWORK_ERROR: "red",
     Outcome.SUITE_ERROR: "red",
 }
-_HEADINGS = {
+_BEFORE_FAILURES = {
     Outcome.NOT_ASKED: ": this costs no points, and earns no bonus",
     Outcome.NOT_YET_IMPLEMENTED: "",
     Outcome.COULD_NOT_RUN: "",
-    Outcome.FAILED: "",
+}
+"""What follows the word for an outcome in its heading."""
+_AFTER_FAILURES = {
     Outcome.FRAMEWORK_ERROR: ": a fault of the framework, and of nobody else; please report it",
     Outcome.SUITE_ERROR: ": a mistake in the suite, and not in the submission",
 }
-"""What follows the word for an outcome in its heading."""
 _RESULT = max(len(str(outcome)) for outcome in Outcome) + len(" +0/10")
 """Width of the outcome and the points of a case together."""
 _SENTENCE = " " * (_RESULT + 4)
 """Indentation of the sentence of a case, after its outcome and points."""
 
 
-def line(verdict: Verdict, stream: TextIO) -> str:
-    """Return the line of one case: its result, its points, its sentence, what was looked at."""
+def line(verdict: Verdict, stream: TextIO, in_full: bool = False) -> str:
+    """Return the result of one case with its points and its sentence; a pass takes one line.
+
+    `in_full` a pass also says what was looked at.
+    """
     word, color = str(verdict.outcome), _COLORS[verdict.outcome]
-    words = verdict.case.sentence + " (hidden)" * verdict.case.hidden
-    sentence = "\n".join(wrapped(words, _SENTENCE, _SENTENCE)).lstrip()
+    words = " ".join(verdict.case.sentence.split()) + " (hidden)" * verdict.case.hidden
+    has_passed = verdict.outcome is Outcome.PASSED
+    lines = wrapped(words, _SENTENCE, _SENTENCE)
+    if has_passed and not in_full:
+        lines = [_in_one_line(words, stream)]
+    elif has_passed and verdict.looked_at:
+        lines += wrapped(f"({verdict.looked_at})", _SENTENCE, _SENTENCE)
     points = f" {points_of(verdict)}".rjust(_RESULT - len(word))
-    looked_at = wrapped(f"({verdict.looked_at})", _SENTENCE, _SENTENCE) if verdict.looked_at else []
-    first = f"  {colored(word, color, stream)}{points}  {sentence}"
-    return "\n".join([first, *(looked_at if verdict.outcome is Outcome.PASSED else [])])
+    return f"  {colored(word, color, stream)}{points}  " + "\n".join(lines).lstrip()
 
 
-def rest(report: Report, stream: TextIO) -> Iterator[str]:
-    """Return the lines below the list of cases: explanations, and the sum of points."""
-    for outcome, heading in _HEADINGS.items():
-        verdicts = [one for one in report.verdicts if one.outcome is outcome]
-        if verdicts:
-            yield ""
-            yield colored(f"{str(outcome).capitalize()}{heading}", "bold", stream)
-            in_full = outcome in (Outcome.FAILED, Outcome.FRAMEWORK_ERROR)
-            yield from _one_by_one(verdicts) if in_full else by_cause(verdicts)
+def _in_one_line(sentence: str, stream: TextIO) -> str:
+    """Return the sentence of a case; in a terminal, as much of it as the line has room for."""
+    room = max(shutil.get_terminal_size().columns - len(_SENTENCE) - 1, len(_SENTENCE))
+    return textwrap.shorten(sentence, room, placeholder=" …") if stream.isatty() else sentence
+
+
+def rest(report: Report, stream: TextIO, in_full: bool = False) -> Iterator[str]:
+    """Return the lines below the list of cases: explanations, and the sum of points.
+
+    The first failure comes last, so that it stays on the screen. Unless the report is `in_full`,
+    the cases that follow from a failure are only counted.
+    """
+    failures = [
+        cause for cause in causes(report.verdicts) if cause.verdict.outcome is Outcome.FAILED
+    ]
+    explained = {verdict.case.name for cause in failures for verdict in cause.verdicts}
+    others = [verdict for verdict in report.verdicts if verdict.case.name not in explained]
+    yield from _sections(others, _BEFORE_FAILURES, stream)
+    for cause in reversed(failures):
+        repeated = (verdict for verdict in cause.consequences if verdict.outcome is Outcome.FAILED)
+        yield from _one_by_one([*(repeated if in_full else ()), cause.verdict], stream)
+        yield from _consequences(cause)
+    yield from _sections(others, _AFTER_FAILURES, stream)
     yield ""
     yield colored(summary(report), "bold", stream)
     if undone := sum(v.fails(report.require_all) > v.fails() for v in report.verdicts):
@@ -153,18 +181,42 @@ def rest(report: Report, stream: TextIO) -> Iterator[str]:
         yield words
 
 
-def _one_by_one(verdicts: Iterable[Verdict]) -> Iterator[str]:
+def _sections(
+    verdicts: list[Verdict], headings: dict[Outcome, str], stream: TextIO
+) -> Iterator[str]:
+    for outcome, heading in headings.items():
+        if found := [verdict for verdict in verdicts if verdict.outcome is outcome]:
+            yield ""
+            yield colored(f"{str(outcome).capitalize()}{heading}", "bold", stream)
+            is_ours = outcome is Outcome.FRAMEWORK_ERROR
+            yield from _one_by_one(found, stream) if is_ours else by_cause(found)
+
+
+def _one_by_one(verdicts: Iterable[Verdict], stream: TextIO) -> Iterator[str]:
     for verdict in verdicts:
         yield ""
-        yield from details(verdict)
+        yield from details(verdict, stream)
+
+
+def _consequences(cause: Cause) -> Iterator[str]:
+    """Return the line that counts the cases which fail in the same way, or wait for this one."""
+    failed = sum(verdict.outcome is Outcome.FAILED for verdict in cause.consequences)
+    counts = {
+        ("fails", "fail", "in the same way"): failed,
+        ("waits", "wait", "for this one"): len(cause.consequences) - failed,
+    }
+    parts = [
+        f"1 more case {one} {how}" if count == 1 else f"{count} more cases {many} {how}"
+        for (one, many, how), count in counts.items()
+        if count
+    ]
+    if parts:
+        yield f"  {', and '.join(parts)}."
 
 
 def by_cause(verdicts: Iterable[Verdict]) -> Iterator[str]:
     """Return each reason only once, with the number of cases that it explains."""
-    causes: dict[str, int] = {}
-    for verdict in verdicts:
-        causes[verdict.happened] = causes.get(verdict.happened, 0) + 1
-    for cause, count in causes.items():
+    for cause, count in Counter(verdict.happened for verdict in verdicts).items():
         yield from wrapped(f"{cause} ({count} case{'s' if count > 1 else ''})", "  - ", "    ")
 
 
@@ -216,6 +268,7 @@ def as_case(verdict: Verdict) -> dict[str, Any]:
         "looked_at": verdict.looked_at,
         "evidence": _evidence(verdict.evidence),
         "details": list(verdict.details),
+        **({"why": why.as_dict()} if (why := verdict.why) else {}),
     }
 
 

@@ -1,0 +1,89 @@
+"""Causes of a failed run: each violation with its chain, and those that repeat it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
+
+from emulators.base.errors import DEADLOCK, Failure, Unresponsive, group_reports, listed
+from emulators.check.describe_violations import violation_lines
+from emulators.check.violation import Violation
+from emulators.runs.prepared_run import Result
+from emulators.runs.verdict import Verdict, is_stuck, untouched_parts
+from emulators.why.answer import Why
+from emulators.why.reporting import has_chain, indented, marked_lines
+
+_MOST_TRACED = 3
+"""Violations of one run that are traced: each repeats it."""
+
+
+@dataclass
+class Cause:
+    """A violation with its chain. It stands for a `failure`, if the run has reported one.
+
+    `alike` has the chains of other properties that end in the same lines, by their names.
+    """
+
+    violation: Violation
+    why: Why
+    failure: Failure | None = None
+    alike: dict[str, Why] = field(default_factory=dict)
+
+    def lines(self, run: Result) -> list[str]:
+        """Return its report: what is wrong, the chain, and what else is violated in that way."""
+        chain = indented(self.why.text())
+        if self.failure is not None:
+            lines = self._of_failure(self.failure, run.failures[1:], chain)
+        else:
+            events = () if has_chain(self.why) else self.violation.events
+            shown = replace(self.violation, events=events)
+            lines = [*violation_lines(shown, run.witness, run.emulator.liars, chain)]
+        verb = "is" if len(self.alike) == 1 else "are"
+        alike = [f"  {listed(self.alike)} {verb} violated in the same way."] * bool(self.alike)
+        return "\n".join([*lines, *alike]).rstrip().split("\n")
+
+    def _of_failure(self, first: Failure, others: list[Failure], chain: list[str]) -> list[str]:
+        if not self.why.lines:
+            return [group_reports([first, *others])[0], *chain]
+        details = [] if first.problem == DEADLOCK else first.details  # the chain says who waits
+        return group_reports([replace(first, chain=chain, details=details), *others])[:1]
+
+
+def causes_of(run: Result, verdict: Verdict, explain: Callable[[Violation], Why]) -> list[Cause]:
+    """Return the causes of a run, first the one that its verdict names.
+
+    What the end of a run lacks after a failure or a deadlock follows from that, and is not traced.
+    Nor is the run of a program that is not implemented yet.
+    """
+    found = [judgement.violation for judgement in verdict.judgements if judgement.violation]
+    is_recorded = run.config.finding is not None and bool(verdict.judgements[0].violation)
+    violations = found[:is_recorded] + sorted(found[is_recorded:], key=lambda found: found.at_end)
+    causes: list[Cause] = []
+    if not is_recorded and (run.todos or untouched_parts(run.config)):
+        return []
+    if not is_recorded and (run.failures or is_stuck(run)):
+        failure = next(iter(run.failures), None)
+        if (first := _violation_of(failure, violations)) is not None:
+            causes.append(Cause(first, explain(first), failure))
+        violations = [other for other in violations if not other.at_end and other is not first]
+    for violation in violations[: _MOST_TRACED - len(causes)]:
+        why = explain(violation)
+        marked = marked_lines(why)
+        same = (cause for cause in causes if marked and marked_lines(cause.why) == marked)
+        if cause := next(same, None):
+            cause.alike[violation.property] = why
+        else:
+            causes.append(Cause(violation, why))
+    return causes
+
+
+def _violation_of(failure: Failure | None, violations: Sequence[Violation]) -> Violation | None:
+    """Return the violation that a failure is, or a deadlock without one; None if no line of the
+    program has caused it, or it would take seconds to meet it again.
+    """
+    if failure is None or failure.problem == DEADLOCK:
+        named = (violation for violation in violations if violation.property == "deadlock")
+        return next(named, Violation("deadlock", "", DEADLOCK))
+    if failure.ours or failure.device is None or failure.problem.startswith(str(Unresponsive())):
+        return None
+    return Violation("no_failure", "", failure.problem)
