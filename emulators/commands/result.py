@@ -50,7 +50,7 @@ class CommandResult:
     score: Score | None = None
     """What a run has achieved, in a lecture that is a game."""
     why: Why | None = None
-    """The chain from the first failure back to the lines of the program, if something has failed."""
+    """The chain from the first failure back to the lines of the program, if there is one."""
 
     def __init__(
         self,

@@ -7,7 +7,7 @@ import signal
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.usage_error import UsageError
 from emulators.check.guard import raise_mistake
@@ -126,7 +126,11 @@ def _again(request: RunRequest, seed: int) -> str:
         return plain.command_line() if _kept_replay(request) else ""
     if request.type not in REAL:
         return replace(plain, seed=seed).command_line()
-    program = {"file": request.file, "exercises": request.exercises, "checks": request.checks}
+    program: dict[str, Any] = {
+        "file": request.file,
+        "exercises": request.exercises,
+        "checks": request.checks,
+    }
     return RunRequest(replay=request.record, **program).command_line() if request.record else ""
 
 

@@ -22,7 +22,7 @@ def marked_lines(why: Why | None) -> tuple[tuple[str, int], ...]:
 
 
 def as_shown(why: Why | None, place: SourceLocation | None = None) -> Why:
-    """Return a chain, which may be empty; one without lines gets the `place` that a report names."""
+    """Return a chain, which may be empty; without lines it gets the `place` that a report names."""
     why = why or Why()
     if why.lines or place is None or not is_program_file(place.file):
         return why

@@ -153,7 +153,11 @@ def test_a_search_finds_the_mistake_of_a_wrong_solution(tmp_path):
 def test_the_command_below_a_search_shows_the_violation(tmp_path):
     (tmp_path / "exercise42.py").write_text(WRONG)
     asked = ("--exercises", tmp_path, "--check", "all", "--record", tmp_path / "run.jsonl")
-    typed = in_course("explore", *LARGEST, *asked).out.split("See it again:\n")[1].splitlines()[0]
+    typed = (
+        in_course("explore", *LARGEST, *asked)
+        .out.split("Step through it: ")[1]
+        .partition(" --gui")[0]
+    )
     assert "largest_known is violated" in command(*words_of(typed)[2:]).out
 
 

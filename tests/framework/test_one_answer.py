@@ -1,7 +1,10 @@
 """Every way in gives the same answer: command, function, pytest and site."""
 
+import html
 import json
 import re
+import shutil
+import textwrap
 
 import pytest
 
@@ -11,7 +14,7 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.explore.whole_answer import explore as search
 from tests.framework.browser.conftest import course, write  # noqa: F401
 from tests.framework.browser.page import ask, do
-from tests.framework.commands import command, process
+from tests.framework.commands import command, process, words_of
 
 PROGRAMS = {
     "right": ("", ""),
@@ -92,6 +95,79 @@ def test_a_submission_has_one_grade(program, course):  # noqa: F811
 
 def passed(outcomes):
     return {name for name, outcome in outcomes.items() if outcome == "passed"}
+
+
+@pytest.fixture
+def faulty_line(course, write):  # noqa: F811
+    """The number of the line that is wrong in the student's file."""
+    write(*PROGRAMS["wrong"])
+    lines = (course / "exercises/exercise42.py").read_text().splitlines()
+    return next(number for number, line in enumerate(lines, start=1) if "min(" in line)
+
+
+def numbers(why):
+    return [line["line"] for line in why["lines"]]
+
+
+def shown(text):
+    """The numbers of the lines of code in a report."""
+    return [int(number) for number in re.findall(r"^ +>? +(\d+)  ", text, re.MULTILINE)]
+
+
+def replay_in(text):
+    """The command of a report that steps through its run, without the window."""
+    (typed,) = re.findall(r"Step through it: (.*) --gui", text)
+    return words_of(typed)[2:]
+
+
+@pytest.mark.parametrize("name", QUESTIONS)
+def test_a_run_or_a_search_has_one_chain(faulty_line, name):
+    options = {"lecture": 42, "algorithm": "Largest", "record": "run.jsonl", **QUESTIONS[name]}
+    words = [name, *(f"--{key.replace('checks', 'check')}={options[key]}" for key in options)]
+    lines = [line.line for line in getattr(scripts, name)(**options).why.lines]
+    plain = json.loads(command(*words, "--json").out)
+    text = command(*words).out
+    assert faulty_line in lines
+    assert numbers((plain.get("find") or plain.get("counterexample") or plain)["why"]) == lines
+    assert shown(text) == lines
+    assert numbers(json.loads(command(*replay_in(text), "--json").out)["why"]) == lines
+
+
+def test_a_failed_case_has_one_chain(faulty_line):
+    lines = [line.line for line in scripts.grade(42, jobs=1).why.lines]
+    graded = ("grade", "--lecture", 42, "--jobs", 1)
+    text = command(*graded).out
+    assert faulty_line in lines
+    assert shown(text) == lines
+    assert numbers(json.loads(command(*graded, "--json").out)["cases"][0]["why"]) == lines
+    assert numbers(json.loads(command(*replay_in(text), "--json").out)["why"]) == lines
+
+
+@pytest.mark.slow
+def test_pytest_and_a_class_show_the_chain_of_grade(faulty_line, course):  # noqa: F811
+    lines = shown(command("grade", "--lecture", 42, "--jobs", 1).out)
+    suite = course / "tests/lectures/test_lecture42.py"
+    options = (f"--course={course}", f"--grading-out={course}")
+    assert (
+        shown(process("-m", "pytest", "-p", "emulators.pytest_entry", suite, *options).stdout)
+        == lines
+    )
+
+    shutil.copytree(course / "exercises", course / "class/ada")
+    command("grade", "--lecture", 42, "--submissions", "class")
+    (page,) = (course / "grades.results").rglob("ada.html")
+    (chain,) = re.findall(
+        r"<pre>(.*?)</pre>", page.read_text("utf-8").partition("<script")[0], re.DOTALL
+    )
+    assert shown(textwrap.indent(html.unescape(re.sub("</?b>", "", chain)), "  ")) == lines
+
+
+@pytest.mark.slow
+def test_a_run_in_real_processes_has_the_chain_of_its_replay(faulty_line):
+    options = {"lecture": 42, "type": "process", "seed": 1, "checks": "all"}
+    result = scripts.run("Largest", record="run.jsonl", **options)
+    assert faulty_line in [line.line for line in result.why.lines]
+    assert scripts.run(replay="run.jsonl", checks="all").why.lines == result.why.lines
 
 
 def test_a_program_that_never_ends_gets_one_answer_from_every_search(tmp_path):

@@ -46,11 +46,12 @@ def print_report(result: RunResult) -> None:
     _print_failures(result)
     for line in result.why_without_end():
         print(line, flush=True)
+    stream = sys.stderr
     for cause in reversed(result.causes):  # the first one stays on the screen
         stream = sys.stderr if cause.failure else sys.stdout
         print("", *cause.lines(result.run), sep="\n", file=stream, flush=True)
     for line in result.how_to_repeat():
-        print(line, file=sys.stderr)
+        print(line, file=stream)
 
 
 def _print_failures(result: RunResult) -> None:

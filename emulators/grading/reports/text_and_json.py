@@ -36,7 +36,9 @@ def details(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
     yield from (f"    {row}" for row in table)
     evidence = verdict.evidence
     yield from indented(evidence.lines if evidence else ())
-    is_told = verdict.expected == verdict.case.sentence or has_chain(evidence and evidence.why)
+    is_told = verdict.expected == verdict.case.sentence or bool(
+        evidence and has_chain(evidence.why)
+    )
     parts = {
         "expected": "" if is_told else verdict.expected,
         "look at": verdict.hint,

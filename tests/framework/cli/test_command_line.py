@@ -276,7 +276,7 @@ def test_a_counterexample_that_cannot_be_saved_is_shown_and_said(tmp_path):
     waits = f"{MINE[:-5]}\n    def run(self): self.medium.wait_for_message()\n"
     searched = (*write_exercise(tmp_path, waits), "--algorithm", "Mine", "--check", "deadlock")
     status, out, err = command("explore", *searched, "--devices", 2, "--save", "/dev/full")
-    assert (status, "See it again" in out) == (1, False)
+    assert (status, "Step through it" in out) == (1, False)
     assert err.startswith("Not saved: /dev/full: ")
 
 

@@ -1,0 +1,114 @@
+"""The report of a failed case is its chain, and each cause is told once."""
+
+import io
+import json
+from dataclasses import replace
+
+import pytest
+
+from emulators.base.errors import SourceLocation
+from emulators.grading import Submission
+from emulators.grading.batch.record import Record
+from emulators.grading.grader import Report
+from emulators.grading.outcome import Evidence, Outcome
+from emulators.grading.reports import text_and_json as words
+from emulators.grading.reports.course_platforms import FORMS
+from emulators.grading.verdict import Verdict
+from emulators.why.answer import Why, WhyLine, WhyStep
+from tests.framework.grading.submitting import CASES, handed_in, report
+
+FIRST, WAITING = CASES
+SECOND = replace(FIRST, name="second", sentence="The second case.")
+PASSED = Verdict(
+    replace(FIRST, name="long", sentence="word " * 40), Outcome.PASSED, looked_at="7 runs"
+)
+BLOCKED = Verdict(WAITING, Outcome.COULD_NOT_RUN, "it has to pass first")
+
+
+def failed(case, line, code="self.best = a < b"):
+    lines = (WhyLine("demo.py", line, "merge", code, "a = 1", is_marked=True),)
+    why = Why(steps=(WhyStep("device 1 gets an offer"),), lines=lines)
+    evidence = Evidence("PingPong, sync, 2 devices", replay="again").with_why(why)
+    return Verdict(case, Outcome.FAILED, f"{case.name} is wrong", evidence=evidence)
+
+
+def report_of(*verdicts):
+    return Report(Submission(0), verdicts)
+
+
+def ending(*verdicts, in_full=False):
+    return "\n".join(words.rest(report_of(*verdicts), io.StringIO(), in_full))
+
+
+class Terminal(io.StringIO):
+    def isatty(self):
+        return True
+
+
+def test_a_passed_case_takes_one_line(monkeypatch):
+    monkeypatch.setenv("COLUMNS", "100")
+    monkeypatch.setenv("NO_COLOR", "1")
+    assert words.line(PASSED, io.StringIO()).split()[2:] == ["word"] * 40
+    assert "\n" not in words.line(PASSED, io.StringIO())
+    assert len(words.line(PASSED, Terminal())) < 100
+
+
+def test_in_full_a_passed_case_says_what_was_checked():
+    assert "(7 runs)" in words.line(PASSED, io.StringIO(), in_full=True)
+
+
+def test_the_first_failure_is_told_last():
+    text = ending(failed(FIRST, 5), failed(SECOND, 9))
+    assert text.index("second is wrong") < text.index(f"{FIRST.name} is wrong")
+
+
+def test_the_consequences_of_a_cause_are_only_counted():
+    text = ending(failed(FIRST, 5), failed(SECOND, 5), BLOCKED)
+    assert (text.count("self.best"), text.count("Step through it: again --gui")) == (1, 1)
+    assert "1 more case fails in the same way, and 1 more case waits for this one." in text
+    assert "has to pass first" not in text
+
+
+def test_in_full_every_failed_case_is_told():
+    assert ending(failed(FIRST, 5), failed(SECOND, 5), in_full=True).count("self.best") == 2
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_every_form_has_the_lines_of_a_chain(form):
+    assert "self.best = a" in FORMS[form](report_of(failed(FIRST, 5)))
+
+
+def test_a_page_shows_the_code_of_a_chain_as_text():
+    assert "<img" not in FORMS["html"](report_of(failed(FIRST, 5, "x = '<img src=x>'")))
+
+
+@pytest.mark.parametrize(
+    ("verdict", "lines"),
+    [
+        (failed(FIRST, 5), [5]),
+        (Verdict(FIRST, Outcome.FAILED, "no run"), []),
+        (Verdict(FIRST, Outcome.FAILED, "raised", place=SourceLocation("demo.py", 7, "f")), [7]),
+    ],
+)
+def test_a_failed_case_has_its_lines_in_json_also_after_it_was_stored(verdict, lines):
+    stored = json.loads(json.dumps({**words.as_case(verdict), "seconds": 0}))
+    (again,) = Record("somebody", "", 0, "", [stored]).report([FIRST]).verdicts
+    assert [line["line"] for line in stored["why"]["lines"]] == lines
+    assert words.as_case(again)["why"] == stored["why"]
+
+
+def test_a_result_that_was_stored_without_a_chain_shows_its_events():
+    stored = {**words.as_case(failed(FIRST, 5)), "seconds": 0}
+    del stored["why"]
+    stored["evidence"]["events"] = ["> round 1  device 0 sends Ping"]
+    opened = Record("somebody", "", 0, "", [stored]).report([FIRST])
+    assert all("device 0 sends Ping" in FORMS[form](opened) for form in FORMS)
+
+
+def test_a_run_that_cannot_be_traced_says_so_and_keeps_its_grade(tmp_path, monkeypatch):
+    traced = report(handed_in(tmp_path, says="self.index"))
+    problem = Why(problem="The run could not be traced.")
+    monkeypatch.setattr("emulators.why.questions.explain", lambda *given, **named: problem)
+    untraced = report(handed_in(tmp_path, says="self.index"))
+    assert (untraced.points, untraced.counts) == (traced.points, traced.counts)
+    assert ending(*untraced.verdicts).count("could not be traced") == 1
