@@ -14,8 +14,8 @@ from tests.framework.browser.conftest import course  # noqa: F401
 
 SUITE = '''
 import os, threading
-from emulators.grading import Failed, case
-from emulators.grading.outcome import Evidence
+from emulators.grading import case
+from emulators.grading.outcome import Evidence, Failed
 
 def trace():
     {trace}
