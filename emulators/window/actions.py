@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import partial
 from html import escape
 from typing import TYPE_CHECKING, Any
 
@@ -15,6 +16,8 @@ from PyQt6.QtCore import QObject, Qt
 from PyQt6.QtGui import QAction, QKeySequence
 from PyQt6.QtWidgets import QInputDialog, QMenu, QWidget
 
+from emulators.check import subjects
+from emulators.picture.asking.questions import subject_of_mark
 from emulators.runs.stepping.action_syntax import SYNTAX
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.theme import Theme, short
@@ -48,7 +51,7 @@ class ActionEntry:
 
 _OF_PROGRAMS = frozenset(
     {
-        *("round", "until", "avoid", "restart", "new-seed"),
+        *("round", "until", "avoid", "why", "why-typed", "why-back", "restart", "new-seed"),
         *("history", "breakpoints", "output", "open", "save", "side"),
     }
 )
@@ -110,6 +113,13 @@ ACTIONS: tuple[ActionEntry, ...] = (
           "Look for a message that only has to come later, and compare both runs",
           "session.request", "Run",
           arguments=("avoid",)),
+    ActionEntry("why", "Why?", ("Y",),
+          "Ask why: of the selected message, of this step or failure; again: follow its message",
+          "questions.ask_again", "Why"),
+    ActionEntry("why-typed", "Type a question …", ("Shift+Y",),
+          "Ask why of any value, mark or message, as in the terminal", "ask_why", "Why"),
+    ActionEntry("why-back", "Back to the question", ("Backspace",),
+          "Return to the step at which you have asked why", "questions.back", "Why"),
     ActionEntry("start", "To the beginning", ("Ctrl+Home",),
           "Go back to the beginning of this branch", "session.request", "Run",
           arguments=("go_to", 0)),
@@ -291,6 +301,12 @@ def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
     )
     if session.story is not None:
         return menu
+    why = QMenu("&Why", menu)
+    menu.addMenu(why)
+    why.addAction("Where does it wait?", lambda: session.ask(subjects.device(index)))
+    for mark in view.marks:
+        subject = subject_of_mark(index, mark.name)
+        why.addAction(f"Why {mark.name}?".replace("&", "&&"), partial(session.ask, subject))
     menu.addSeparator()
     crash = menu.addAction("&Crash", lambda: session.request("act", "crash", index))
     assert crash is not None
@@ -338,7 +354,28 @@ def action_dialog(session: Session, parent: QWidget) -> QInputDialog:
     return dialog
 
 
+def question_dialog(session: Session, parent: QWidget) -> QInputDialog:
+    """Return the dialog in which any question can be typed, with an example of each kind."""
+    dialog = QInputDialog(parent)
+    rows = (f"<tr><td><b>{text}</b>&nbsp;&nbsp;</td><td>{asks}</td></tr>" for text, asks in _ASKS)
+    dialog.setWindowTitle("Why …")
+    dialog.setLabelText(f"<table>{''.join(rows)}</table>")
+    dialog.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+    dialog.textValueSelected.connect(lambda line: session.ask(line.strip().removeprefix("why ")))
+    return dialog
+
+
+_ASKS = (
+    ("1 table[5]", "why device 1 has this value, or shows a mark of that name"),
+    ("message 7", "why message 7 was sent"),
+    ("not 7", "why message 7 has had no effect"),
+    ("not 1 Vote", "why device 1 has sent no Vote"),
+    ("1", "where device 1 waits"),
+)
+
+
 def _fill(menu: QMenu, session: Session, serial: int) -> None:
     menu.addAction("Deliver now", lambda: session.request("deliver", serial))
     for kind, text in _ON_MESSAGES:
         menu.addAction(text, lambda kind=kind: session.request("act", kind, serial))
+    menu.addAction("Why was it sent?", lambda: session.ask(subjects.message(serial)))

@@ -30,7 +30,8 @@ from emulators.picture.network.layout import LAYOUTS
 from emulators.picture.sentences import named
 from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
-from emulators.window.actions import ActionEntry, Actions, action_dialog
+from emulators.window.actions import ActionEntry, Actions, action_dialog, question_dialog
+from emulators.window.model.questions import Questions
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.footer import Footer
@@ -40,6 +41,7 @@ from emulators.window.views.network_view import NetworkView
 from emulators.window.views.panels import Panels
 from emulators.window.views.spacetime_view import CLOCKS, SpaceTimeView
 from emulators.window.views.strips import CaptionStrip, FailureStrip
+from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.basic import Banner, Card, fit_to_screen
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, short
@@ -52,6 +54,10 @@ _MOST_GROWN = 1.125
 _CONTROLS = 0.875
 """Size of the type of the buttons, which only the one at the keyboard reads."""
 _POINTS_PER_INCH = 72
+_MOST_FOR_ANSWER = 0.45
+"""Share of the height below the headline that an answer takes by itself."""
+_ROOMY = 56
+"""Height of a window, in lines, that has room for an answer beside state and code."""
 
 
 class MainWindow(QMainWindow):
@@ -74,6 +80,8 @@ class MainWindow(QMainWindow):
         self.inspector = Inspector(session)
         self.footer = Footer(session, self.actions_table)
         self.panels = Panels(session)
+        self.questions = Questions(session)
+        self.why = WhyPane(session, self.questions, self.actions_table)
         self._said: tuple[str, ...] = ()
         self._wants_side = {False: session.story is None, True: False}
         self._hidden: list[QWidget] = []
@@ -85,6 +93,9 @@ class MainWindow(QMainWindow):
         self._look = QTimer(self)
         self._look.setInterval(_LOOK)
         self._look.timeout.connect(self._say_busy)
+        self._fitting = QTimer(self)  # waits until the pane has its width
+        self._fitting.setSingleShot(True)
+        self._fitting.timeout.connect(self._fit_answer)
         self._connect()
         fit_to_screen(self, _WIDTH, _HEIGHT)
         self._on_opened(session.config or session.story)
@@ -98,7 +109,10 @@ class MainWindow(QMainWindow):
         self.side, self.lists = Card(self.inspector), Card(self.panels)
         right = _splitter(Qt.Orientation.Vertical, [Card(self.spacetime), self.side], [13, 7])
         self.pictures = _splitter(Qt.Orientation.Horizontal, [Card(self.network), right], [6, 7])
-        whole = _splitter(Qt.Orientation.Vertical, [self.pictures, self.lists], [2, 1])
+        self.answer = Card(self.why)
+        parts = [self.pictures, self.answer, self.lists]
+        self._whole = whole = _splitter(Qt.Orientation.Vertical, parts, [2, 1, 1])
+        self.answer.hide()
         self.lists.hide()
         self.listening = QLabel()
         self.listening.setAccessibleName("Presenter remote")
@@ -134,6 +148,9 @@ class MainWindow(QMainWindow):
                 self.menus[entry.menu] = made
             self.menus[entry.menu].addAction(action)
         self.menus["Run"].addMenu(self.footer.filter_menu)
+        for menu in self.menus.values():
+            if (title := menu.menuAction()) is not None:
+                title.setVisible(any(action.isVisible() for action in menu.actions()))
 
     def _connect(self) -> None:
         session = self.session
@@ -148,6 +165,8 @@ class MainWindow(QMainWindow):
         session.device_selected.connect(self._on_device)
         session.busy.connect(self._on_busy)
         session.compared.connect(lambda found: self._make_room())
+        self.questions.changed.connect(self._on_answer)
+        self.why.laid_out.connect(self._fitting.start)
 
     # -- what actions ask for
 
@@ -226,6 +245,10 @@ class MainWindow(QMainWindow):
         """Ask for an action in words, and carry it out."""
         action_dialog(self.session, self).open()
 
+    def ask_why(self) -> None:
+        """Ask for a question in words, and answer it."""
+        question_dialog(self.session, self).open()
+
     def present(self, on: bool) -> None:
         """Switch the presentation on or off: full screen, large type, only the diagrams."""
         if on:
@@ -233,6 +256,9 @@ class MainWindow(QMainWindow):
             self._hidden = [part for part in parts if part is not None and not part.isHidden()]
         for part in self._hidden:
             part.setVisible(not on)
+        self.questions.is_quiet = on
+        if on:
+            self.questions.close()
         self._make_room()
         self.session.set_presentation(on)
         screen = self.screen()
@@ -262,7 +288,8 @@ class MainWindow(QMainWindow):
 
     def next_panel(self) -> None:
         """Move the keyboard focus to the next panel."""
-        places = [self.network, self.spacetime, self.footer.slider, *self.panels.panels.values()]
+        places = [self.network, self.spacetime, self.why.steps, self.why.code, self.footer.slider]
+        places += self.panels.panels.values()
         shown = [place for place in places if place.isVisible()]
         focus = QApplication.focusWidget()
         here = [n for n, place in enumerate(shown) if place is focus or place.isAncestorOf(focus)]
@@ -338,16 +365,36 @@ class MainWindow(QMainWindow):
             self.banner.hide()
         self._said = said
 
+    def _on_answer(self) -> None:
+        """Show the pane of an answer, or hide it."""
+        is_shown = self.questions.answer is not None
+        if not is_shown and self.answer.isAncestorOf(self.focusWidget()):
+            self.network.setFocus()
+        self._make_room()
+        self.answer.setVisible(is_shown)
+
+    def _fit_answer(self) -> None:
+        """Make the pane of an answer as high as that needs."""
+        if self.answer.isHidden():
+            return
+        pictures, answer, lists = self._whole.sizes()
+        most = round(_MOST_FOR_ANSWER * (pictures + answer))
+        height = min(most, self.why.needed_height + self.answer.height() - self.why.height())
+        self._whole.setSizes([pictures + answer - height, height, lists])
+
     def _on_device(self, index: int) -> None:
         name = "the selected device" if index == NONE else f"device {index}"
         self.actions_table["next"].setText(f"Next of {name}")
 
     @property
     def _needs_room(self) -> bool:
-        """Whether the diagram shows a failure or two branches, or is shown to a hall."""
+        """Whether the diagram shows a failure or two branches, is shown to a hall, or has to share
+        a low window with an answer.
+        """
         snapshot, is_presented = self.session.snapshot, self.actions_table["present"].isChecked()
         is_focused = snapshot is not None and snapshot.step.is_focused
-        return is_focused or self.spacetime.is_comparing or is_presented
+        is_low = self.questions.answer is not None and self.height() < _ROOMY * LEAST_TYPE
+        return is_focused or self.spacetime.is_comparing or is_presented or is_low
 
     def _make_room(self) -> None:
         """Fold state and code away while the diagram needs their room."""
@@ -375,7 +422,9 @@ class MainWindow(QMainWindow):
     def _say_busy(self) -> None:
         """Show which line of student code is running, when a step takes long."""
         found = self.session.current_line()
-        if found is None or self.session.is_running:
+        if self.questions.is_waiting:
+            self.busy.setText("looking for the answer … Escape stops it")
+        elif found is None or self.session.is_running:
             self.busy.setText("working … Escape stops it")
         else:
             device, place = found
@@ -387,6 +436,7 @@ class MainWindow(QMainWindow):
         """Adapt the type to the window."""
         super().resizeEvent(event)
         self._fit_type()
+        self._make_room()
 
     def _fit_type(self) -> None:
         """Choose type for the last row; a larger window shows more, in hardly larger type."""
@@ -420,16 +470,19 @@ class MainWindow(QMainWindow):
         super().keyPressEvent(event)
 
     def _escape(self) -> None:
-        """Do the first that applies: close the list of Tab, stop, hide the message, end the
-        presentation, deselect.
+        """Do the first that applies: close the list of Tab, stop, hide the message or the
+        answer, end the presentation, deselect.
         """
         has_closed = self._close_queue()
         if self.session.is_busy:
+            self.questions.cancel()
             self.session.pause()
         elif has_closed:
             return
         elif not self.banner.isHidden():
             self.banner.hide()
+        elif self.questions.answer is not None:
+            self.questions.close()
         elif self.actions_table["present"].isChecked():
             self.actions_table["present"].setChecked(False)
         else:
@@ -465,7 +518,7 @@ def _splitter(
     return made
 
 
-_MENUS = ("File", "Run", "Network", "View", "Theme", "Help")
+_MENUS = ("File", "Run", "Why", "Network", "View", "Theme", "Help")
 _SHARPNESS = 2
 
 

@@ -20,15 +20,21 @@ from emulators.why.answer import Why
 
 
 class Inquiry:
-    """Asks why of a stepper, whose steps a `lookahead` describes. It never moves the stepper."""
+    """Asks why of a stepper, whose steps a `lookahead` describes. It never moves the stepper.
 
-    def __init__(self, config: RunConfig, stepper: Stepper, lookahead: Lookahead) -> None:
+    Questions are about the step at a `position`, by default about the one at which it stands.
+    """
+
+    def __init__(
+        self, config: RunConfig, stepper: Stepper, lookahead: Lookahead, position: int | None = None
+    ) -> None:
+        self._position = position
         self._config, self._stepper, self._lookahead = config, stepper, lookahead
         self._step_at = partial(lookahead.step, config, stepper)
 
     @property
     def _step(self) -> Step:
-        return self._step_at(self._stepper.position)
+        return self._step_at(self._stepper.position if self._position is None else self._position)
 
     def of_text(self, text: str) -> Subject | None:
         """Return the subject of a typed question. Raises `UsageError` if there is no such thing.
@@ -63,7 +69,7 @@ class Inquiry:
             finding=finding,
         )
         if subject is not None:
-            return questions.ask(config, subject, stepper.position, program=branch.program)
+            return questions.ask(config, subject, self._step.number, program=branch.program)
         violation = self._lookahead.findings.violation if self._step.failure else None
         if violation is None:
             return Why(problem="The run has not failed up to this step.")

@@ -100,6 +100,7 @@ class Diagram:
         self.spots: dict[int, Point] = {}
         self.bars: dict[int, Box] = {}
         self.labels = Labels(Box(grid.left, TOP, grid.width - grid.left - 0.2, grid.bottom - TOP))
+        self._labelled: list[tuple[Box, Arrow]] = []
         self._said: set[tuple[int, str]] = set()
         self._radius = max(0.11, min(0.3, 0.3 * grid.column, 0.2 * grid.lane))
         self._half = min(1.1, max(0.62, 0.27 * grid.lane))
@@ -263,7 +264,10 @@ class Diagram:
             places = around(arc, 0.35) if line.rise else along(line.tail, line.tip, self.grid.lane)
             most = math.inf if weight else 2.9 if is_fitted else 0.85
             style = style or Style(ink, outline=ink)
-            if said not in self._said and self.labels.add(text, style, places, most, owner):
+            if said not in self._said and (
+                box := self.labels.add(text, style, places, most, owner)
+            ):
+                self._labelled.append((box, arrow))
                 self._said.add(said)
 
     # -- events
@@ -419,6 +423,15 @@ class Diagram:
         spot, line = Box(*point, 0, 0), self.line_at(point)
         bars = (row for row, box in self.bars.items() if spot.is_inside(box))
         return next(bars, None if line is None else line.arrow.start)
+
+    def message_at(self, point: Point) -> int:
+        """Return the number of the message whose arrow or label is at a point, or 0 at an event."""
+        spot, line = Box(*point, 0, 0), self.line_at(point)
+        is_event = any(math.dist(at, point) <= _REACH for at in self.spots.values())
+        if is_event or any(map(spot.is_inside, self.bars.values())):
+            return 0
+        labelled = (arrow.message for box, arrow in self._labelled if spot.is_inside(box))
+        return next(labelled, 0 if line is None else line.arrow.message)
 
     def line_at(self, point: Point) -> Line | None:
         """Return the arrow at a point, or None."""

@@ -27,6 +27,7 @@ from emulators.base.errors import (
 )
 from emulators.runs.run import RunConfig
 from emulators.simulation.watchdog import frame_of_thread
+from emulators.window.model.answers import answer
 from emulators.window.model.comparison import avoid, compare
 from emulators.window.model.walk import SLICE, Walk
 from emulators.window.widgets.basic import signal
@@ -41,7 +42,7 @@ _AT_ONCE = frozenset(
     }
 )
 """Requests that do not depend on where the run just goes to."""
-_COMPARISONS: dict[str, Callable[..., None]] = {"compare": compare, "avoid": avoid}
+_FUNCTIONS: dict[str, Callable[..., None]] = {"compare": compare, "avoid": avoid, "why": answer}
 SLOW = 4.0
 """Steps per second up to which somebody sees what each of them changes."""
 
@@ -49,8 +50,8 @@ SLOW = 4.0
 class RunThread(QObject):
     """Thread that walks through a run, in small parts so that it remains responsive.
 
-    A request is a method of `Walk`, or a comparison. `reported` brings what happened, in order: the
-    name of a signal or handler of the session, and a value.
+    A request is a method of `Walk`, a comparison or a question. `reported` brings what happened, in
+    order: the name of a signal or handler of the session, and a value.
     """
 
     reported = signal(str, object)
@@ -81,6 +82,8 @@ class RunThread(QObject):
             waiting = self._requests
             if name == "go_to" and waiting and waiting[-1][0] == "go_to":
                 waiting.pop()
+            elif name == "why":
+                waiting = self._requests = deque(one for one in waiting if one[0] != name)
             elif name in _STEPS and sum(other == name for other, _ in waiting) >= _MOST_STEPS:
                 return self._asked
             elif name == "pause" and self._walk.is_searching:  # steps that wait would search again
@@ -141,8 +144,8 @@ class RunThread(QObject):
             self._report("idle", self._asked)
 
     def _do(self, name: str, arguments: tuple[Any, ...]) -> None:
-        if name in _COMPARISONS:
-            _COMPARISONS[name](self._walk, *arguments)
+        if name in _FUNCTIONS:
+            _FUNCTIONS[name](self._walk, *arguments)
         else:
             getattr(self._walk, name)(*arguments)
         if name == "run":

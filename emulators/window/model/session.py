@@ -21,6 +21,7 @@ from emulators.picture.sentences import Names, names_of
 from emulators.picture.step_filter import StepFilter
 from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
+from emulators.window.model.answers import Question
 from emulators.window.model.run_thread import SLOW, RunThread
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.model.story_player import StoryPlayer
@@ -56,6 +57,8 @@ class Session(QObject):
     program_missing = signal(str)
     filter_changed = signal(object)
     compared = signal(object)
+    asked = signal(object)
+    answered = signal(object)
     breakpoints_changed = signal(object)
     theme_changed = signal(object)
     remote_changed = signal(bool)
@@ -182,6 +185,10 @@ class Session(QObject):
         else:
             device = NONE if self.selected_device == stops.device else self.selected_device
             self.set_filter(stops._replace(device=device))
+
+    def ask(self, question: Question) -> None:
+        """Ask why; the `Questions` of the window take that up."""
+        self.asked.emit(question)
 
     # -- what there is
 

@@ -41,6 +41,7 @@ _BUTTONS = {
     "change": "Next change",
     "round": "Next round",
     "run": "Run",
+    "why": "Why?",
     "avoid": "A run without it (W)",
 }
 
@@ -303,7 +304,7 @@ class Footer(QWidget):
         if is_failure or snapshot is None or not snapshot.synchronous:
             hidden.add(buttons["round"])
         needless: list[QWidget] = [self.until, self.speed, buttons["round"], self.filter]
-        needless += [buttons["change"], self.side, buttons["run"], buttons["avoid"]]
+        needless += [buttons["change"], self.side, buttons["run"], buttons["avoid"], buttons["why"]]
         needed: dict[QWidget, bool] = {
             self.filter: self.filter.is_lit,
             self.until: self._is_asking or self.until.hasFocus(),

@@ -10,7 +10,7 @@ from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QWidget
 from emulators.picture.description import NOBODY
 from emulators.picture.sentences import named
 from emulators.window.model.session import NONE, Session
-from emulators.window.views.state_view import CodeView, Lines, StateView, monospaced
+from emulators.window.views.state_view import CodeView, Lines, StateView, link, monospaced
 from emulators.window.widgets.basic import TextTabs, changes_room
 
 _MOST_MESSAGES = 200
@@ -28,6 +28,9 @@ class Inspector(QWidget):
         self.session = session
         self.state, self.code = StateView(), CodeView()
         self.messages = Lines("Messages", "In transit to it, received and sent by the device")
+        self.state.asked.connect(session.ask)
+        self.messages.anchorClicked.connect(lambda target: session.ask(int(target.toString())))
+        self.messages.tip_of = lambda target: "Click to ask why"
         self.tabs, self.code_tab = TextTabs(), TextTabs()
         self.tabs.addTab(self.state, "State")
         self.tabs.addTab(self.messages, "Messages")
@@ -83,22 +86,27 @@ class Inspector(QWidget):
             self.code.show_code(snapshot.files[place.file], place.line, theme)
 
     def _messages_as_html(self, index: int) -> str:
-        events, names = self.session.events, self.session.names
+        events, names, ink = self.session.events, self.session.names, self.session.theme.text
         own = [row for row in events if row.device == index]
-        found: dict[str, list[tuple[str, str, int | None]]] = {
+        found: dict[str, list[tuple[int, str, str, int | None]]] = {
             "In transit to it": [
-                (message.text, "from", message.source)
+                (message.serial, message.text, "from", message.source)
                 for message in self.session.waiting
                 if message.destination == index
             ],
-            "Received": [(row.text, "from", row.source) for row in own if row.kind == "receive"],
-            "Sent": [(row.text, "to", row.destination) for row in own if row.kind == "send"],
+            "Received": [
+                (row.message, row.text, "from", row.source) for row in own if row.kind == "receive"
+            ],
+            "Sent": [
+                (row.message, row.text, "to", row.destination) for row in own if row.kind == "send"
+            ],
         }
         return "".join(
             f"<p><b>{title} ({len(messages)})</b>"
             + "".join(
-                "<br>" + html.escape(f"{text} {way} {named(other, names).text}")
-                for text, way, other in messages[: -_MOST_MESSAGES - 1 : -1]
+                "<br>"
+                + link(str(serial), html.escape(f"{text} {way} {named(other, names).text}"), ink)
+                for serial, text, way, other in messages[: -_MOST_MESSAGES - 1 : -1]
             )
             for title, messages in found.items()
         )

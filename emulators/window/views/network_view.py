@@ -23,7 +23,9 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QApplication, QStyle, QToolTip, QWidget
 
+from emulators.check.subjects import Subject
 from emulators.network.actions import LINK
+from emulators.picture.asking.questions import question_of, subject_of_mark
 from emulators.picture.drawing import Shape
 from emulators.picture.network.board import Boards
 from emulators.picture.network.cards import in_words
@@ -33,6 +35,7 @@ from emulators.picture.network.links import ends_of, pill_of
 from emulators.picture.network.sheet import Piece
 from emulators.picture.shapes import Point
 from emulators.window.actions import device_menu, message_menu
+from emulators.window.model.answers import Question
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.widgets.basic import describe_widget, open_menu
@@ -62,6 +65,7 @@ class NetworkView(QWidget):
         self._moved: dict[int, Point] = {}
         self._dragged = -1
         self._pressed: QPointF | None = None
+        self._question: Question = None
         self._on_message = False
         self._zoom, self._corner = 1.0, QPointF()
         self._boards = Boards()
@@ -77,8 +81,9 @@ class NetworkView(QWidget):
         self._last_position = -1
         describe_widget(self, "Network", _ABOUT)
         self.setWhatsThis(
-            "A click on a message delivers it. Arrow keys left and right choose a device, up and "
-            "down a message; the menu key tells what can be done to it. Control and the wheel zoom."
+            "A click on a message delivers it; one on a mark asks why. Arrow keys left and right "
+            "choose a device, up and down a message; the menu key tells what can be done to it. "
+            "Control and the wheel zoom."
         )
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.setMinimumSize(160, 120)
@@ -180,6 +185,16 @@ class NetworkView(QWidget):
         devices = (piece.device for piece in pieces if piece.device != NONE)
         return (NONE, found) if found else (next(devices, NONE), [])
 
+    def _question_at(self, place: QPointF) -> Question:
+        """Return the number of the message at a point of the widget, or the mark there."""
+        picture, spot = self.picture, self._spot(place)
+        if picture is None or self._session.story is not None:
+            return None
+        if pieces := picture.pieces_at(spot):
+            return next(filter(None, map(self._serial, pieces)), None)
+        mark = picture.mark_at(spot)
+        return None if mark is None else subject_of_mark(*mark)
+
     def _chosen(self) -> tuple[int, list[MessageInTransit]]:
         """Return the device or message for which the menu key opens a menu."""
         serial = self._session.selected_message
@@ -188,15 +203,18 @@ class NetworkView(QWidget):
 
     def _text_of(self, index: int, messages: Sequence[MessageInTransit]) -> str:
         if messages:
-            return "\n".join(
-                [*(message.about for message in messages[:12]), "A click delivers it."]
-            )
+            asks = ["With Shift it asks why it was sent."] * (self._session.story is None)
+            abouts = (message.about for message in messages[:12])
+            return "\n".join([*abouts, "A click delivers it.", *asks])
         view = self._session.device(index)
         return "" if view is None else in_words(view)
 
     def tip_at(self, place: QPointF) -> str:
         """Return the text of the tooltip at a position."""
-        return as_tooltip(self._text_of(*self._at(place)))
+        text, question = self._text_of(*self._at(place)), self._question_at(place)
+        if isinstance(question, Subject):
+            return as_tooltip(f"Click to ask: {question_of(question)}")
+        return as_tooltip(text or ("Click to ask why" if question else ""))
 
     # -- menus
 
@@ -225,13 +243,17 @@ class NetworkView(QWidget):
         return super().event(event)
 
     def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Deliver a message, select a device, or begin to drag."""
+        """Deliver a message, select a device, or begin to drag or to ask why."""
         if event is None or event.button() != Qt.MouseButton.LeftButton:
             return
         index, messages = self._at(event.position())
         self._pressed = event.position()
         self._on_message = bool(messages)
-        if len(messages) == 1:
+        question = self._question_at(event.position())
+        has_shift = event.modifiers() & Qt.KeyboardModifier.ShiftModifier
+        if question and (has_shift if messages else index == NONE):
+            self._question = question
+        elif len(messages) == 1:
             self._session.request("deliver", messages[0].serial)
         elif messages:
             open_menu(message_menu(self._session, messages, self), event.globalPosition().toPoint())
@@ -246,11 +268,14 @@ class NetworkView(QWidget):
         if event is None:
             return
         if self._pressed is None:
-            hand = bool(self._at(event.position())[1])
+            hand = self._at(event.position())[1] or self._question_at(event.position())
             shape = Qt.CursorShape.PointingHandCursor if hand else Qt.CursorShape.ArrowCursor
             self.setCursor(shape)
             return
         moved = event.position() - self._pressed
+        if self._question and moved.manhattanLength() < _DRAG:
+            return
+        self._question = None
         if self._dragged >= 0 and moved.manhattanLength() >= _DRAG:
             place = self._transform().inverted()[0].map(event.position())
             x, y = place.x() / self.width(), place.y() / self.height()
@@ -261,8 +286,10 @@ class NetworkView(QWidget):
             self._look_from(self._corner + moved)
 
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """End dragging."""
-        self._dragged, self._pressed = -1, None
+        """End dragging, or ask about what was clicked."""
+        if self._question:
+            self._session.ask(self._question)
+        self._dragged, self._pressed, self._question = -1, None, None
 
     def wheelEvent(self, event: QWheelEvent | None) -> None:  # noqa: N802
         """Zoom if Control is pressed."""

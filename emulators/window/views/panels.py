@@ -15,7 +15,7 @@ from emulators.window.actions import controls_as_html, device_menu, message_menu
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_tree_view import HistoryView
-from emulators.window.views.tables import DeviceTable, EventView, TransitTable
+from emulators.window.views.tables import DeviceTable, EventView, TransitTable, offer_why
 from emulators.window.widgets.basic import (
     Button,
     LineEdit,
@@ -92,6 +92,7 @@ class TransitList(TableView):
         self.session = session
         self.table = TransitTable(session, self)
         self.show_model(self.table, ("10000", "chunkserver 10", "chunkserver 10", "Ready"))
+        offer_why(self, self.table, QModelIndex.row)
         self.on_select(self._on_row)
         session.message_selected.connect(self._on_selected)
         self.on_enter(

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from itertools import takewhile
 from typing import TYPE_CHECKING, cast
 
-from PyQt6.QtCore import QEvent, QPointF, Qt
+from PyQt6.QtCore import QEvent, QPointF, Qt, QTimer
 from PyQt6.QtGui import (
     QHelpEvent,
     QKeyEvent,
@@ -17,7 +17,7 @@ from PyQt6.QtGui import (
     QResizeEvent,
     QWheelEvent,
 )
-from PyQt6.QtWidgets import QAbstractScrollArea, QFrame, QScrollBar, QToolTip, QWidget
+from PyQt6.QtWidgets import QAbstractScrollArea, QApplication, QFrame, QScrollBar, QToolTip, QWidget
 
 from emulators.picture.causes import device_of_step, relation_to
 from emulators.picture.description import EventRow, Step
@@ -66,6 +66,10 @@ class SpaceTimeView(QAbstractScrollArea):
         self._show = "none"
         self._pressed: QPointF | None = None
         self._panned = False
+        self._clicked = 0
+        self._single_click = QTimer(self)
+        self._single_click.setSingleShot(True)
+        self._single_click.timeout.connect(lambda: session.ask(self._clicked))
         self.picture: Diagram | None = None
         self._compared: list[tuple[str, EventIndex]] = []
         self._compared_at = (0, 0)
@@ -295,12 +299,12 @@ class SpaceTimeView(QAbstractScrollArea):
 
     def tip_at(self, place: QPointF) -> str:
         """Return the text of the tooltip at a position."""
-        row = self._row_at(place)
+        row, asks = self._row_at(place), "\nClick to ask why" * bool(self._message_at(place))
         if row is None or self.picture is None:
-            return ""
+            return asks.strip()
         line = self.picture.line_at(self._point(place))
         is_own = line is not None and line.arrow.start == row
-        return self.event_text(row) + (_FATES.get(line.fate, "") if line and is_own else "")
+        return self.event_text(row) + (_FATES.get(line.fate, "") if line and is_own else "") + asks
 
     def _point(self, place: QPointF) -> Point:
         return Point(place.x() / self.em, place.y() / self.em)
@@ -308,6 +312,11 @@ class SpaceTimeView(QAbstractScrollArea):
     def _row_at(self, place: QPointF) -> int | None:
         row = None if self.picture is None else self.picture.row_at(self._point(place))
         return row if row is not None and row < len(self._history) else None
+
+    def _message_at(self, place: QPointF) -> int:
+        """Return the number of the message about which a click asks why, or 0."""
+        picture = self.picture if self._session.story is None else None
+        return 0 if picture is None else picture.message_at(self._point(place))
 
     # -- hands
 
@@ -333,8 +342,13 @@ class SpaceTimeView(QAbstractScrollArea):
             self._session.select_device(grid.device(y))
 
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Scroll the diagram while it is dragged."""
-        if event is None or self._pressed is None:
+        """Scroll the diagram while it is dragged; else show where a click asks why."""
+        if event is None:
+            return
+        if self._pressed is None:
+            hand = self._message_at(event.position())
+            shape = Qt.CursorShape.PointingHandCursor if hand else Qt.CursorShape.ArrowCursor
+            self.surface.setCursor(shape)
             return
         moved = event.position() - self._pressed
         if self._panned or moved.manhattanLength() >= _DRAG:
@@ -343,16 +357,20 @@ class SpaceTimeView(QAbstractScrollArea):
             self._scroll(-moved.x())
 
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Select the event that was clicked."""
+        """Select the event that was clicked. At a message ask why, unless a second click comes."""
         if event is None or self._pressed is None:
             return
         if not self._panned:
-            row = self._row_at(event.position())
+            row, self._clicked = self._row_at(event.position()), self._message_at(event.position())
+            self._single_click.stop()
+            if self._clicked:
+                self._single_click.start(QApplication.doubleClickInterval())
             self._session.select(-1 if row is None else row)
         self._pressed = None
 
     def mouseDoubleClickEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Move the run to the event that was clicked."""
+        self._single_click.stop()
         if event is not None and (row := self._row_at(event.position())) is not None:
             self._session.go_to_event(row)
 

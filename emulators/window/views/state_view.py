@@ -3,17 +3,27 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from html import escape
+from math import ceil
 
-from PyQt6.QtCore import QMimeData, QPoint, QRectF, Qt, QUrl
-from PyQt6.QtGui import QFont, QFontDatabase, QPainter, QPaintEvent, QResizeEvent, QTextOption
-from PyQt6.QtWidgets import QTextBrowser
+from PyQt6.QtCore import QEvent, QMimeData, QPoint, QRectF, Qt, QUrl
+from PyQt6.QtGui import (
+    QFont,
+    QFontDatabase,
+    QHelpEvent,
+    QPainter,
+    QPaintEvent,
+    QResizeEvent,
+    QTextOption,
+)
+from PyQt6.QtWidgets import QTextBrowser, QToolTip
 
 from emulators.inspection.source import lines_of
+from emulators.picture.asking.questions import question_of, subject_of_line
 from emulators.picture.description import DeviceView, StateLine
-from emulators.window.widgets.basic import describe_widget
-from emulators.window.widgets.theme import Theme
+from emulators.window.widgets.basic import describe_widget, signal
+from emulators.window.widgets.theme import Theme, as_tooltip
 
 Branch = tuple[str, ...]
 """The names that lead to a line of a state."""
@@ -25,6 +35,7 @@ _MOST_NEEDED = 12
 _LONGEST_BEFORE = 60
 _UNBROKEN = 20
 """Letters up to which a former value stays in one line."""
+_WHY = "why/"
 _MAY_BREAK = "\u200b"
 _JOINTS = re.compile(r"(?<=[(\[{=])(?=\w)|(?<=[^\d\s.])(?=\.\w)")
 """Places within a long expression at which a line may end."""
@@ -34,6 +45,7 @@ class Lines(QTextBrowser):
     """Text that wraps, with a paragraph for each line, of which some are kept in view.
 
     The top line says to what the paragraph below it belongs, if that has one of the `headings`.
+    `tip_of` returns the tooltip for the target of a link.
     """
 
     def __init__(self, name: str, description: str) -> None:
@@ -46,6 +58,15 @@ class Lines(QTextBrowser):
         self._html = ""
         self.marked: Sequence[int] = ()
         self.headings: Sequence[str] = ()
+        self.tip_of: Callable[[str], str] = lambda target: ""
+
+    def viewportEvent(self, event: QEvent | None) -> bool:  # noqa: N802
+        """Show the tooltip of a link."""
+        if isinstance(event, QHelpEvent) and event.type() == QEvent.Type.ToolTip:
+            target = self.anchorAt(event.pos())
+            QToolTip.showText(event.globalPos(), as_tooltip(target and self.tip_of(target)), self)
+            return True
+        return super().viewportEvent(event)
 
     def show_html(
         self, html: str, marked: Sequence[int] = (), headings: Sequence[str] = ()
@@ -68,6 +89,15 @@ class Lines(QTextBrowser):
         layout = document.documentLayout()
         assert layout is not None
         return layout.blockBoundingRect(document.findBlockByNumber(number % document.blockCount()))
+
+    @property
+    def whole_height(self) -> int:
+        """The height at which the whole text needs no scroll bar."""
+        document = self.document()
+        copy = document.clone() if document else None
+        assert copy is not None
+        copy.setTextWidth(self.width())
+        return ceil(copy.size().height()) + 2
 
     def _bring_into_view(self) -> None:
         """Scroll to the beginning of a paragraph, with the marked ones in the middle."""
@@ -136,20 +166,30 @@ class Lines(QTextBrowser):
         return data
 
 
-def _breakable(text: str) -> str:
+def breakable(text: str) -> str:
     """Return a text as HTML that may wrap at its joints; their tiny sign moves no baseline."""
     joint = f"<span style='font-size:1px'>{_MAY_BREAK}</span>"
     return joint.join(map(escape, _JOINTS.split(text)))
 
 
+def link(target: str, html: str, ink: str) -> str:
+    """Return HTML that can be clicked, and looks like other text of its color."""
+    return f"<a href='{target}' style='color:{ink}; text-decoration:none'>{html}</a>"
+
+
 class StateView(Lines):
-    """State of a device as a tree. A click folds a branch, but for what has changed in it."""
+    """State of a device as a tree. A click on a value asks why; one on the name of a branch folds
+    it, but for what has changed in it.
+    """
+
+    asked = signal(object)
 
     def __init__(self) -> None:
         super().__init__("State", "Attributes and local variables; marked is what has changed")
         self._folded: set[Branch] = set()
         self._shown: tuple[DeviceView, Theme] | None = None
-        self.anchorClicked.connect(self._fold)
+        self.anchorClicked.connect(self._on_link)
+        self.tip_of = self._tip
 
     def show_state(self, device: DeviceView, theme: Theme) -> None:
         """Show the state of a device, with its changes in view."""
@@ -167,21 +207,35 @@ class StateView(Lines):
             if is_hidden and branch not in wanted:
                 continue
             name = f"<b>{escape(line.name)}</b>" if line.is_function else escape(line.name)
-            style = f"color:{theme.muted}; text-decoration:none"
+            target = f"{_WHY}{number}"
             if number + 1 < len(lines) and lines[number + 1].depth > line.depth:
                 sign = "▸" if branch in self._folded else "▾"
-                name = f"<a href='{number}' style='{style}'>{sign} {name}</a>"
+                name, target = f"{sign} {name}", str(number)
             if number in before:
                 marked.append(len(rows))
             headings.append(" ▸ ".join(branch[:-1]))
-            value = _value(line.text, before.get(number), theme)
-            rows.append(_row(f"<span style='{style}'>{name}</span>  {value}", line.depth * em, em))
+            value = link(
+                f"{_WHY}{number}", _value(line.text, before.get(number), theme), theme.text
+            )
+            html = f"{link(target, name, theme.muted)}  {value}"
+            rows.append(paragraph(html, line.depth * em, em))
         self.show_html("".join(rows) or "Nothing to show", marked, headings)
 
-    def _fold(self, link: QUrl) -> None:
-        if self._shown is not None:
-            self._folded ^= {[*_branches(self._shown[0].state)][int(link.toString())]}
+    def _on_link(self, target: QUrl) -> None:
+        if self._shown is None:
+            return
+        device, number = self._shown[0], int(target.toString().removeprefix(_WHY))
+        if target.toString().startswith(_WHY):
+            self.asked.emit(subject_of_line(device, number))
+        else:
+            self._folded ^= {[*_branches(device.state)][number]}
             self.show_state(*self._shown)
+
+    def _tip(self, target: str) -> str:
+        if self._shown is None or not target.startswith(_WHY):
+            return "Click to fold or unfold this"
+        subject = subject_of_line(self._shown[0], int(target.removeprefix(_WHY)))
+        return f"Click to ask: {question_of(subject)}"
 
 
 def _branches(lines: Sequence[StateLine]) -> Iterator[Branch]:
@@ -193,17 +247,17 @@ def _branches(lines: Sequence[StateLine]) -> Iterator[Branch]:
 
 def _value(text: str, before: str | None, theme: Theme) -> str:
     if before is None:
-        return _breakable(text)
+        return breakable(text)
     before = before if len(before) <= _LONGEST_BEFORE else f"{before[: _LONGEST_BEFORE - 1]}…"
     was = escape(f"was {before}") if before else "new"
     was = was.replace(" ", "&nbsp;", -1 if len(before) <= _UNBROKEN else 1)
     return (
-        f"<span style='background:{theme.lit}'>&nbsp;<b><u>{_breakable(text)}</u></b>&nbsp;</span>"
+        f"<span style='background:{theme.lit}'>&nbsp;<b><u>{breakable(text)}</u></b>&nbsp;</span>"
         f"  <span style='color:{theme.muted}'>{was}</span>"
     )
 
 
-def _row(html: str, left: float, hanging: float, style: str = "") -> str:
+def paragraph(html: str, left: float, hanging: float, style: str = "") -> str:
     """Return a paragraph that begins at `left`, and whose further lines begin further in."""
     margins = f"margin:0 0 0 {left + hanging:.0f}px; text-indent:-{hanging:.0f}px"
     return f"<p style='white-space:pre-wrap; {margins}; {style}'>{html}</p>"
@@ -233,8 +287,8 @@ class CodeView(Lines):
             sign, lit = ("▸", f"background:{theme.lit}") if number == here else (" ", "")
             gutter = f"{number:{digits}}{sign}" if digits else sign
             gutter = (gutter + " " * (max(0, indent - least) // 2)).replace(" ", "\u00a0")
-            html = f"<span style='color:{theme.muted}'>{gutter}</span>{_breakable(line.lstrip())}"
-            rows.append(_row(html, 0, (len(gutter) + 2) * letter, f"{even}; {lit}"))
+            html = f"<span style='color:{theme.muted}'>{gutter}</span>{breakable(line.lstrip())}"
+            rows.append(paragraph(html, 0, (len(gutter) + 2) * letter, f"{even}; {lit}"))
         marked = [here - first] if here - first < len(rows) else []
         self.show_html("".join(rows), marked)
         needed = max((self.area_of(number).height() for number in marked), default=0)

@@ -16,7 +16,7 @@ from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, as_tooltip
 
 _PADDING, _ABOVE, _BELOW = 14, 5, 6
 _LINE = 1.26
-_CLICK = "Click to go to the step at which this goes wrong"
+_CLICK = "Click to go to this step, and to see what has led to it"
 
 
 class Strip(QWidget):
@@ -105,10 +105,11 @@ class FailureStrip(Strip):
         return blend(theme.surface, theme.bad, 0.13)
 
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Go to the step of the failure."""
+        """Go to the step of the failure, and ask why."""
         snapshot = self._session.snapshot
         if snapshot is not None and snapshot.step.failure is not None:
             self._session.request("go_to", snapshot.step.failure.step)
+            self._session.ask(None)
 
 
 class CaptionStrip(Strip):

@@ -5,7 +5,7 @@ They are the twins of the pictures: whoever cannot see or point reads and select
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from PyQt6.QtCore import (
@@ -30,10 +30,15 @@ from emulators.window.widgets.theme import Theme
 
 _Role = Qt.ItemDataRole
 Whole = QModelIndex()
+WHY = "Why"
+_ASKS: dict[int, str] = {_Role.DisplayRole: "why?", _Role.ToolTipRole: "Click to ask why"}
 
 
 class TextTable(QAbstractTableModel):
-    """Base class of table models: one row of texts for each item of a list."""
+    """Base class of table models: one row of texts for each item of a list.
+
+    One with messages has a last column for the question why.
+    """
 
     headers: tuple[str, ...] = ()
 
@@ -52,6 +57,10 @@ class TextTable(QAbstractTableModel):
     def cells(self, item: Any) -> tuple[str, ...]:
         """Return the texts of a row. Subclasses override this."""
         raise NotImplementedError
+
+    def message_of(self, item: Any) -> int:
+        """Return the number of the message in a row, or 0."""
+        return 0
 
     def color(self, item: Any, theme: Theme) -> str:
         """Return the color of a row, or an empty text."""
@@ -97,6 +106,9 @@ class TextTable(QAbstractTableModel):
         """Return the text, the colour or the tooltip of a cell."""
         if not index.isValid() or index.row() >= len(self.items):
             return None
+        if self.headers[index.column()] == WHY:
+            asks = self.message_of(self.items[index.row()])
+            return _ASKS.get(role) if asks else None
         if role in (_Role.DisplayRole, _Role.ToolTipRole):
             return self.cells(self.items[index.row()])[index.column()]
         if role == _Role.ForegroundRole:
@@ -108,7 +120,7 @@ class TextTable(QAbstractTableModel):
 class EventTable(TextTable):
     """Table model of all events up to the present position."""
 
-    headers = ("#", "Time", "Event")
+    headers = ("#", "Time", "Event", WHY)
 
     def show_snapshot(self, snapshot: Snapshot) -> None:
         """Update the rows to a snapshot: remove events that were undone, add new ones."""
@@ -123,6 +135,10 @@ class EventTable(TextTable):
         """Return the texts for an event."""
         event = self.session.events[item]
         return str(event.row), f"{seconds(event.time):.6g}", words_of(event, self.session.names)
+
+    def message_of(self, item: int) -> int:
+        """Return the number of the message of an event, or 0."""
+        return self.session.events[item].message
 
     def color(self, item: int, theme: Theme) -> str:
         """Return the color for an event: that of its device, unless something is wrong."""
@@ -190,7 +206,7 @@ class DeviceTable(TextTable):
 class TransitTable(TextTable):
     """Table model of the messages in transit; those that can be received first come first."""
 
-    headers = ("#", "From", "To", "Ready", "Message")
+    headers = ("#", "From", "To", "Ready", "Message", WHY)
 
     def show_snapshot(self, snapshot: Snapshot) -> None:
         """Show the messages in transit of a snapshot."""
@@ -204,9 +220,26 @@ class TransitTable(TextTable):
         source, to = (item.names.get(end, str(end)) for end in (item.source, item.destination))
         return str(item.serial), source, to, ready, item.text
 
+    def message_of(self, item: MessageInTransit) -> int:
+        """Return the number of a message."""
+        return item.serial
+
     def color(self, item: MessageInTransit, theme: Theme) -> str:
         """Return the color for a message."""
         return theme.device(item.source)
+
+
+def offer_why(view: TableView, table: TextTable, row_of: Callable[[QModelIndex], int]) -> None:
+    """Show the column of a table in which a click asks why as its first one, except in a story."""
+    column, session = table.headers.index(WHY), table.session
+
+    def ask(index: QModelIndex) -> None:
+        if index.column() == column and (serial := table.message_of(table.items[row_of(index)])):
+            session.ask(serial)
+
+    view.show_as_links(column, "why?")
+    view.setColumnHidden(column, session.story is not None)
+    view.clicked.connect(ask)
 
 
 _ALL = "all"
@@ -224,6 +257,7 @@ class EventView(QWidget):
             "Events", "All events of the run; select one to see it everywhere", self
         )
         self.list.show_model(self.filtered, ("10000", "0.123456"))
+        offer_why(self.list, self.table, lambda index: self.filtered.mapToSource(index).row())
         self.list.on_enter(
             lambda index: session.go_to_event(self.filtered.mapToSource(index).row())
         )

@@ -249,6 +249,7 @@ class TableView(QTableView):
         super().__init__(parent)
         self.menu_of: Callable[[int], QMenu] | None = None
         self._widest: tuple[str, ...] = ()
+        self._links: dict[int, str] = {}
         self._call: Callable[[int], object] | None = None
         describe_widget(self, name, description)
         self.setShowGrid(False)
@@ -277,13 +278,28 @@ class TableView(QTableView):
         self._widest = widest
         self.fit()
 
+    def show_as_links(self, column: int, widest: str) -> None:
+        """Show a column whose texts can be clicked before all others."""
+        across = self.horizontalHeader()
+        assert across is not None
+        across.moveSection(column, 0)
+        self._links[column] = widest
+        self.setMouseTracking(True)
+        self.entered.connect(self._point_at)
+        self.viewportEntered.connect(self.unsetCursor)
+        self.fit()
+
+    def _point_at(self, index: QModelIndex) -> None:
+        is_link = index.column() in self._links and index.data()
+        self.setCursor(Qt.CursorShape.PointingHandCursor if is_link else Qt.CursorShape.ArrowCursor)
+
     def fit(self) -> None:
         """Adapt rows and columns to the size of their texts."""
         metrics = self.fontMetrics()
         down = self.verticalHeader()
         assert down is not None
         down.setDefaultSectionSize(round(metrics.height() * _ROW))
-        for column, text in enumerate(self._widest):
+        for column, text in (*enumerate(self._widest), *self._links.items()):
             self.setColumnWidth(column, metrics.horizontalAdvance(text) + metrics.height())
         self.setColumnWidth(len(self._widest), _LEAST_LAST * metrics.height())
 

@@ -1,0 +1,38 @@
+"""Answers of a run to the question why, which its thread works out."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from emulators.check.subjects import Subject
+from emulators.picture.asking.inquiry import Inquiry
+from emulators.why.answer import Why
+from emulators.window.model.walk import Walk
+
+Question = Subject | str | int | None
+"""A subject, a typed text, the number of a message, or None for the failure of the run."""
+
+
+class Answer(NamedTuple):
+    """The answer to the question with a `number`, which was asked at a `position` of a branch.
+
+    Without a `subject` it explains the failure.
+    """
+
+    number: int
+    branch: int
+    position: int
+    subject: Subject | None
+    why: Why
+
+
+def answer(walk: Walk, number: int, position: int, question: Question) -> None:
+    """Report the answer to a question about a step. The run stays where it is."""
+    walk.rebuild_if_closed()
+    inquiry = Inquiry(walk.config, walk.stepper, walk.maker.lookahead, position)
+    if isinstance(question, str):
+        question = inquiry.of_text(question)
+    elif isinstance(question, int):
+        question = inquiry.of_message(question)
+    why = inquiry.answer(question)
+    walk.report("answered", Answer(number, walk.stepper.branch.number, position, question, why))
