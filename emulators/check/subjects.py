@@ -8,8 +8,10 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable
 from typing import Any, NamedTuple
 
-VALUE, MESSAGE, IGNORED, CALL, MISSING, DEVICE = KINDS = (
-    *("value", "message", "ignored"),
+from emulators.trace.events import MESSAGE_KINDS, RawEvent
+
+VALUE, MESSAGE, IGNORED, EVENT, CALL, MISSING, DEVICE = KINDS = (
+    *("value", "message", "ignored", "event"),
     *("call", "missing", "device"),
 )
 
@@ -50,9 +52,18 @@ def ignored(sent: Any) -> Subject:
     return Subject(IGNORED, None, (_serial_of(sent),))
 
 
-def call(device: int | None, function: str) -> Subject:
-    """Return the last call of a function of the program, and its result; None is any device."""
-    return Subject(CALL, None if device is None else int(device), (function,))
+def event(happened: RawEvent) -> Subject:
+    """Return an event that should not have happened, such as an entry or a delivery."""
+    kind, time, index, subject = happened
+    return Subject(EVENT, index, (kind, time, *([subject[1]] if kind in MESSAGE_KINDS else [])))
+
+
+def call(device: int | None, function: str, *arguments: Hashable) -> Subject:
+    """Return the last call of a function of the program, and its result; None is any device.
+
+    With `arguments`, in which lists are tuples, it is the last call that had these.
+    """
+    return Subject(CALL, None if device is None else int(device), (function, *arguments))
 
 
 def missing(device: int | None, name: str) -> Subject:

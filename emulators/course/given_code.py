@@ -31,15 +31,17 @@ class GivenCode:
         Comments, docstrings and type hints make no difference. Where the template is not known,
         nothing is.
         """
-        file = code.co_filename
+        return code.co_name != "<module>" and self.has_line(code.co_filename, code.co_firstlineno)
+
+    def has_line(self, file: str, line: int) -> bool:
+        """Return whether a line of a file lies in a function that is as in a template."""
         if file not in self._lines:
             lecture = self._course.get(self._lecture)
             names = {os.path.basename(file), *([f"{lecture.file}.py"] if lecture else [])}
             given = {digest for name in names for digest in self._digests(name, file)}
             functions = _functions(text_of(file)) if given else []
             self._lines[file] = [lines for lines, digest in functions if digest in given]
-        is_function = code.co_name != "<module>"
-        return is_function and any(code.co_firstlineno in lines for lines in self._lines[file])
+        return any(line in lines for lines in self._lines[file])
 
     def _digests(self, name: str, file: str) -> list[str]:
         """Return the digests of the functions of a template, which `file` may have overwritten."""

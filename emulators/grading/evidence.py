@@ -1,58 +1,51 @@
-"""Evidence for a failed case: the events that lead to it, and a recording to repeat it."""
+"""Evidence for a failed case: a recording to repeat its run, and the way to trace it."""
 
 from __future__ import annotations
 
 import contextlib
-from collections import deque
-from collections.abc import Iterable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
-from itertools import islice
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import UsageError, shown_path
-from emulators.check.describe_violations import SourceLocations, describe_event
+from emulators.check import subjects
+from emulators.check.property import Property
+from emulators.check.violation import Violation
 from emulators.course.catalog import default_exercises
 from emulators.grading.coverage import in_words
-from emulators.grading.graded_run import FAILS, GradedRun, graded_run
+from emulators.grading.graded_run import FAILS, GradedRun, Judgement, Repair, graded_run
 from emulators.grading.outcome import Evidence
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import digest, exercise_file, options_for
-from emulators.runs.recorded_violation import finding_of, identity
+from emulators.runs.recorded_violation import finding_of
 from emulators.runs.run import RunConfig
 from emulators.start.file_locations import command
-from emulators.trace.events import MESSAGE_KINDS, Event, RawEvent
 from emulators.trace.recording import Recorded
+from emulators.why.answer import Why
 
-LINES = 12
-"""Events that are shown before the one that completes a failure, at most."""
 MOST_PLAYED = 500
 """Events that the page of a failed case plays at most: those before it fails."""
 MOST_REPEATED = 50_000
 """Messages of a run that is still repeated, to be recorded and played."""
-_HIDDEN = frozenset({"todo", "round"})
-_OF_CODE = frozenset({"send", "receive"})
 
 
 def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = True) -> Evidence:
-    """Return the evidence for a failed run: its last events, and a recording to replay.
+    """Return the evidence for a failed run: a recording to replay, and a page that plays it.
 
     `context` says how many runs failed. The data of a `page` take long.
     """
-    length, wanted = run.length, recording is not None
-    events = _leading_up(run, length)
-    witness, played = _Witness(filter(None, events)), None
+    wanted, played = recording is not None, None
     if is_costly(run):
         recording = None
-    else:
-        recording, played = _recorded(run, length if page else None, recording, witness)
+    elif wanted or page:
+        recording, played = _recorded(run, run.length if page else None, recording)
     replay = replay_of(recording, run.config) if recording is not None else ""
     if (is_costly(run) or (wanted and not replay)) and _shows_itself(run):
         replay = _same_run(run.config)
-    story = ["The story so far:", *run.story, "The last events:"] if run.story else []
     return Evidence(
         run=f"{described(run.config)}; {context}",
-        lines=(*story, *_excerpt(run, events, witness)),
         recording=recording,
         replay=replay,
         window=f"{replay} --gui" if replay else "",
@@ -80,20 +73,8 @@ def is_costly(run: GradedRun) -> bool:
     return run.hangs or run.statistics.sent > MOST_REPEATED
 
 
-class _Witness(SourceLocations):
-    """Observer that notes the lines of code behind some events only: a flood has too many."""
-
-    def __init__(self, events: Iterable[Event]) -> None:
-        super().__init__()
-        self._wanted = set(map(identity, events))
-
-    def _remember(self, event: RawEvent) -> None:
-        if identity(event) in self._wanted:
-            super()._remember(event)
-
-
 def _recorded(
-    run: GradedRun, length: int | None, file: Path | None, witness: SourceLocations
+    run: GradedRun, length: int | None, file: Path | None
 ) -> tuple[Path | None, dict[str, Any] | None]:
     """Repeat a run; return its recording, if that is complete, and a page up to `length` events."""
     recorder = None
@@ -104,14 +85,14 @@ def _recorded(
         if file is not None:
             file.parent.mkdir(parents=True, exist_ok=True)
         config = run.config if file is None else _with_finding(run)
-        graded_run(config, record=file, observers=[witness], recorder=recorder)
+        graded_run(config, record=file, recorder=recorder)
         if file is not None:
             with contextlib.closing(Recorded(file)) as recorded:
                 file = None if recorded.is_cut else file
     except (OSError, UsageError):  # the disk is full, or may not be written
         if file is None:
             raise
-        return _recorded(run, length, None, witness)
+        return _recorded(run, length, None)
     return file, recorder.data_with(next(iter(run.violations), None)) if recorder else None
 
 
@@ -145,55 +126,25 @@ def _checks(config: RunConfig) -> list[str]:
     return ["--check", ",".join(config.checks)] if config.checks else []
 
 
-# -- the trace in words
+def tracing(run: GradedRun, repair: Repair | None = None) -> Callable[[], Why]:
+    """Return the function that traces a failed run. It keeps no more of it than it needs."""
+    return partial(_why, run.config, run.violations[0], run.judgements, repair)
 
 
-def _guilty(run: GradedRun) -> set[Any]:
-    return set(map(identity, run.violations[0].events)) if run.violations else set()
+def _why(
+    config: RunConfig, violation: Violation, judgements: Sequence[Judgement], repair: Repair | None
+) -> Why:
+    """Trace a run. Functions judge it again only if the violation is about a call of theirs."""
+    from emulators.why.questions import explain
 
-
-def _leading_up(run: GradedRun, length: int) -> list[Event | None]:
-    """Return the last of so many events, and guilty ones before them; None stands for the rest."""
-    guilty, has_gap = _guilty(run), False
-    before: deque[Event] = deque(maxlen=LINES)
-    last: deque[Event] = deque()
-    for event in islice(run.trace, length):
-        if _matters(event, run):
-            last.append(event)
-        if len(last) > LINES:
-            is_guilty = identity(earlier := last.popleft()) in guilty
-            has_gap = has_gap or not is_guilty or len(before) == LINES
-            before.extend([earlier] * is_guilty)
-    return [*before, *[None] * has_gap, *last]
-
-
-def _excerpt(run: GradedRun, events: list[Event | None], witness: SourceLocations) -> list[str]:
-    """Return events as lines; ``>`` marks the ones that violate.
-
-    A witness of the same run knows the lines of code behind them.
-    """
-    guilty = _guilty(run)
-    return [_line(event, guilty, witness, run.liars) if event else "  …" for event in events]
-
-
-def _matters(event: Event, run: GradedRun) -> bool:
-    """Return whether an event may be shown; what fails in `print_result` only where that counts."""
-    if event.kind == "fail" and event.subject.when.startswith("in print_result"):
-        return run.prints_matter
-    return event.kind not in _HIDDEN
-
-
-def _line(event: Event, guilty: set[Any], witness: SourceLocations, liars: set[int]) -> str:
-    mark = ">" if identity(event) in guilty else " "
-    what = _what(event)
-    place = witness.place(event)
-    where = f"  (line {place.line})" if place and event.kind in _OF_CODE else ""
-    author = event.subject[2] if event.kind in MESSAGE_KINDS else event.device
-    liar = f"  [{'a liar' if author == event.device else 'from a liar'}]" if author in liars else ""
-    return f"{mark} {witness.when(event):>9}  {what}{liar}{where}"
-
-
-def _what(event: Event) -> str:
-    if event.kind == "fail":
-        return str(event.subject.headline)
-    return describe_event(event)
+    has_call = any(subject.kind == subjects.CALL for subject in violation.about)
+    asked = [
+        judgement
+        for judgement in judgements
+        if isinstance(judgement, (Property, type)) or (has_call and callable(judgement))
+    ]
+    return explain(
+        config,
+        violation,
+        repeat=lambda tracer: graded_run(config, asked, repair=repair, tracer=tracer),
+    )

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.blame import raise_if_ours
 from emulators.base.cannot_tell import CannotTell, Missing
@@ -43,6 +43,9 @@ from emulators.start.file_locations import LENIENCY
 from emulators.stdlib.output_capture import TextCapture, capture_output
 from emulators.trace.events import Event, Observer, RawEvent, Trace, named
 from emulators.trace.statistics import Statistics
+
+if TYPE_CHECKING:
+    from emulators.why.tracer import Tracer
 
 MOST_BYTES = 10_000_000
 """Bytes of all messages of a run, as its statistics count them."""
@@ -209,7 +212,7 @@ class GradedRun:
     `doubt` is why a judgement cannot tell, or its exception in a run that has failed anyway.
     `liars` are the devices that the scenario lets lie.
     `stopped_by` names the limit at which it was stopped, such as ``messages``.
-    `story` is that of the case in words, a line for each step.
+    `story` is that of the case in words, a line for each step. It was asked for the `judgements`.
     """
 
     config: RunConfig
@@ -233,6 +236,7 @@ class GradedRun:
     stopped_by: str = ""
     story: list[str] = field(default_factory=list)
     clocks: dict[int, DriftingClock] = field(default_factory=dict)
+    judgements: Sequence[Judgement] = ()
 
     def clock_of(self, device: int) -> DriftingClock:
         """Return the clock that a device had in this run."""
@@ -333,10 +337,11 @@ def graded_run(
     recorder: RunRecorder | None = None,
     repair: Repair | None = None,
     adversary: Adversary | None = None,
+    tracer: Tracer | None = None,
 ) -> GradedRun:
     """Run a submission once; check properties during the run, and call judgements at its end.
 
-    A `recorder` collects what the page of the run shows.
+    A `recorder` collects what the page of the run shows, and a `tracer` what the program does.
 
     Raises `UsageError` for a file that cannot be loaded, and whatever a judgement raises.
     """
@@ -350,13 +355,14 @@ def graded_run(
         capture_output(output),
         prepared(
             config,
-            observers=[effort, *observers, *([recorder] if recorder else [])],
+            observers=[effort, *observers, *filter(None, [recorder, tracer])],
             properties=properties,
             quiet=True,
             trace=True,
             record=record,
             adversary=adversary,
             source_lines=bool(observers),
+            program=tracer and tracer.program,
         ) as made,
     ):
         effort.watch(made.emulator, growth)
@@ -364,6 +370,8 @@ def graded_run(
             recorder.watch(made.emulator, config.declaration.picture)
         if repair is not None:
             repair(made.emulator.devices)
+        if tracer is not None:
+            tracer.watch(made.emulator)
         result = made.go_as_part()
         if recorder is not None:
             recorder.end(result)
@@ -371,6 +379,7 @@ def graded_run(
         printed = _printed(result)
         raise_if_ours(result.failures)
         run = _as_graded(made, result, output.getvalue(), printed)
+        run.judgements = judgements
         is_cut = effort.is_decided and result.ended == "interrupted"
         run.violations += [
             judge.violation

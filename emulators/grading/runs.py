@@ -23,7 +23,7 @@ from emulators.course.unfinished import UNTOUCHED, open_lines, with_line
 from emulators.grading.classes.reached_code import reached_lines
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
-from emulators.grading.evidence import evidence
+from emulators.grading.evidence import described, evidence, tracing
 from emulators.grading.graded_run import (
     FAILS,
     REASONABLE_EFFORT,
@@ -72,7 +72,7 @@ class Runs:
     `recording` is the file for the shortest one that fails; `shown`: it is the evidence. What fails
     in the function `judged_apart` does not count: a judgement says more exactly what is wrong.
     The judgements in `always` are asked of every run, after the others. Runs with a `repair` have
-    no evidence: no command plays them again. `adversary` makes the one of a run. Without
+    no recording: no command plays them again. `adversary` makes the one of a run. Without
     `pages` the evidence cannot be played in a page. `evidence_of` and `until_failure` are those of
     `Submission`.
     """
@@ -164,22 +164,22 @@ class Runs:
             run, how = self._shrunk(run)
             context += how
         guilty = run.violations[0]
-        is_of_case = self.case and guilty.sentence not in SENTENCES_OF_ANY_RUN
-        usual = self.case.hint if self.case and is_of_case else ""
         warned = [
             f"the run also warned: {warning.problem} ({warning.place}): {warning.hint}"
             for warning in run.warnings[:1]
         ]
         shown = None
-        if self.shown and not self.repair:
+        if self.shown:
             usually = partial(evidence, recording=self.recording, page=self.pages)
-            shown = replace((self.evidence_of or usually)(run, context), share=share)
+            plain = Evidence(f"{described(run.config)}; {context}")
+            shown = plain if self.repair else (self.evidence_of or usually)(run, context)
+            shown = replace(shown, share=share, trace=tracing(run, self.repair))
         errors = (event[3] for event in guilty.events if event[0] == "fail")
         error = next(errors, None) if guilty.property == FAILS else None
         return Failed(
             guilty.reason,
             guilty.sentence,
-            "; ".join(filter(None, [guilty.hint or ("" if warned else usual), *warned])),
+            "; ".join(filter(None, [guilty.hint, *warned])),
             shown,
             gist=_gist_of(error) if error else "",
             place=error.place if error else None,

@@ -34,7 +34,12 @@ def compile_program(source: bytes, file: str) -> CodeType:
         return compile(source, file, "exec", dont_inherit=True)
     tree = compile(source, file, "exec", ast.PyCF_ONLY_AST, dont_inherit=True)  # with warnings
     assert isinstance(tree, ast.Module)
-    for node in [*ast.walk(tree)]:
+    return compile_tree(tree, source, file)
+
+
+def compile_tree(tree: ast.Module, source: bytes, file: str) -> CodeType:
+    """Return the code of a syntax tree, which is changed for that; `source` is its text."""
+    for node in [*ast.walk(tree)] if _MAY_CATCH_ALL.search(source) else ():
         if isinstance(node, ast.ExceptHandler):
             node.body.insert(0, _check_at(node.body[0]))
         for name in ("body", "orelse", "finalbody"):

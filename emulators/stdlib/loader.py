@@ -45,6 +45,14 @@ Program = dict[Path, CodeType]
 """Code of all files that a run has loaded, so that a repetition uses the same."""
 
 
+class RewrittenProgram(Program):
+    """A program whose files have a `compiler` of their own, whose code needs `built_ins`."""
+
+    def __init__(self, compiler: Callable[[Path], CodeType], built_ins: dict[str, object]) -> None:
+        super().__init__()
+        self.compiler, self.built_ins = compiler, built_ins
+
+
 class Loader:
     """Loads exercise files of a folder for one run, and all modules that they import.
 
@@ -64,6 +72,10 @@ class Loader:
         self._builtins["hash"] = BuiltIns.hash
         self._builtins["input"] = BuiltIns.input
         self._builtins["breakpoint"] = BuiltIns.breakpoint
+        self._compile: Callable[[Path], CodeType] = compile_program_file
+        if isinstance(program, RewrittenProgram):
+            self._compile = program.compiler
+            self._builtins |= program.built_ins
         self._packages: dict[str, ModuleType] = {}
         self._joined: dict[Path, ModuleType] = {}
         self._libraries: dict[str, str] = {}
@@ -90,7 +102,7 @@ class Loader:
         if path in self._loaded:
             return self._loaded[path]
         if path not in self._program:
-            self._program[path] = compile_file(path, catch_all.compile_program)
+            self._program[path] = self._compile(path)
         code = self._program[path]
         if on_load is not None:
             on_load(code)
@@ -375,6 +387,11 @@ def compile_file(path: Path, compiler: Callable[[bytes, str], CodeType] = _compi
     """Return the compiled code of a source file, from a cache if the file has not changed."""
     status = path.stat()
     return _compiled(path, status.st_mtime_ns, status.st_size, compiler)
+
+
+def compile_program_file(path: Path) -> CodeType:
+    """Return the compiled code of a file whose functions run as tasks."""
+    return compile_file(path, catch_all.compile_program)
 
 
 @lru_cache(maxsize=256)

@@ -2,13 +2,41 @@
 
 from __future__ import annotations
 
+import contextlib
+import io
+import sys
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
+from msgspec import structs
+
+from emulators.base.errors import Unresponsive, describe, is_library_file
+from emulators.check import subjects
 from emulators.check.subjects import Subject
 from emulators.check.violation import Violation
+from emulators.course.given_code import GivenCode
+from emulators.kernel.coroutines import Killed
 from emulators.runs.config import RunConfig
-from emulators.stdlib.loader import Program
+from emulators.runs.prepared_run import Run, prepared
+from emulators.runs.recorded_violation import identity
+from emulators.runs.recording_reader import read_recording
+from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
+from emulators.stdlib.loader import Program, compile_program_file
+from emulators.stdlib.output_capture import without_output
+from emulators.trace.events import RawEvent
 from emulators.why.answer import Why
+from emulators.why.chain import chain
+from emulators.why.tracer import Happening, Tracer
+
+Repetition = Callable[[Tracer], object]
+"""Does a run once more with a tracer: as an observer, with its `program`, and after `watch`."""
+_ANOTHER_RUN = "the program does something else when the run is repeated"
+_OF_WAITING = ("deadlock", "termination")
+_MOST_EVENTS = 4
+
+
+class Untraceable(Exception):
+    """Raised if a replay cannot answer a question; the text says why."""
 
 
 def explain(
@@ -17,9 +45,27 @@ def explain(
     *,
     recording: Path | None = None,
     program: Program | None = None,
+    repeat: Repetition | None = None,
 ) -> Why:
-    """Return why the run of a configuration, or of a recording, has a violation. Never raises."""
-    return Why(problem="The run could not be traced.")
+    """Return why the run of a configuration, or of a recording, has a violation. Never raises.
+
+    `program` is the code of the first run. `repeat` does the run, where `prepared` cannot.
+    """
+
+    def answer() -> Why:
+        about = subjects_of(violation)
+        tracer = Tracer(about)
+        tracer.stops = all(subject.kind != subjects.CALL for subject in about)
+        tracer.is_enough = _completion(violation, tracer)
+        _trace(tracer, repeat or _repetition(config, recording, about), program)
+        about = _within_reach(tracer, violation, about)
+        why = chain(tracer, about, GivenCode(config.lecture).has_line)
+        cut = f"Only the first {tracer.steps:,} steps of this long run were traced."
+        return structs.replace(
+            why, sentence="", notes=(*why.notes, *[cut] * (tracer.is_cut and not tracer.is_stuck))
+        )
+
+    return _or_problem(answer)
 
 
 def ask(
@@ -31,4 +77,163 @@ def ask(
     program: Program | None = None,
 ) -> Why:
     """Return why something is as it is at a step of a run, or at its end. Never raises."""
-    return Why(problem="The run could not be traced.")
+
+    def answer() -> Why:
+        tracer = Tracer([subject])
+        if step is not None and subject.kind != subjects.IGNORED:
+            tracer.is_enough = lambda happening: (
+                happening is None and tracer.steps >= step and tracer.is_settled
+            )
+        elif subject.kind == subjects.IGNORED:
+            tracer.is_enough = lambda happening: (
+                happening is None and tracer.is_settled and subject.path[0] in tracer.receipts
+            )
+        _trace(tracer, _repetition(config, recording, [subject]), program)
+        if tracer.is_cut and not tracer.is_stuck:
+            raise Untraceable(f"only its first {tracer.steps:,} steps can be")
+        return chain(tracer, [subject], GivenCode(config.lecture).has_line, step)
+
+    return _or_problem(answer)
+
+
+def subjects_of(violation: Violation) -> list[Subject]:
+    """Return what a violation is about: what it names, and then its last events."""
+    events = reversed(violation.events[-_MOST_EVENTS:])
+    named = [*violation.about, *(_subject_of(event, violation.at_end) for event in events)]
+    return [*dict.fromkeys(named)]
+
+
+def _subject_of(event: RawEvent, is_missing: bool) -> Subject:
+    if event[0] == "receive" or (is_missing and event[0] == "send"):
+        return subjects.ignored(event)
+    return subjects.event(event)
+
+
+def _completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | None], bool]:
+    """Return what tells that a replay has come to a violation."""
+    if violation.at_end:
+        return lambda happening: False
+    if violation.events and violation.changed is None:
+        awaited = set(map(identity, violation.events))
+
+        def has_all_events(happening: Happening | None) -> bool:
+            if happening is not None:
+                awaited.discard(identity(happening.event))
+            return not awaited
+
+        return has_all_events
+    return lambda happening: (
+        tracer.run is not None
+        and any(
+            guard.violation and guard.name == violation.property for guard in tracer.run.properties
+        )
+    )
+
+
+def _within_reach(tracer: Tracer, violation: Violation, about: list[Subject]) -> list[Subject]:
+    """Return the subjects that a traced run shows; for a violation without any, the devices."""
+    seen = {identity(happening.event) for happening in tracer.happenings}
+    is_after_run = any(
+        event[0] == "fail" and event[3].when.startswith("in print") for event in violation.events
+    )
+    lacks_events = not is_after_run and not seen.issuperset(map(identity, violation.events))
+    if tracer.is_stuck or (tracer.is_cut and lacks_events):
+        last = tracer.happenings[-1:] if not tracer.is_stuck else []
+        sends = [happening for happening in tracer.happenings if happening.event[0] == "send"][-1:]
+        return [
+            subjects.event(happening.event) for happening in sends or last if not tracer.is_stuck
+        ] or [subjects.device(tracer.executions[-1].cause.device or 0)]
+    if lacks_events and not tracer.is_cut:
+        raise Untraceable(_ANOTHER_RUN)
+    waiting = [*map(subjects.device, tracer.waiting)]
+    if violation.property in _OF_WAITING:
+        return [*dict.fromkeys([*about, *waiting])]
+    if about:
+        return about
+    failures = [
+        subjects.event(known.event)
+        for known in tracer.happenings
+        if known.event[0] == "fail" and known.event[2] is not None
+    ]
+    changed = [] if violation.changed is None else [subjects.device(violation.changed)]
+    return failures[:1] or changed or waiting or [*map(subjects.device, tracer.devices)]
+
+
+def _repetition(config: RunConfig, recording: Path | None, about: Sequence[Subject]) -> Repetition:
+    def repeat(tracer: Tracer) -> None:
+        with contextlib.ExitStack() as stack:
+            recorded = None
+            if recording is not None:
+                recorded = stack.enter_context(
+                    contextlib.closing(read_recording(recording, config.exercises))
+                )
+            run = stack.enter_context(
+                prepared(
+                    config,
+                    observers=[tracer],
+                    quiet=True,
+                    replay=recorded,
+                    program=tracer.program,
+                    source_lines=False,
+                )
+            )
+            tracer.watch(run.emulator)
+            if run.go_as_part().departure and not (tracer.is_cut or tracer.has_stopped):
+                raise Untraceable(_ANOTHER_RUN)
+            _call_again(run, about)
+
+    return repeat
+
+
+def _call_again(run: Run, about: Sequence[Subject]) -> None:
+    """Do what the framework does after a run, where a question is about that."""
+    for subject in about:
+        if (subject.kind == subjects.EVENT and subject.path[0] == "fail") or subject.path[:1] == (
+            "print_result",
+        ):
+            run.emulator.print_result()
+            return
+
+
+def _trace(tracer: Tracer, repeat: Repetition, program: Program | None) -> None:
+    for path, code in (program or {}).items():
+        if (
+            path.suffix == ".py"
+            and not is_library_file(str(path))
+            and compile_program_file(path) != code
+        ):
+            raise Untraceable(f"{path.name} has been edited since the run began")
+    with without_output(), _without_input(), rare_garbage_collection(OBJECTS_OF_MANY_RUNS):
+        try:
+            repeat(tracer)
+        except (Untraceable, KeyboardInterrupt):
+            raise
+        except (Exception, Killed):
+            if not (tracer.is_cut or tracer.is_closed):  # else it is of a judgement
+                raise
+
+
+@contextlib.contextmanager
+def _without_input() -> Iterator[None]:
+    before, sys.stdin = sys.stdin, io.StringIO()
+    try:
+        yield
+    finally:
+        sys.stdin = before
+
+
+def _or_problem(answer: Callable[[], Why]) -> Why:
+    try:
+        return answer()
+    except Untraceable as error:
+        reason = str(error)
+    except (Exception, Killed, Unresponsive, SystemExit) as error:
+        if RAISES:
+            raise
+        reason = describe(error)
+    return Why(problem=f"The run could not be traced: {reason}.")
+
+
+import os
+
+RAISES = os.environ.get("WHY_RAISES")

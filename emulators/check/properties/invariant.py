@@ -10,7 +10,7 @@ from typing import Any
 
 from emulators.check.mistakes import mistake_in
 from emulators.check.property import Property
-from emulators.inspection.attributes import variables_of
+from emulators.check.what_was_read import Read, as_values, what_is_read
 from emulators.trace.events import CHANGE, RawEvent
 
 Predicate = Callable[[list[Any]], object]
@@ -35,12 +35,13 @@ class Invariant(Property):
             what = "None" if holds is None else "a generator (is all(…) missing?)"
             raise mistake_in(f"it returns {what}, not True or False", type(self).function)
         if not holds:
-            self.violated(self._reason(event, moment))
+            changed = [event[2], *self._rival_of(event[2])] if event[0] == CHANGE else []
+            read = what_is_read(type(self).function, self.devices)
+            reason = self._reason(event, moment, changed, read)
+            self.violated(reason, about=as_values(read, changed))
 
-    def _reason(self, event: RawEvent, moment: str) -> str:
+    def _reason(self, event: RawEvent, moment: str, changed: list[int], read: Read) -> str:
         """Return a sentence on the devices that matter most, and a line with all that was read."""
-        changed = [event[2], *self._rival_of(event[2])] if event[0] == CHANGE else []
-        read = self._what_was_read()
         first = [index for index in changed or read if index in read][:_MOST_IN_SENTENCE]
         facts = " and ".join(_has(index, read[index], _MOST_IN_SENTENCE) for index in first)
         if facts and changed:
@@ -63,34 +64,14 @@ class Invariant(Property):
                     return [other]
         return []
 
-    def _what_was_read(self) -> dict[int, dict[str, str]]:
-        """Return for each device the attributes that the function reads."""
-        read: dict[int, dict[str, str]] = {}
-        with contextlib.suppress(Exception):  # the verdict stands, whatever it makes of these
-            type(self).function([_noting(device, read) for device in self.devices])
-        return read
+
+def _has(index: int, values: dict[str, Any], most: int) -> str:
+    shown = (f"{name} {_text(value)}" for name, value in [*values.items()][:most])
+    return f"device {index} has {', '.join(shown)}"
 
 
-def _has(index: int, values: dict[str, str], most: int) -> str:
-    return f"device {index} has {', '.join(map(' '.join, [*values.items()][:most]))}"
-
-
-def _noting(device: Any, read: dict[int, dict[str, str]]) -> Any:
-    """Return a copied device that writes into `read` which of its attributes are read."""
-
-    def look(self: Any, name: str) -> Any:
-        value = kind.__getattribute__(self, name)
-        if name in variables_of(self):
-            read.setdefault(index, {})[name] = (
-                value.name if isinstance(value, Enum) else _short.repr(value)
-            )
-        return value
-
-    kind: Any = type(device)
-    index = device._id
-    members = {"__getattribute__": look, "__slots__": (), "__module__": kind.__module__}
-    object.__setattr__(device, "__class__", type(kind)(kind.__name__, (kind,), members))
-    return device
+def _text(value: object) -> str:
+    return value.name if isinstance(value, Enum) else _short.repr(value)
 
 
 _short = reprlib.Repr()

@@ -1,0 +1,355 @@
+"""Dynamic dependence graph of a traced run: what each execution of a statement depends on.
+
+Beside data and control dependences it has potential ones (Gyimóthy, Beszédes and Forgács 1999):
+from a read to the conditions that have skipped a write of that attribute.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Sequence
+from enum import Enum
+from functools import cache
+from itertools import islice
+from operator import attrgetter
+from typing import Any, NamedTuple
+
+from emulators.why.executions import BATCH, MESSAGE, OUTSIDE, Call, Cause, Execution, Write
+from emulators.why.snapshots import scalars_in
+from emulators.why.statements import Kind, Statement
+from emulators.why.tracer import Happening, Tracer
+
+_number = attrgetter("number")
+_FAR_BACK = 400
+"""Executions that a search for the last one of some kind looks at."""
+_OF_FRAMEWORK = frozenset({"medium", "index", "number_of_devices", "id", "source", "destination"})
+_MOST_OF_KIND = 4
+
+
+class Link(Enum):
+    """Kind of a dependence, with its length and what each further one of that kind adds.
+
+    The first ones lead from a subject to the program.
+    """
+
+    DECIDES = "decides", 0.0, 1.5
+    TURNS_AWAY = "turns away", 0.5, 0.7
+    LEAVES = "leaves as it is", 2.0, 1.0
+    HANDLES = "handles", 1.5, 0.1
+    FOLLOWS = "follows", 2.0, 0.7
+    LATELY = "lately", 3.0, 0.7
+    WAITS = "waits", 1.5, 0.5
+    SUBJECT = "further subject", 0.0, 0.7
+
+    VARIABLE = "variable", 0.7, 1.0
+    CONSTANT = "constant", 1.5, 0.0
+    ARGUMENT = "argument", 0.7, 0.0
+    RESULT = "result", 0.7, 0.5
+    ATTRIBUTE = "attribute", 1.5, 1.0
+    FIRST_VALUE = "first value", 2.0, 0.0
+    CONTROL = "control", 0.7, 0.3
+    CALLER = "caller", 1.0, 0.0
+    SENDER = "sender", 2.0, 1.0
+    TIMER = "timer", 2.0, 0.0
+    SKIPPED = "skipped", 2.0, 0.7
+    FILTER = "filter", 0.2, 0.7
+    BESIDE = "beside", 1.5, 0.3
+    CALLEE = "callee", 2.0, 0.3
+
+    def __init__(self, word: str, length: float, further: float) -> None:
+        self.length, self.further = length, further
+
+
+class Edge(NamedTuple):
+    """A dependence on an execution; `rank` counts the nearer ones of its kind."""
+
+    execution: Execution
+    link: Link
+    rank: int = 0
+
+
+def edges(executions: Collection[Execution] | Iterator[Execution], link: Link) -> Iterator[Edge]:
+    """Return dependences of one kind, the nearest first."""
+    return (Edge(execution, link, rank) for rank, execution in enumerate(executions))
+
+
+class Graph:
+    """The dependences in the history of a tracer, which are found when they are asked for.
+
+    Of several executions of one condition, one is preferred that has seen all `keys`.
+    """
+
+    def __init__(self, tracer: Tracer, keys: Collection[Any] = ()) -> None:
+        self.tracer, self._keys = tracer, set(keys)
+        self._of_statement: dict[tuple[Statement, int | None], list[Execution]] = defaultdict(list)
+        self._of_cause: dict[Cause, list[Execution]] = defaultdict(list)
+        for execution in tracer.executions:
+            self._of_statement[execution.statement, execution.cause.device].append(execution)
+            self._of_cause[execution.cause].append(execution)
+        self._conditions = [*dict.fromkeys(key for key, _ in self._of_statement if key.branches)]
+        self._effects: dict[str, set[str]] = defaultdict(set)
+        for function in (function for file in tracer.functions.values() for function in file):
+            if not function.is_body:
+                self._effects[f"{function.name}()"] |= function.effects
+        self._with_callees = cache(self._closure)
+        self._constants: dict[str, Execution] = {
+            name: executions[-1]
+            for (statement, _), executions in self._of_statement.items()
+            if statement.function.is_body
+            for name in statement.binds
+        }
+
+    # -- looking things up
+
+    def done_for(self, cause: Cause) -> list[Execution]:
+        """Return the executions that a cause has led to."""
+        return self._of_cause.get(cause, [])
+
+    def executions_of(
+        self, statement: Statement, device: int | None, before: int
+    ) -> Iterator[Execution]:
+        """Return the last executions of a statement by a device, backwards from a number."""
+        executions = self._of_statement.get((statement, device), [])
+        end = bisect_left(executions, before, key=_number)
+        return reversed(executions[max(0, end - _FAR_BACK) : end])
+
+    def last_executions(self, device: int | None, before: int) -> list[Execution]:
+        """Return the last execution of each statement by a device, the latest first."""
+        own = (statement for statement, index in self._of_statement if index == device)
+        found = (next(self.executions_of(statement, device, before), None) for statement in own)
+        return sorted(filter(None, found), key=_number, reverse=True)
+
+    def constant(self, name: str) -> Execution | None:
+        """Return the execution that has defined a constant of a file or of a class."""
+        return self._constants.get(name)
+
+    def skips(self, execution: Execution) -> frozenset[str]:
+        """Return what the code could have done that a condition has skipped."""
+        if execution.outcome is None:
+            return frozenset()
+        return self._with_callees(
+            execution.statement.skips.get(bool(execution.outcome), frozenset())
+        )
+
+    def _closure(self, effects: frozenset[str]) -> frozenset[str]:
+        found, waiting = set(effects), [*effects]
+        while waiting:
+            further = {
+                name for name in self._effects.get(waiting.pop(), ()) if name[0] != "="
+            } - found
+            found |= further
+            waiting += further
+        return frozenset(found)
+
+    def skipped(
+        self, effects: Collection[str], device: int | None, since: int, before: int
+    ) -> list[Execution]:
+        """Return the conditions that have skipped one of some effects, each once, the latest first."""
+        found = []
+        for statement in self._conditions:
+            outcomes = {
+                outcome
+                for outcome, skipped in statement.skips.items()
+                if not self._with_callees(skipped).isdisjoint(effects)
+            }
+            if outcomes and not statement.is_dispatch:
+                late = (
+                    execution
+                    for execution in self.executions_of(statement, device, before)
+                    if execution.number > since and execution.outcome is not None
+                )
+                fitting = [
+                    execution
+                    for execution in islice(late, 60)
+                    if bool(execution.outcome) in outcomes
+                ]
+                found += self.preferred(
+                    [execution for execution in fitting if not is_idle(execution)]
+                )[:1]
+        return sorted(
+            found,
+            key=lambda execution: (
+                execution.statement.kind is Kind.LOOP and bool(execution.outcome),
+                -execution.number,
+            ),
+        )
+
+    def preferred(self, executions: Sequence[Execution]) -> list[Execution]:
+        """Return those of some executions that have seen the keys, or else all."""
+        return [*filter(self.has_keys, executions)] or [*executions]
+
+    def has_keys(self, execution: Execution) -> bool:
+        """Return whether an execution has seen the keys; a filter has one as its first variable."""
+        if not self._keys:
+            return False
+        if execution.statement.kind is Kind.FILTER:
+            return not self._keys.isdisjoint(scalars_in(execution.bound[:1]))
+        values = (value for _, value in execution.values if type(value) in (int, str))
+        return self._keys <= {*values}
+
+    def behind(self, happening: Happening | None) -> Execution | None:
+        """Return the execution behind an event; for one of given code, the last before it."""
+        while happening is not None and happening.execution is None and happening.cause:
+            cause, clock = happening.cause, happening.clock
+            if earlier := [
+                execution for execution in self.done_for(cause) if execution.number < clock
+            ]:
+                return earlier[-1]
+            happening = self.send_of(cause)
+        return happening and happening.execution
+
+    def send_of(self, cause: Cause) -> Happening | None:
+        """Return the send of the message that is a cause."""
+        if cause.event is None:
+            return None
+        envelope = cause.event[3]
+        return self.tracer.sends.get(getattr(envelope, "original", envelope[1]))
+
+    # -- dependences
+
+    def dependences(self, execution: Execution) -> Iterator[Edge]:
+        """Return what an execution depends on, and the executions beside it."""
+        whole = execution
+        while whole.outer is not None:
+            whole = whole.outer
+        if whole is not execution:
+            yield Edge(whole, Link.FILTER)
+        call = execution.call
+        place = bisect_left(call.executions, whole.number, key=_number)
+        earlier = call.executions[max(0, place - _FAR_BACK) : place][::-1]
+        yield from self._of_variables(execution, earlier)
+        yield from self._of_attributes(execution)
+        yield from self._of_control(execution, earlier)
+        yield from self._of_inner(execution)
+        messages = (
+            self.behind(self.send_of(cause)) for cause in execution.messages[:_MOST_OF_KIND]
+        )
+        yield from edges(filter(None, messages), Link.SENDER)
+        for side in (earlier, call.executions[place + 1 : place + 9]):
+            same = (other for other in side[:8] if other.cause is execution.cause)
+            yield from edges(same, Link.BESIDE) if not execution.statement.function.is_body else ()
+
+    def _of_variables(self, execution: Execution, earlier: list[Execution]) -> Iterator[Edge]:
+        call, statement = execution.call, execution.statement
+        for name in statement.reads:
+            if statement.kind is Kind.FILTER and name in statement.binds:
+                continue
+            binder = next((other for other in earlier if _binds(other, name)), None)
+            if binder is None and len(earlier) == _FAR_BACK:
+                binder = next(
+                    (other for other in call.executions[:_FAR_BACK] if _binds(other, name)), None
+                )
+            if binder is not None:
+                yield Edge(binder, Link.VARIABLE)
+            elif name in call.function.parameters:
+                if call.caller is not None and name != "self":
+                    yield Edge(call.caller, Link.ARGUMENT)
+            elif outer := self._outer_binder(call, name, execution.number):
+                yield Edge(
+                    outer, Link.CONSTANT if outer.statement.function.is_body else Link.VARIABLE
+                )
+            since = earlier[: earlier.index(binder)] if binder in earlier else ()
+            skipping = {
+                other.statement: other
+                for other in reversed(since)
+                if f"={name}" in self.skips(other)
+            }
+            yield from edges([*skipping.values()][:-_MOST_OF_KIND:-1], Link.SKIPPED)
+
+    def _outer_binder(self, call: Call, name: str, before: int) -> Execution | None:
+        outer = call.outer
+        while outer is not None:
+            end = bisect_left(outer.executions, before, key=_number)
+            for other in reversed(outer.executions[max(0, end - _FAR_BACK) : end]):
+                if _binds(other, name):
+                    return other
+            outer = outer.outer
+        return self.constant(name)
+
+    def _of_attributes(self, execution: Execution) -> Iterator[Edge]:
+        since: dict[str, int] = {}
+        last = ""
+        for name, write in execution.reads:
+            last = name.lstrip("_") or last
+            if name and last in _OF_FRAMEWORK:
+                continue
+            if write is None and name and (constant := self.constant(name)):
+                yield Edge(constant, Link.CONSTANT)
+            since[last] = max(since.get(last, -1), -1 if write is None else write.execution.number)
+            for rank, writer in enumerate(_writers(write)):
+                is_first = writer.statement.function.name == "__init__"
+                yield Edge(writer, Link.FIRST_VALUE if is_first else Link.ATTRIBUTE, rank)
+        for name, number in since.items():
+            conditions = self.skipped(
+                [f".{name}"], execution.cause.device, number, execution.number
+            )
+            yield from edges(conditions[:_MOST_OF_KIND], Link.SKIPPED)
+
+    def _of_control(self, execution: Execution, earlier: list[Execution]) -> Iterator[Edge]:
+        controls = execution.statement.controls
+        found: list[Execution] = []
+        for other in earlier if controls else ():
+            if other.statement in controls and all(
+                other.statement is not known.statement for known in found
+            ):
+                found.append(other)
+                if other.statement is controls[0]:  # what lies before it is of another turn
+                    break
+        yield from edges(found, Link.CONTROL)
+        cause, caller = execution.cause, execution.call.caller
+        if caller is not None:
+            yield Edge(caller, Link.CALLER)
+        elif cause.kind == MESSAGE and (sender := self.behind(self.send_of(cause))):
+            yield Edge(sender, Link.SENDER, 1)
+        elif cause.origin is not None:
+            yield Edge(cause.origin, Link.TIMER)
+
+    def _of_inner(self, execution: Execution) -> Iterator[Edge]:
+        inner = execution.inner or []
+        filters = [part for part in inner if isinstance(part, Execution)]
+        chosen = self.preferred(filters)
+        failed = [part for part in chosen if not part.outcome]
+        yield from edges([*dict.fromkeys([*failed[-1:], *chosen[-1:]])], Link.FILTER)
+        calls = [part for part in inner[-_FAR_BACK:] if isinstance(part, Call) and part.executions]
+        latest = {call.function: call for call in calls}
+        for call in latest.values():
+            if execution.statement.uses_result:
+                results = [
+                    part for part in call.executions[-20:] if part.statement.kind is Kind.RETURN
+                ]
+                yield from edges(results[:-3:-1] or call.executions[-1:], Link.RESULT)
+            yield from edges(call.executions[:8], Link.CALLEE)
+
+
+def is_idle(execution: Execution) -> bool:
+    """Return whether an execution only takes messages, waits, or asks if there is one."""
+    if execution.writes or execution.events or execution.inner or execution.cause.kind == OUTSIDE:
+        return False
+    names = {name.lstrip("_") for name, _ in execution.reads}
+    if execution.statement.kind is Kind.TEST:
+        return (
+            not names
+            and all(
+                value is None or type(value) not in (int, float, str)
+                for _, value in execution.values
+            )
+            and not any(type(value) is bool for _, value in execution.values[:1])
+        )
+    return names == {"medium"} or (execution.cause.kind == BATCH and not names)
+
+
+def _binds(execution: Execution, name: str) -> bool:
+    return name in execution.statement.binds or any(part == name for part, _ in execution.values)
+
+
+def _writers(write: Write | None) -> Iterator[Execution]:
+    """Return the executions behind the last writes of something, each statement once."""
+    seen = set()
+    for _ in range(20):
+        if write is None or len(seen) == _MOST_OF_KIND:
+            return
+        if write.execution.statement not in seen:
+            seen.add(write.execution.statement)
+            yield write.execution
+        write = write.before

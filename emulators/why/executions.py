@@ -1,0 +1,339 @@
+"""What a traced program does: calls, executions of statements, and writes, with their hooks."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, Protocol
+
+import msgspec
+
+from emulators.inspection.attributes import IMMUTABLE, variables_of
+from emulators.Medium import Timer
+from emulators.trace.events import RawEvent
+from emulators.why.snapshots import ABSENT, CONTAINERS, OPAQUE, part_of, snapshot
+from emulators.why.statements import Function, Statement
+
+START, MESSAGE, BATCH, TIMER, RESUME, OUTSIDE = (
+    "start",
+    "message",
+    "batch",
+    "timer",
+    "resume",
+    "outside",
+)
+_MUTABLE = (*CONTAINERS, Timer)
+_MOST_NOTED = 40
+"""Values and reads that are kept of one execution: a comprehension has ever more."""
+
+
+class Cause(msgspec.Struct, eq=False):
+    """Why a device runs: its start, a message, several, a timer, or the end of a wait.
+
+    `OUTSIDE` is a call by a check. `number` orders causes and events; its steps of the run
+    are those from `first_step` to `step` so far. `origin` has sent the message, or has set the timer.
+    """
+
+    kind: str
+    device: int | None
+    number: int
+    step: int
+    first_step: int
+    time: int
+    event: RawEvent | None = None
+    origin: Execution | None = None
+    batch: list[Cause] = []
+
+
+class Execution(msgspec.Struct, eq=False):
+    """One execution of a statement; `number` orders them all.
+
+    `values` are pairs of a part of the statement and its snapshot, `bound` those of the variables
+    that it binds. `reads` are pairs of an attribute's name and its last write, and `messages` the
+    causes whose messages it has read. `outcome` is that of a condition, or the turns of a loop.
+    `inner` has the calls that it makes, and the conditions of its comprehensions.
+    """
+
+    number: int
+    statement: Statement
+    call: Call
+    cause: Cause
+    step: int
+    values: list[tuple[int | str, Any]]
+    reads: list[tuple[str, Write | None]]
+    outcome: int | None = None
+    bound: tuple[Any, ...] = ()
+    messages: tuple[Cause, ...] = ()
+    writes: tuple[Write, ...] = ()
+    events: tuple[RawEvent, ...] = ()
+    inner: list[Call | Execution] | None = None
+    outer: Execution | None = None
+
+
+class Write(msgspec.Struct, eq=False):
+    """A write to an attribute or an item of an object; with the key None, to all of a collection.
+
+    `before` is the previous write to that attribute, or to that collection.
+    """
+
+    execution: Execution
+    owner: Any
+    key: Any
+    is_attribute: bool
+    before: Write | None
+    old: Any
+    new: Any = OPAQUE
+
+
+class Thread:
+    """A task of a device: the call that is running, and its cause, numbered 0 while it waits."""
+
+    def __init__(self, cause: Cause) -> None:
+        self.top: Call | None = None
+        self.cause = cause
+        self.batch: list[Cause] = []
+        """The messages that it has received since it last waited."""
+
+
+class History(Protocol):
+    """What the hooks need of the tracer."""
+
+    executions: list[Execution]
+    limit: int
+    attributes: dict[tuple[int, str], Write]
+    collections: dict[int, Write]
+    received: dict[int, Cause]
+
+    def at_limit(self) -> None:
+        """End the run, because it has executed `limit` statements."""
+
+    def resume(self, thread: Thread) -> Cause:
+        """Give a thread that goes on after a wait its new cause."""
+
+
+class Call:
+    """One call of a function. Instrumented code calls the methods of its `Call` as hooks.
+
+    `caller` has made it, and `outer` is the call in which the function was defined. `look` is told
+    of each execution that may have changed something.
+    """
+
+    __slots__ = (
+        *("_history", "_loops", "_statements", "_unsettled", "arguments", "caller", "executions"),
+        *("function", "key", "look", "now", "outer", "owner", "thread"),
+    )
+
+    def __init__(
+        self, history: History, function: Function, thread: Thread, outer: Call | None
+    ) -> None:
+        self._history, self._statements = history, function.statements
+        self.function, self.thread, self.outer = function, thread, outer
+        self.caller: Execution | None = None
+        self.now: Any = None
+        self.executions: list[Execution] = []
+        self.owner: int | None = None
+        self.look: Callable[[Execution | None], None] | None = None
+        self._unsettled: tuple[Write, ...] = ()
+        self._loops: dict[Statement, Execution] | None = None
+
+    # -- statements
+
+    def at(self, number: int) -> None:
+        """Begin the execution of a statement."""
+        if self._unsettled or self.look:
+            self.settle()
+        history, thread = self._history, self.thread
+        executions, cause = history.executions, thread.cause
+        if not cause.number:
+            cause = history.resume(thread)
+        count = len(executions)
+        if count >= history.limit:
+            history.at_limit()
+        self.now = now = Execution(count, self._statements[number], self, cause, cause.step, [], [])
+        executions.append(now)
+        self.executions.append(now)
+        thread.top = self
+
+    def settle(self) -> None:
+        """Note what the execution at hand has written."""
+        for write in self._unsettled:
+            write.new = _value_at(write.owner, write.key, write.is_attribute)
+        self._unsettled = ()
+        if self.look and self.now is not None and self.now.statement.may_write:
+            self.look(self.now)
+
+    def leave(self) -> None:
+        """End the call."""
+        self.settle()
+        self.thread.top = self.caller and self.caller.call
+
+    def decided(self, outcome: bool) -> bool:
+        """Note the outcome of a condition."""
+        self.now.outcome = outcome
+        return outcome
+
+    def bound(self, values: tuple[Any, ...]) -> None:
+        """Note the values of the variables that the execution has bound."""
+        self.now.bound = tuple(map(self._taken, values))
+
+    def named(self, name: str, value: Any) -> Any:
+        """Note the value that ``:=`` binds."""
+        self.now.values.append((name, self._taken(value)))
+        return value
+
+    def loop(self, number: int) -> None:
+        """Begin a ``for`` or a ``match``."""
+        self.at(number)
+        self.now.outcome = 0
+        if self._loops is None:
+            self._loops = {}
+        self._loops[self.now.statement] = self.now
+
+    def turn(self, number: int, values: tuple[Any, ...]) -> None:
+        """Begin a turn of a loop, or a case."""
+        self.at(number)
+        self.bound(values)
+        statement = self.now.statement.controls[0]
+        loops: Any = self._loops
+        loops[statement if statement in loops else statement.controls[0]].outcome += 1
+
+    def exhausted(self, number: int) -> None:
+        """End a loop. After one over several messages, the device handles none of them alone."""
+        thread, loops = self.thread, self._loops or {}
+        cause = loops[self._statements[number]].cause
+        if cause.kind == BATCH and thread.cause in cause.batch:
+            cause.step = max(cause.step, thread.cause.step)
+            thread.cause = cause
+
+    def filter(self, number: int, values: tuple[Any, ...]) -> None:
+        """Begin a condition of a comprehension."""
+        outer, unsettled, look = self.now, self._unsettled, self.look
+        self._unsettled, self.look = (), None
+        self.at(number)
+        self._unsettled, self.look, self.now.outer = unsettled, look, outer
+        self.executions.pop()
+        self.bound(values)
+        add_inner(outer, self.now)
+
+    def filtered(self, outcome: bool) -> bool:
+        """Note the outcome of a comprehension's condition, and go on with its statement."""
+        self.now.outcome = outcome
+        self.now = self.now.outer or self.now
+        return outcome
+
+    # -- reads
+
+    def value(self, part: int, value: Any) -> Any:
+        """Note the value of a part of the statement."""
+        values = self.now.values
+        if len(values) < _MOST_NOTED:
+            values.append((part, value if type(value) in IMMUTABLE else self._taken(value)))
+        return value
+
+    def _taken(self, value: Any) -> Any:
+        """Return the snapshot of a value that is used as a whole."""
+        if type(value) in IMMUTABLE:
+            return value
+        history, identity = self._history, id(value)
+        if identity in history.received:
+            self.handles(history.received[identity])
+            return OPAQUE
+        if identity in history.collections and len(self.now.reads) < _MOST_NOTED:
+            self.now.reads.append(("", history.collections[identity]))
+        return snapshot(value)
+
+    def handles(self, cause: Cause) -> None:
+        """Note that the program uses a message. If that has just come, it is handling it."""
+        now, thread = self.now, self.thread
+        if thread.cause is not cause and cause in thread.batch:
+            thread.cause = cause
+            if now is not None and not now.messages:
+                now.cause, now.step = cause, cause.step
+        if now is not None and cause not in now.messages and len(now.messages) < _MOST_NOTED:
+            now.messages += (cause,)
+
+    def get(self, owner: Any, name: str) -> Any:
+        """Note that an attribute is read."""
+        history, identity, reads = self._history, id(owner), self.now.reads
+        if identity in history.received:
+            self.handles(history.received[identity])
+        elif len(reads) < _MOST_NOTED:
+            reads.append((name, history.attributes.get((identity, name))))
+        return owner
+
+    def item(self, owner: Any, key: Any) -> Any:
+        """Note that an item is read, or with None any; the program takes its `key` from here."""
+        self.key = key
+        history, identity = self._history, id(owner)
+        if (write := history.collections.get(identity)) is not None:
+            if _is_key(owner, key):
+                for _ in range(_MOST_NOTED):
+                    if write is None or write.key is None or write.key == key:
+                        break
+                    write = write.before
+            if len(self.now.reads) < _MOST_NOTED:
+                self.now.reads.append(("", write))
+        elif identity in history.received:
+            self.handles(history.received[identity])
+        return owner
+
+    # -- writes
+
+    def put(self, owner: Any, name: str) -> Any:
+        """Note that an attribute is about to be written."""
+        attributes, place = self._history.attributes, (id(owner), name)
+        old = _value_at(owner, name, True)
+        attributes[place] = self._note(
+            Write(self.now, owner, name, True, attributes.get(place), old)
+        )
+        return owner
+
+    def put_item(self, owner: Any, key: Any) -> Any:
+        """Note that an item is about to be written, or with None the whole collection."""
+        self.key = key
+        if issubclass(type(owner), _MUTABLE):
+            collections, key = self._history.collections, key if _is_key(owner, key) else None
+            write = Write(
+                self.now,
+                owner,
+                key,
+                False,
+                collections.get(id(owner)),
+                _value_at(owner, key, False),
+            )
+            collections[id(owner)] = self._note(write)
+        return owner
+
+    def update(self, owner: Any, name: str) -> Any:
+        """Note that an attribute is read, and about to be written."""
+        return self.put(self.get(owner, name), name)
+
+    def update_item(self, owner: Any, key: Any) -> Any:
+        """Note that an item is read, and about to be written."""
+        return self.put_item(self.item(owner, key), key)
+
+    def _note(self, write: Write) -> Write:
+        if len(self.now.writes) < _MOST_NOTED:
+            self.now.writes += (write,)
+            self._unsettled += (write,)
+        return write
+
+
+def add_inner(execution: Execution, inner: Call | Execution) -> None:
+    """Add a call or a condition to the execution of which it is a part."""
+    if execution.inner is None:
+        execution.inner = []
+    execution.inner.append(inner)
+
+
+def _is_key(owner: Any, key: Any) -> bool:
+    """Return whether a value names one item of a collection, for good, and is plain to compare."""
+    if key is None or not issubclass(type(owner), dict):
+        return False
+    parts = key if type(key) is tuple else (key,)
+    return all(type(part) in IMMUTABLE for part in parts)
+
+
+def _value_at(owner: Any, key: Any, is_attribute: bool) -> Any:
+    if is_attribute:
+        return snapshot(variables_of(owner).get(key, ABSENT))
+    return snapshot(owner if key is None else part_of(owner, key))

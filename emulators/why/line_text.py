@@ -1,0 +1,299 @@
+"""What has happened in a line, in words: the values of a condition, a write, a send, a result."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator
+from typing import Any
+
+from emulators.why.executions import Execution, Write
+from emulators.why.snapshots import ABSENT, OPAQUE, Collection, Record, Word, of_message, text_of
+from emulators.why.statements import MUTATORS, Kind
+
+_LONGEST = 84
+_MOST_NAMED = 4
+_SIGNS: dict[type, str] = {
+    ast.Lt: "<",
+    ast.LtE: "<=",
+    ast.Gt: ">",
+    ast.GtE: ">=",
+    ast.Eq: "==",
+    ast.NotEq: "!=",
+    ast.Is: "is",
+    ast.IsNot: "is not",
+    ast.In: "in",
+    ast.NotIn: "not in",
+}
+_OPPOSITES = {"==": "!=", "is": "is not", "in": "not in", "<": ">=", ">": "<="}
+_OPPOSITES |= {opposite: sign for sign, opposite in _OPPOSITES.items()}
+_UNKNOWN = object()
+
+
+def message_text(envelope: Any, most: int = 60) -> str:
+    """Return a message with its fields, but without sender and destination."""
+    return text_of(of_message(envelope[4], envelope[5]), most)
+
+
+def values_of(execution: Execution) -> str:
+    """Return what an execution has found or done, with the values that it has used."""
+    return _Line(execution).text()
+
+
+class _Line:
+    """The words for one execution. `_said` has the expressions whose values they show."""
+
+    def __init__(self, execution: Execution) -> None:
+        self._execution, self._statement = execution, execution.statement
+        parts = execution.statement.parts
+        noted = [(parts[part], value) for part, value in execution.values if isinstance(part, int)]
+        self._values = dict(noted)
+        self._varying = {part for part, value in noted if self._values[part] != value}
+        self._said: set[ast.AST] = set()
+
+    def text(self) -> str:
+        fact = "; ".join(self._facts())
+        named: list[str] = []
+        for pair in dict.fromkeys(self._named()):
+            if len(named) < _MOST_NAMED and len(", ".join([*named, pair])) + len(fact) < _LONGEST:
+                named.append(pair)
+        used = ", ".join(named)
+        return f"with {used}: {fact}" if used and fact else fact or used
+
+    def _facts(self) -> Iterator[str]:
+        execution, statement = self._execution, self._statement
+        node = statement.nodes[0] if statement.nodes else None
+        if statement.kind is Kind.LOOP:
+            turns = execution.outcome or 0
+            if isinstance(node, ast.expr) and True in statement.branches:
+                yield ("ran 0 times", "ran once", f"ran {turns} times")[min(turns, 2)]
+        elif statement.kind in (Kind.TEST, Kind.FILTER) and isinstance(node, ast.expr):
+            if execution.outcome is not None and not isinstance(node, ast.Constant):
+                yield self._condition(node, bool(execution.outcome))
+        else:
+            yield from self._assigned()
+            yield from self._returned(node)
+        yield from self._written()
+        yield from self._sent()
+
+    # -- conditions
+
+    def _condition(self, test: ast.expr, outcome: bool) -> str:
+        if isinstance(test, ast.Compare) and (compared := self._compared(test, True)):
+            return f"{compared} is {outcome}"
+        facts = ", ".join(filter(None, self._reasons(test, outcome)))
+        return (
+            f"{outcome}: {facts}"
+            if facts and isinstance(test, (ast.BoolOp, ast.UnaryOp))
+            else str(outcome)
+        )
+
+    def _reasons(self, test: ast.expr, outcome: bool) -> Iterator[str]:
+        """Return the true facts by which a condition has its outcome."""
+        if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
+            yield from self._reasons(test.operand, not outcome)
+        elif isinstance(test, ast.BoolOp):
+            done = [
+                part
+                for part in test.values
+                if any(inner in self._values for inner in ast.walk(part))
+            ]
+            by_last = isinstance(test.op, ast.And) != outcome
+            if by_last and any(isinstance(part, ast.Constant) for part in test.values):
+                return
+            for part in done[-1:] if by_last else done:
+                yield from self._reasons(part, outcome)
+        elif isinstance(test, ast.Compare):
+            yield self._compared(test, outcome)
+        elif shown := self._shown(test):
+            self._said.add(test)
+            yield f"{_short(test)} is {shown}"
+
+    def _compared(self, test: ast.Compare, holds: bool) -> str:
+        """Return a comparison with the values of its operands; unless it `holds`, its opposite."""
+        operands = [test.left, *test.comparators]
+        shown = [self._shown(operand, 30) for operand in operands]
+        if not all(shown[:2]):
+            return ""
+        self._said.update(operands)
+        signs = [_SIGNS[type(sign)] for sign in test.ops]
+        is_ordered = all(type(self._values.get(operand, 0)) is int for operand in operands)
+        has_opposite = len(signs) == 1 and (is_ordered or signs[0][0] not in "<>")
+        if not holds and has_opposite:
+            signs = [_OPPOSITES[signs[0]]]
+        text = " ".join(
+            [
+                shown[0],
+                *(f"{sign} {value or '…'}" for sign, value in zip(signs, shown[1:], strict=True)),
+            ]
+        )
+        return text if holds or has_opposite else f"not {text}"
+
+    def _shown(self, node: ast.expr, most: int = 40) -> str:
+        value = node.value if isinstance(node, ast.Constant) else self._values.get(node, OPAQUE)
+        return "" if value is OPAQUE or node in self._varying else text_of(value, most)
+
+    # -- effects
+
+    def _assigned(self) -> Iterator[str]:
+        statement = self._statement
+        pairs = [
+            pair
+            for pair in zip(statement.binds, self._execution.bound, strict=False)
+            if pair[1] is not OPAQUE
+        ]
+        value = getattr(statement.nodes[0], "value", None) if statement.nodes else None
+        if not pairs or isinstance(value, ast.Constant) or _is_literal(value):
+            return
+        text = ", ".join(f"{name} = {text_of(taken)}" for name, taken in pairs)
+        if (
+            len(pairs) == 1
+            and type(pairs[0][1]) is bool
+            and isinstance(value, (ast.BoolOp, ast.Compare))
+        ):
+            text += _because(self._reasons(value, pairs[0][1]))
+        yield text
+
+    def _returned(self, node: ast.AST | None) -> Iterator[str]:
+        result = node.value if isinstance(node, ast.Return) else node
+        if (
+            self._statement.kind is Kind.RETURN
+            and isinstance(result, ast.expr)
+            and result in self._values
+            and (shown := self._shown(result))
+        ):
+            self._said.add(result)
+            is_test = type(self._values[result]) is bool and isinstance(
+                result, (ast.BoolOp, ast.Compare)
+            )
+            yield f"returns {shown}{_because(self._reasons(result, self._values[result])) if is_test else ''}"
+
+    def _written(self) -> Iterator[str]:
+        targets = [*_targets(self._statement.nodes)]
+        writes = self._execution.writes
+        for write in writes[:3] if len(writes) <= len(targets) else writes[-1:]:
+            if write.new is not OPAQUE and (name := self._name_of(write, targets)):
+                yield change_text(name, write.old, write.new)
+
+    def _name_of(self, write: Write, targets: list[ast.expr]) -> str:
+        if write.is_attribute:
+            return str(write.key)
+        owners = [target for target in targets if not _is_attribute_store(target)]
+        others = [other for other in self._execution.writes if not other.is_attribute]
+        if len(owners) != 1 and len(owners) != len(others):
+            return ""
+        target = owners[min(others.index(write), len(owners) - 1)]
+        is_item = isinstance(target, ast.Subscript) and not isinstance(target.ctx, ast.Load)
+        owner = self._path(
+            target.value if is_item and isinstance(target, ast.Subscript) else target
+        )
+        if is_item and isinstance(target, ast.Subscript):
+            self._said.add(target.slice) if write.key is not None else None
+        return owner if write.key is None else f"{owner}[{write.key!r}]"
+
+    def _path(self, node: ast.expr) -> str:
+        """Return an expression such as ``self.table[key]`` with the values of its keys."""
+        if isinstance(node, ast.Subscript) and (key := self._shown(node.slice)):
+            self._said.add(node.slice)
+            return f"{self._path(node.value)}[{key}]"
+        return _short(node)
+
+    def _sent(self) -> Iterator[str]:
+        sent = [
+            event[3] for event in self._execution.events if event[0] in ("send", "undeliverable")
+        ]
+        if sent:
+            self._said.update(self._values)
+            whom = f"device {sent[0][3]!r}" if type(sent[0][3]) is int else "nobody"
+            yield f"sends {message_text(sent[0], 50)} to {whom}{' and others' * (len(sent) > 1)}"
+
+    # -- the values that were used
+
+    def _named(self) -> Iterator[str]:
+        statement = self._statement
+        if statement.kind is Kind.FILTER:
+            bound = zip(statement.binds, self._execution.bound, strict=False)
+            yield from (
+                f"{name} = {text_of(value, 30)}"
+                for name, value in bound
+                if name in statement.reads and value is not OPAQUE
+            )
+        inner = {
+            part
+            for node in self._values
+            if isinstance(node, _VALUES) and node in self._said
+            for part in ast.walk(node)
+            if isinstance(part, ast.Attribute)
+        }
+        for node, value in self._values.items():
+            is_new = node not in self._said and node not in self._varying and node not in inner
+            if is_new and isinstance(node, _VALUES) and _is_informative(node, value):
+                yield f"{_short(node)} = {text_of(value, 30)}"
+
+
+_VALUES = (ast.Name, ast.Attribute, ast.Subscript)
+
+
+def change_text(name: str, old: Any, new: Any) -> str:
+    """Return in words that something has a new value, or keeps its old one."""
+    if old == new:
+        return f"{name} stays {text_of(new)}" if new is not ABSENT else f"{name} is still not there"
+    if new is ABSENT:
+        return f"{name} is removed, was {text_of(old)}"
+    before, after = text_of(old, 36), text_of(new)
+    if before == after or "…" in after:
+        return f"{name} {_difference(old, new)}" if _difference(old, new) else f"{name} = {after}"
+    return f"{name} = {after}" if old is ABSENT else f"{name} = {after}, was {before}"
+
+
+def _difference(old: Any, new: Any) -> str:
+    """Return in words how a large collection has changed, if its snapshots show that."""
+    if not isinstance(old, Collection) or not isinstance(new, Collection):
+        return ""
+    if len(old.items) < old.length or len(new.items) < new.length:
+        return f"has {new.length} items, had {old.length}" if new.length != old.length else ""
+    gained = tuple(item for item in new.items if item not in old.items)
+    lost = tuple(item for item in old.items if item not in new.items)
+    parts = (("gets", gained), ("loses", lost))
+    return " and ".join(
+        f"{verb} {text_of(Collection(new.kind, items, len(items)))[1:-1]}"
+        for verb, items in parts
+        if items
+    )
+
+
+def _because(facts: Iterator[str]) -> str:
+    text = ", ".join(filter(None, facts))
+    return f", as {text}" if text else ""
+
+
+def _short(node: ast.AST) -> str:
+    text = ast.unparse(node).removeprefix("self.")
+    return text if len(text) <= 40 else f"{text[:39]}…"
+
+
+def _is_literal(node: ast.AST | None) -> bool:
+    return node is not None and not any(isinstance(part, ast.Name) for part in ast.walk(node))
+
+
+def _is_informative(node: ast.expr, value: Any) -> bool:
+    """Return whether a value says more than the expression does."""
+    if isinstance(value, Word):
+        return value is not OPAQUE and value.text != getattr(node, "attr", "")
+    return not isinstance(value, Record) or bool(value.fields)
+
+
+def _is_attribute_store(node: ast.expr) -> bool:
+    return isinstance(node, ast.Attribute) and not isinstance(node.ctx, ast.Load)
+
+
+def _targets(nodes: Any) -> Iterator[ast.expr]:
+    """Return what some code assigns to, and the collections whose methods it changes them by."""
+    for node in (part for whole in nodes for part in ast.walk(whole)):
+        if isinstance(node, (ast.Attribute, ast.Subscript)) and not isinstance(node.ctx, ast.Load):
+            yield node
+        elif (
+            isinstance(node, ast.Call)
+            and isinstance(node.func, ast.Attribute)
+            and node.func.attr in MUTATORS
+        ):
+            yield node.func.value

@@ -1,0 +1,196 @@
+"""Snapshots of values, and their text. No code of the program runs for either."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from enum import Enum
+from itertools import islice
+from types import FunctionType, MethodType, ModuleType
+from typing import Any
+
+import msgspec
+
+from emulators.Device import Device
+from emulators.inspection.attributes import IMMUTABLE, variables_of
+from emulators.Medium import Medium, Timer
+
+CONTAINERS = (dict, list, set, deque)
+"""The built-in types whose values can change."""
+_COLLECTIONS = (*CONTAINERS, tuple, frozenset)
+_OPAQUE = (Device, Medium, type, FunctionType, MethodType, ModuleType)
+_ADDRESSES = ("_source", "_destination")
+_BRACKETS = {dict: "{}", list: "[]", deque: "[]", tuple: "()", set: "{}", frozenset: "{}"}
+_LONGEST = 48
+
+
+class Word(msgspec.Struct, frozen=True):
+    """Snapshot of a value that is shown by a name: a member of an enumeration, or a class."""
+
+    text: str
+
+
+class Collection(msgspec.Struct, frozen=True):
+    """Snapshot of a collection: its first `items`, in a dictionary as pairs, and its `length`."""
+
+    kind: type
+    items: tuple[Any, ...]
+    length: int
+
+
+class Record(msgspec.Struct, frozen=True):
+    """Snapshot of an object: the name of its class, and its attributes as pairs."""
+
+    name: str
+    fields: tuple[tuple[str, Any], ...]
+
+
+ABSENT, OPAQUE = Word("not there"), Word("…")
+
+
+def snapshot(value: Any, width: int = 6, depth: int = 2) -> Any:
+    """Return a value as it is now, `depth` levels deep and with `width` parts on each."""
+    kind = type(value)
+    if kind in IMMUTABLE or kind is Word:
+        return value
+    if kind in _BRACKETS:
+        return _collection(value, kind, width, depth)
+    if issubclass(kind, Enum):
+        return Word(str(vars(value).get("_name_")))
+    if issubclass(kind, _OPAQUE):
+        return OPAQUE
+    if kind is Timer:
+        return Word("running" if value.is_running else "stopped")
+    if issubclass(kind, (int, float, str)):
+        return _plain(value)
+    if issubclass(kind, tuple) and type(names := getattr(kind, "_fields", None)) is tuple:
+        return _record(kind, zip(names, tuple.__iter__(value), strict=False), width, depth)
+    if issubclass(kind, _COLLECTIONS):
+        base = next(base for base in _COLLECTIONS if issubclass(kind, base))
+        return _collection(value, base, width, depth)
+    return _record(kind, variables_of(value).items(), width, depth)
+
+
+def of_message(kind: type, fields: dict[str, Any]) -> Record:
+    """Return the snapshot of a message, without its sender and destination."""
+    return _record(kind, fields.items(), 8, 3)
+
+
+def _plain(value: Any) -> Any:
+    if issubclass(type(value), int):
+        return int.__add__(value, 0)
+    return float.__add__(value, 0) if issubclass(type(value), float) else str.__str__(value)
+
+
+def _collection(value: Any, base: Any, width: int, depth: int) -> Collection:
+    length = base.__len__(value)
+    if not depth or not length:
+        return Collection(base, (), length)
+    depth -= 1
+    if base is dict:
+        pairs = islice(dict.items(value), width)
+        items = [(snapshot(key), snapshot(item, width, depth)) for key, item in pairs]
+    else:
+        items = [
+            item if type(item) in IMMUTABLE else snapshot(item, width, depth)
+            for item in islice(base.__iter__(value), width)
+        ]
+    return Collection(base, tuple(items), length)
+
+
+def _record(kind: type, fields: Iterable[tuple[str, Any]], width: int, depth: int) -> Record:
+    own = islice((pair for pair in fields if pair[0] not in _ADDRESSES), width if depth else 0)
+    return Record(
+        kind.__name__, tuple((name, snapshot(item, width, depth - 1)) for name, item in own)
+    )
+
+
+# -- parts of values
+
+
+def part_of(value: Any, key: Hashable) -> Any:
+    """Return an item or an attribute of a value, or `ABSENT`. A name may have an underscore."""
+    kind = type(value)
+    if issubclass(kind, dict):
+        return dict.get(value, key, ABSENT)  # type: ignore[arg-type]
+    if issubclass(kind, (set, frozenset)):
+        base: Any = set if issubclass(kind, set) else frozenset
+        return base.__contains__(value, key)
+    if isinstance(key, int) and issubclass(kind, (list, tuple, deque)):
+        base = next(base for base in (list, tuple, deque) if issubclass(kind, base))
+        length = base.__len__(value)
+        return base.__getitem__(value, key) if -length <= key < length else ABSENT
+    if issubclass(kind, tuple) and key in (names := getattr(kind, "_fields", ())):
+        return tuple.__getitem__(value, names.index(key))
+    variables = variables_of(value)
+    return variables.get(key, variables.get(f"_{key}", ABSENT)) if isinstance(key, str) else ABSENT
+
+
+def scalars_in(taken: Any) -> Iterator[Any]:
+    """Return the numbers and texts in a snapshot."""
+    if isinstance(taken, (Collection, Record, tuple)):
+        for part in _parts(taken):
+            yield from scalars_in(part)
+    elif type(taken) in (int, str):
+        yield taken
+
+
+def attribute_names_in(taken: Any) -> Iterator[str]:
+    """Return the names of the attributes of all objects in a snapshot."""
+    if isinstance(taken, Record):
+        yield from (name for name, _ in taken.fields)
+    for part in _parts(taken) if isinstance(taken, (Collection, Record, tuple)) else ():
+        yield from attribute_names_in(part)
+
+
+def _parts(taken: Collection | Record | tuple[Any, ...]) -> Sequence[Any]:
+    if isinstance(taken, Record):
+        return [item for _, item in taken.fields]
+    return taken.items if isinstance(taken, Collection) else taken
+
+
+# -- text
+
+
+def text_of(taken: Any, most: int = _LONGEST) -> str:
+    """Return a snapshot as one line of about `most` characters."""
+    if isinstance(taken, Word):
+        return taken.text
+    if isinstance(taken, Record):
+        fields = [f"{name.lstrip('_')}={text_of(item, most // 2)}" for name, item in taken.fields]
+        return f"{taken.name}({_joined(fields, most)})" if fields else taken.name
+    if isinstance(taken, Collection):
+        return _collection_text(taken, most)
+    if isinstance(taken, int) and taken.bit_length() > 128:
+        return f"a number of {taken.bit_length()} bits"
+    text = f"{taken:.6g}" if isinstance(taken, float) else repr(taken)
+    return text if len(text) <= max(most, 16) else f"{text[: max(most, 16) - 1]}…"
+
+
+def _collection_text(taken: Collection, most: int) -> str:
+    kind, (first, last) = taken.kind, _BRACKETS[taken.kind]
+    if kind is dict:
+        items = [
+            f"{text_of(key, most // 2)}: {text_of(item, most // 2)}" for key, item in taken.items
+        ]
+    else:
+        items = [text_of(item, most * 2 // 3) for item in taken.items]
+    if kind in (set, frozenset):
+        if not taken.length:
+            return "set()"
+        items.sort(key=lambda text: (len(text), text))
+    comma = "," * (kind is tuple and taken.length == 1)
+    return f"{first}{_joined(items, most, taken.length)}{comma}{last}"
+
+
+def _joined(items: list[str], most: int, length: int = 0) -> str:
+    """Return the first items that fit, and for a collection of some `length` how many it has."""
+    shown, used = [], 0
+    for item in items:
+        used += len(item) + 2
+        if used > most and shown:
+            break
+        shown.append(item)
+    if len(shown) < max(len(items), length):
+        shown.append(f"… {length} in all" if length and shown else "…")
+    return ", ".join(shown)

@@ -1,0 +1,282 @@
+"""The steps that matter in words, with the faults among them, and the notes on waiting devices."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from emulators.check import subjects
+from emulators.network.fault_kinds import OF_EVENT
+from emulators.trace.console_and_log_files import DEVICE_EVENTS, groups_as_text
+from emulators.trace.events import MESSAGE_KINDS
+from emulators.why.answer import MOST_STEPS, WhyStep
+from emulators.why.dependences import Graph
+from emulators.why.executions import BATCH, MESSAGE, OUTSIDE, START, TIMER, Cause, Execution
+from emulators.why.leads import Lead
+from emulators.why.line_text import change_text, message_text
+from emulators.why.snapshots import ABSENT, snapshot, text_of
+from emulators.why.tracer import Happening
+from emulators.why.watched_values import WatchedValue
+
+_MOST_FAULTS = 3
+_MOST_WAITING = 3
+_FATES = {
+    "lose": "is lost",
+    "duplicate": "is duplicated",
+    "delay": "is delayed",
+    "corrupt": "is changed on its way",
+}
+
+
+def cause_text(cause: Cause) -> str:
+    """Return why a device runs, as a sentence without its full stop."""
+    who = f"Device {cause.device}"
+    if cause.kind == MESSAGE and cause.event is not None:
+        envelope = cause.event[3]
+        copy = "a copy of " * (getattr(envelope, "original", envelope[1]) != envelope[1])
+        return f"{who} gets {copy}{message_text(envelope)} from device {envelope[2]}"
+    if cause.kind == BATCH:
+        return f"{who} gets {len(cause.batch)} messages at once"
+    return {START: f"{who} starts", TIMER: f"A timer of device {cause.device} runs out"}.get(
+        cause.kind, f"{who} goes on after a wait"
+    )
+
+
+def event_text(happening: Happening) -> str:
+    """Return what a device does in an event, without the device."""
+    kind, _, _, subject = happening.event
+    if kind in ("send", "undeliverable"):
+        whom = f"device {subject[3]}" if kind == "send" else "nobody"
+        return f"sends {message_text(subject)} to {whom}"
+    if kind == "call":
+        return f"calls {subject[0]}({text_of(snapshot(subject[1]))})"
+    if kind in ("invoke", "respond", "log", "cut"):
+        verb = {
+            "invoke": "invokes",
+            "respond": "gets the result",
+            "log": "logs",
+            "cut": "records its state for snapshot",
+        }[kind]
+        return f"{verb} {text_of(snapshot(subject), 60)}"
+    return {"end": "ends", "fail": "fails", **DEVICE_EVENTS}.get(kind, kind)
+
+
+def fault_text(happening: Happening) -> str:
+    """Return a fault as a sentence without its full stop."""
+    kind, _, device, subject = happening.event
+    if kind in MESSAGE_KINDS:
+        return f"{message_text(subject)} from device {subject[2]} to device {subject[3]} {_FATES[kind]}"
+    if kind in ("partition", "heal"):
+        return (
+            f"The network is split: {groups_as_text(subject)}"
+            if kind == "partition"
+            else "The partition heals"
+        )
+    return f"Device {device} {DEVICE_EVENTS[kind]}"
+
+
+class Steps:
+    """Collects the steps that matter, the most telling first, each with its effects."""
+
+    def __init__(self, graph: Graph, clock: int) -> None:
+        self._graph, self._tracer, self._clock = graph, graph.tracer, clock
+        self._effects: dict[Cause, dict[str, int]] = {}
+        self._events: dict[int, tuple[Happening, str]] = {}
+
+    def of(self, leads: Sequence[Lead], shown: Iterable[Execution]) -> tuple[WhyStep, ...]:
+        """Return the steps of some leads and of the lines that are shown, in their order."""
+        values = [
+            self._tracer.values[lead.subject]
+            for lead in leads
+            if lead.changes or lead.subject in self._tracer.values
+        ]
+        for lead in leads:
+            self._add_lead(lead, values)
+        for execution in shown:
+            self._add_execution(execution)
+        faults = self._faults()
+        causes = [*self._effects][: MOST_STEPS - len(faults)]
+        steps = [(cause.number, self._step(cause)) for cause in causes]
+        steps += [(fault.number, self._fault(fault, effect)) for fault, effect in faults]
+        return tuple(step for _, step in sorted(steps, key=lambda pair: pair[0]))
+
+    def _add(self, cause: Cause | None, effect: str = "", clock: int = 0) -> None:
+        if cause is not None and cause.kind != OUTSIDE and cause.number:
+            self._effects.setdefault(cause, {}).update({effect: clock} if effect else {})
+
+    def _add_lead(self, lead: Lead, values: Sequence[WatchedValue]) -> None:
+        for change in reversed(lead.changes[-2:]):
+            effect = change_text(self._tracer.values[lead.subject].name, change.old, change.new)
+            if change.is_restart:
+                restarts = (
+                    known
+                    for known in reversed(self._tracer.happenings)
+                    if known.event[0] == "restart"
+                )
+                restart = next(
+                    known
+                    for known in restarts
+                    if known.clock <= change.clock and known.event[2] == lead.subject.device
+                )
+                self._events[restart.number] = restart, f"{effect}: it is lost in the restart"
+            elif change.execution is None or change.execution.statement.function.name != "__init__":
+                self._add(change.cause, effect, change.clock)
+        refused = [lead.refusal.cause] if lead.refusal else []
+        for cause in (*lead.handled, *refused):
+            self._add(cause)
+            for watched in (
+                watched for watched in values if watched.subject.device == cause.device
+            ):
+                self._add_value(cause, watched)
+        happening = lead.happening
+        if happening is not None and happening.event[0] in OF_EVENT:
+            self._events.setdefault(happening.number, (happening, ""))
+        elif happening is not None and not lead.handled:
+            self._add(happening.cause, event_text(happening), happening.clock)
+
+    def _add_value(self, cause: Cause, watched: WatchedValue) -> None:
+        """Add what a cause has done to a value, or that it has left it as it was."""
+        done = self._graph.done_for(cause)
+        changes = [change for change in watched.changes if change.cause is cause]
+        if changes:
+            self._add(
+                cause,
+                change_text(watched.name, changes[-1].old, changes[-1].new),
+                changes[-1].clock,
+            )
+        elif done:
+            earlier = watched.until(done[-1].number)
+            value = earlier[-1].new if earlier else ABSENT
+            self._add(cause, change_text(watched.name, value, value), done[-1].number)
+
+    def _add_execution(self, execution: Execution) -> None:
+        is_setup = execution.statement.function.name == "__init__" and execution.cause.kind == START
+        if not is_setup and len(self._effects) < MOST_STEPS - 2:
+            self._add(execution.cause)
+
+    def _step(self, cause: Cause) -> WhyStep:
+        effects = sorted(self._effects[cause], key=self._effects[cause].__getitem__)
+        if not effects and (sent := self._tracer.sent_for(cause)):
+            effects = [
+                event_text(self._tracer.sends[sent[0]])
+                + f", and {len(sent) - 1} more" * (len(sent) > 1)
+            ]
+        serial = cause.event[3][1] if cause.event else 0
+        step = min(cause.first_step, self._tracer.steps + 1)
+        return WhyStep(f"{cause_text(cause)}.", "; ".join(effects[-2:]), step, cause.device, serial)
+
+    def _fault(self, fault: Happening, effect: str) -> WhyStep:
+        return WhyStep(f"{fault_text(fault)}.", effect, fault.step, fault.event[2], is_fault=True)
+
+    def _faults(self) -> list[tuple[Happening, str]]:
+        """Return the last faults that have hit the devices of the steps, each kind once for each."""
+        causes = [*self._effects][:MOST_STEPS]
+        senders = {cause.event[3][2] for cause in causes if cause.event}
+        devices = {cause.device for cause in causes} | {
+            happening.event[2] for happening, _ in self._events.values()
+        }
+        serials = {cause.event[3][1] for cause in causes if cause.event}
+        found: dict[tuple[str, object], Happening] = {}
+        for happening in reversed(self._tracer.happenings):
+            kind, _, device, subject = happening.event
+            if kind not in OF_EVENT or happening.clock > self._clock:
+                continue
+            if kind == "lose":
+                matters = not devices.isdisjoint(subject[2:4]) or not causes
+            elif kind in MESSAGE_KINDS:
+                matters = subject[1] in serials and kind != "duplicate"
+            else:
+                matters = device is None or device in devices | senders or kind == "crash"
+            if matters:
+                found.setdefault((kind, None if kind == "lose" else device), happening)
+        ranked = sorted(
+            found.values(), key=lambda fault: fault.event[0] not in ("restart", "crash")
+        )
+        faults = self._events | {
+            fault.number: (fault, "") for fault in ranked if fault.number not in self._events
+        }
+        return [*faults.values()][:_MOST_FAULTS]
+
+
+def notes_on(graph: Graph, leads: Sequence[Lead]) -> Iterator[str]:
+    """Return where devices wait, what became of the last message to each, and of missed ones."""
+    devices = [lead for lead in leads if lead.subject.kind == subjects.DEVICE]
+    for lead in devices[:_MOST_WAITING]:
+        yield f"{where_it_waits(graph, lead)} {_last_message(graph, lead)}"
+    if len(devices) > _MOST_WAITING:
+        yield " ".join(_others_waiting(graph, devices[_MOST_WAITING:]))
+    for lead in leads:
+        if lead.subject.kind == subjects.IGNORED and lead.happening and not lead.handled:
+            envelope = lead.happening.event[3]
+            yield f"{message_text(envelope)} from device {envelope[2]} to device {envelope[3]} {fate_of(graph, envelope[1])}."
+
+
+def where_it_waits(graph: Graph, lead: Lead) -> str:
+    """Return a sentence on where a device waits, or that it has ended."""
+    return f"Device {lead.subject.device} {_place(graph, lead)}."
+
+
+def _place(graph: Graph, lead: Lead) -> str:
+    device, tracer = lead.subject.device, graph.tracer
+    if device in tracer.waiting:
+        waiting = tracer.waiting[device]
+        return f"waits in line {waiting.statement.lines[0]}" if waiting else "waits in given code"
+    own = (
+        happening.event[0]
+        for happening in reversed(tracer.happenings)
+        if happening.event[2] == device
+    )
+    last = next((kind for kind in own if kind in ("crash", "fail", "end")), "end")
+    return {"crash": "has crashed", "fail": "has failed", "end": "has ended"}[last]
+
+
+def _others_waiting(graph: Graph, leads: Sequence[Lead]) -> Iterator[str]:
+    places: dict[str, list[int | None]] = {}
+    for lead in leads:
+        places.setdefault(_place(graph, lead), []).append(lead.subject.device)
+    for place, (first, *others) in places.items():
+        yield f"Device {first} {place}" + (f", and {len(others)} more likewise." if others else ".")
+
+
+def _last_message(graph: Graph, lead: Lead) -> str:
+    sends = reversed(graph.tracer.sends.values())
+    last = next(
+        (
+            sent.event[3]
+            for sent in sends
+            if sent.event[0] == "send" and sent.event[3][3] == lead.subject.device
+        ),
+        None,
+    )
+    if last is None:
+        return "Nobody has sent it a message."
+    fate = fate_of(graph, last[1])
+    receipt = graph.tracer.receipt_of(last[1])
+    if (
+        lead.refusal is not None
+        and lead.refusal.cause is receipt
+        and not has_had_effect(graph, receipt)
+    ):
+        fate += f", and line {lead.refusal.statement.lines[0]} turned it away"
+    return f"Its last message, {last[4].__name__} from device {last[2]}, {fate}."
+
+
+def fate_of(graph: Graph, serial: int) -> str:
+    """Return what has become of a message, as the end of a sentence."""
+    tracer = graph.tracer
+    if tracer.receipt_of(serial):
+        return "was received"
+    losses = (
+        event for event, *_ in tracer.happenings if event[0] == "lose" and event[3][1] == serial
+    )
+    if lost := next(losses, None):
+        return f"was lost ({reason})" if (reason := getattr(lost[3], "reason", "")) else "was lost"
+    return "was not received"
+
+
+def has_had_effect(graph: Graph, cause: Cause) -> bool:
+    """Return whether the program has changed or sent something for a cause."""
+    done = graph.done_for(cause)
+    changes = any(write.old != write.new for execution in done for write in execution.writes)
+    return (
+        changes or any(execution.events for execution in done) or bool(graph.tracer.sent_for(cause))
+    )

@@ -1,0 +1,396 @@
+"""Tracer: the observer of a run whose program is instrumented. It keeps the history of both."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Iterable
+from functools import partial
+from pathlib import Path
+from types import CodeType, FrameType
+from typing import Any, NamedTuple
+
+from emulators.check import subjects
+from emulators.check.subjects import Subject
+from emulators.Device import Device
+from emulators.inspection.source import source_of_file
+from emulators.kernel.coroutines import Killed
+from emulators.kernel.this_thread import in_this_thread
+from emulators.Medium import Timer
+from emulators.simulation.port import Port
+from emulators.simulation.simulation import Simulation
+from emulators.stdlib.loader import RewrittenProgram
+from emulators.trace.events import Observer, RawEnvelope, RawEvent
+from emulators.why.executions import (
+    BATCH,
+    MESSAGE,
+    OUTSIDE,
+    RESUME,
+    START,
+    TIMER,
+    Call,
+    Cause,
+    Execution,
+    Thread,
+    Write,
+    add_inner,
+)
+from emulators.why.instrumentation import TRACER, instrumented
+from emulators.why.statements import Function
+from emulators.why.watched_values import Change, WatchedValue
+
+MOST_EXECUTIONS = 150_000
+"""Statements that are traced in one run."""
+STEPS = ("send", "receive", "undeliverable")
+_RING = Timer._ring.__code__
+
+
+class Happening(NamedTuple):
+    """An event with its place in the history: `clock` counts the executions before it.
+
+    `execution` has caused it, while its device was handling the `cause`.
+    """
+
+    event: RawEvent
+    number: int
+    step: int
+    clock: int
+    cause: Cause | None
+    execution: Execution | None
+
+
+class Tracer(Observer):
+    """Traces one run, which is loaded with its `program`, and given to `watch` before it begins.
+
+    It follows the values among some subjects. When `is_enough` says so, after an event or a task,
+    that is the `moment`, and the run ends with the task. `is_cut`: it has ended at the `limit`.
+    """
+
+    def __init__(self, about: Iterable[Subject]) -> None:
+        self.program = RewrittenProgram(self._compile, {TRACER: self})
+        self.functions: dict[str, list[Function]] = {}
+        self.executions: list[Execution] = []
+        self.happenings: list[Happening] = []
+        self.calls: dict[str, list[Call]] = {}
+        self.attributes: dict[tuple[int, str], Write] = {}
+        self.collections: dict[int, Write] = {}
+        self.received: dict[int, Cause] = {}
+        self.receipts: dict[int, Cause] = {}
+        self.sends: dict[int, Happening] = {}
+        self.waiting: dict[int, Execution | None] = {}
+        self.values = {
+            subject: WatchedValue(subject) for subject in about if subject.kind == subjects.VALUE
+        }
+        self.limit, self.is_cut, self.steps = MOST_EXECUTIONS, False, 0
+        self.is_enough: Callable[[Happening | None], bool] = lambda happening: False
+        self.stops, self.has_stopped, self.moment = True, False, sys.maxsize
+        self.is_settled = True
+        self._turn = 0
+        self.run: Simulation | None = None
+        self._looks = {
+            subject.device: partial(self._look, subject.device) for subject in self.values
+        }
+        self._threads: dict[object, Thread] = {}
+        self._timers: dict[object, Execution | None] = {}
+        self._sent: dict[Cause | None, list[int]] = {}
+        self._originals: dict[Any, int] = {}
+        self._late: list[Happening] = []
+        self._kept: list[object] = []  # so that no other object gets their identity
+        self.is_closed = False
+        self._number = 0
+
+    def _compile(self, path: Path) -> CodeType:
+        file = instrumented(source_of_file(path), str(path))
+        self.functions[str(path)] = file.functions
+        return file.code
+
+    def watch(self, run: Simulation) -> None:
+        """Begin to follow a run whose devices are constructed."""
+        self.run = run
+        kinds: dict[type[Port], type[Port]] = {}
+        for port in run.ports.values():
+            kind = type(port)
+            port.__class__ = kinds.get(kind) or kinds.setdefault(kind, self._reporting(kind))
+        run.set_timer = partial(self._set_timer, run.set_timer)  # type: ignore[method-assign]
+        run.scheduler.after_step.append(self._after_task)
+        run.before_close.insert(0, self._close)
+        for index in self._looks:
+            self._look_at_new_device(index, None)
+
+    def _reporting(self, kind: type[Port]) -> type[Port]:
+        """Return a class of ports that tells which object the program gets for each message."""
+
+        def deliver(port: Port, envelope: RawEnvelope) -> Any:
+            message = kind.deliver(port, envelope)
+            if envelope[1] in self.receipts:
+                self.received[id(message)] = self.receipts[envelope[1]]
+                self._kept.append(message)
+            return message
+
+        return type(kind.__name__, (kind,), {"__slots__": (), "deliver": deliver})
+
+    def _set_timer(
+        self, set_timer: Callable[..., None], index: int, delay: float, callback: Any
+    ) -> None:
+        top = self._thread().top
+        self._timers[id(getattr(callback, "__self__", None))] = top and top.now
+        set_timer(index, delay, callback)
+
+    # -- looking things up
+
+    @property
+    def devices(self) -> list[int]:
+        """The indices of the devices."""
+        return self.run.ids if self.run else []
+
+    @property
+    def is_stuck(self) -> bool:
+        """Whether the run was cut in a task that has executed most statements without a wait."""
+        return self.is_cut and self._turn < len(self.executions) // 2
+
+    def original_of(self, serial: Any) -> Any:
+        """Return the number of the message of which one is a copy, or else its own."""
+        return self._originals.get(serial, serial)
+
+    def receipt_of(self, serial: Any) -> Cause | None:
+        """Return the receipt of a message, or of a copy of it."""
+        copies = (copy for copy, original in self._originals.items() if original == serial)
+        return next(filter(None, map(self.receipts.get, (serial, *copies))), None)
+
+    def sent_for(self, cause: Cause) -> list[int]:
+        """Return the numbers of the messages that a device has sent for a cause."""
+        return self._sent.get(cause, [])
+
+    def happening_of(self, subject: Subject) -> Happening | None:
+        """Return the event that a subject names."""
+        known = (*self.happenings, *self._late)
+        kind = subject.path[0]
+        same = [
+            other
+            for other in known
+            if other.event[0] == kind and subjects.event(other.event) == subject
+        ]
+        early = [other for other in same if other.clock <= self.moment]
+        return (early or same or [None])[-1]
+
+    # -- hooks of the program
+
+    def enter(self, file: str, number: int, outer: Call | None, *arguments: Any) -> Call:
+        """Begin a call of a function of a file."""
+        function, thread = self.functions[file][number], self._thread()
+        call, top = Call(self, function, thread, outer), thread.top
+        if top is not None and top.now is not None:
+            call.caller = top.now
+            add_inner(top.now, call)
+        if look := self._looks.get(thread.cause.device):
+            call.look = look
+            if top is None or top.now is None or top.now.statement.may_write:
+                look(call.caller)
+        call.arguments = arguments
+        for argument in arguments:
+            if id(argument) in self.received:
+                call.handles(self.received[id(argument)])
+        is_method = bool(arguments) and issubclass(type(arguments[0]), Device)
+        call.owner = getattr(arguments[0], "_id", None) if is_method else thread.cause.device
+        self.calls.setdefault(function.name, []).append(call)
+        return call
+
+    def apply(self, body: Callable[[Call], Any], *entry: Any) -> Any:
+        """Make a call of a lambda."""
+        call = self.enter(*entry)
+        try:
+            return body(call)
+        finally:
+            call.leave()
+
+    def at_limit(self) -> None:
+        """End the run, because it has executed `limit` statements."""
+        if not self.is_cut and self.run is not None:
+            self._close()
+            self.run.scheduler.stop("interrupted")
+        self.is_cut = True
+        raise Killed
+
+    # -- threads and their causes
+
+    def _thread(self) -> Thread:
+        """Return the thread that is running: a task, a device outside its tasks, or a check."""
+        scheduler = in_this_thread.active[0]
+        owner = None if scheduler is None or self.is_closed else scheduler.owner()
+        key = owner and (scheduler.task() or (owner, owner.device))
+        thread = self._threads.get(key)
+        if thread is None:
+            thread = self._threads[key] = Thread(self._first_cause(scheduler, owner))
+        elif not thread.cause.number:
+            self.resume(thread)
+        return thread
+
+    def resume(self, thread: Thread) -> Cause:
+        """Give a thread that goes on after a wait its new cause."""
+        time = self.run.scheduler.now if self.run else 0
+        thread.cause = self._cause(RESUME, thread.cause.device, time)
+        return thread.cause
+
+    def _first_cause(self, scheduler: Any, owner: Port | None) -> Cause:
+        if owner is None:
+            return Cause(OUTSIDE, None, sys.maxsize, 0, 0, 0)
+        task = scheduler.task()
+        if task is None or task is owner.main:
+            return self._cause(START, owner.index, scheduler.now)
+        frame: FrameType | None = sys._getframe()
+        while frame is not None and frame.f_code is not _RING:
+            frame = frame.f_back
+        cause = self._cause(TIMER if frame else RESUME, owner.index, scheduler.now)
+        cause.origin = self._timers.get(id(frame.f_locals["self"])) if frame else None
+        return cause
+
+    def _cause(self, kind: str, device: int | None, time: int) -> Cause:
+        self._number += 1
+        step = self.steps + (kind not in (MESSAGE, BATCH))
+        return Cause(kind, device, self._number, step, step, time)
+
+    def _after_task(self, task: object) -> None:
+        """Note that a task waits, so that what it does next has another cause."""
+        assert self.run is not None
+        scheduler, thread = self.run.scheduler, self._threads.get(task)
+        self._turn = len(self.executions)
+        self.is_settled = not (scheduler.interrupted and task in scheduler.ready)  # or is stepped
+        if thread is not None and self.is_settled:
+            device = thread.cause.device
+            if device in self._looks:
+                self._look(device, thread.top and thread.top.now, thread)
+            thread.cause, thread.batch = Cause(RESUME, device, 0, 0, 0, 0), []
+        self._check(None)
+
+    # -- events
+
+    def on_event(self, event: RawEvent) -> None:
+        """Keep an event, with the execution that has caused it."""
+        kind, time, device, subject = event
+        if self.is_closed:
+            self._late.append(
+                Happening(event, self._number, self.steps, len(self.executions), None, None)
+            )
+            return
+        self.steps += kind in STEPS
+        self._number += 1
+        thread = self._thread()
+        is_own = device is not None and thread.cause.device == device
+        now = thread.top.now if is_own and thread.top is not None else None
+        if kind == "receive" and is_own:
+            self._receive(event, thread, now)
+        elif kind in STEPS and is_own:
+            thread.cause.step = self.steps
+        if now is not None and kind != "receive":
+            now.step = now.cause.step if now.cause is thread.cause else now.step
+            now.events += (event,) * (len(now.events) < 12)
+        cause = thread.cause if is_own else None
+        happening = Happening(
+            event,
+            self._number,
+            self.steps,
+            len(self.executions),
+            self.receipts.get(subject[1]) if kind == "receive" else cause,
+            now,
+        )
+        self.happenings.append(happening)
+        if kind in ("send", "undeliverable"):
+            self.sends[subject[1]] = happening
+            self._sent.setdefault(cause, []).append(subject[1])
+        elif kind == "duplicate":
+            self._originals[subject[1]] = self.original_of(subject.original)
+        elif kind == "restart" and device in self._looks:
+            self._look_at_new_device(device, self._cause(START, device, time))
+        self._check(happening)
+
+    on_call = on_event
+
+    def _receive(self, event: RawEvent, thread: Thread, now: Execution | None) -> None:
+        """Let a message be the cause; several that one statement takes are so together."""
+        _, time, device, envelope = event
+        cause = self.receipts[envelope[1]] = self._cause(MESSAGE, device, time)
+        sent = self.sends.get(getattr(envelope, "original", envelope[1]))
+        cause.event, cause.origin = event, sent and sent.execution
+        thread.batch.append(cause)
+        thread.cause = cause
+        if now is None:
+            return
+        if (
+            now.cause.kind == MESSAGE
+            and now.cause in now.messages
+            and now.cause in thread.batch
+            and now.number == len(self.executions) - 1
+        ):
+            first, now.cause = now.cause, self._cause(BATCH, device, time)
+            now.cause.batch.append(first)
+        if (
+            now.cause.kind == BATCH
+            and now.cause.batch[-1] in now.messages
+            and now.cause.time == time
+        ):
+            now.cause.batch.append(cause)
+            now.cause.step, thread.cause = self.steps, now.cause
+        else:
+            now.cause = cause
+        now.step = self.steps
+        now.messages += (cause,)
+
+    def _check(self, happening: Happening | None) -> None:
+        if self.moment == sys.maxsize and self.run is not None and self.is_enough(happening):
+            is_receipt = happening is None or happening.event[0] == "receive"
+            self.moment = sys.maxsize - 1 if is_receipt and self.stops else len(self.executions)
+            if self.stops:
+                self.has_stopped = True
+                self.run.scheduler.stop("interrupted")
+
+    def _close(self) -> None:
+        """Note where the devices wait, before their tasks are ended."""
+        if self.is_closed or self.run is None:
+            return
+        for index, port in self.run.ports.items():
+            if not port.ended:
+                thread = self._threads.get(port.main)
+                self.waiting[index] = thread.top.now if thread and thread.top else None
+        self.moment = min(self.moment, len(self.executions))
+        self.is_closed = True
+
+    # -- watched values
+
+    def _look(self, index: int, execution: Execution | None, thread: Thread | None = None) -> None:
+        """Note the changes in the values of a device; `execution` has made them."""
+        port = None if self.run is None or self.is_closed else self.run.ports.get(index)
+        if port is None or port.device is None or port.main is None:
+            return
+        for watched in self.values.values():
+            if (
+                watched.subject.device == index
+                and (new := watched.read(port.device)) != watched.value
+            ):
+                cause = execution.cause if execution else (thread or self._thread()).cause
+                step = execution.step if execution else cause.step
+                watched.changes.append(
+                    Change(len(self.executions), watched.value, new, cause, step, execution)
+                )
+                watched.value = new
+
+    def _look_at_new_device(self, index: Any, restart: Cause | None) -> None:
+        port = self.run.ports.get(index) if self.run else None
+        for watched in self.values.values() if port and port.device else ():
+            if (
+                watched.subject.device == index
+                and (new := watched.read(port.device)) != watched.value
+            ):
+                places = ((id(port.device), f"{mark}{watched.path[0]}") for mark in ("", "_"))
+                write = next(filter(None, map(self.attributes.get, places)), None)
+                execution = write and write.execution
+                cause = restart or (execution and execution.cause)
+                change = Change(
+                    len(self.executions),
+                    watched.value,
+                    new,
+                    cause,
+                    self.steps,
+                    execution,
+                    bool(restart),
+                )
+                watched.changes.append(change)
+                watched.value = new
