@@ -362,7 +362,7 @@ def graded_run(
             record=record,
             adversary=adversary,
             source_lines=bool(observers),
-            program=tracer and tracer.program,
+            program=tracer.program if tracer else None,
         ) as made,
     ):
         effort.watch(made.emulator, growth)
@@ -399,13 +399,7 @@ def graded_run(
         if isinstance(adversary, StoryRunner):
             _add_story(run, adversary)
             asked = asked if adversary.is_complete else []
-        for judgement in asked:
-            try:
-                violation = None if isinstance(judgement, Property) else _asked(judgement, run)
-                run.violations += [] if violation is None else [violation]
-            except Exception as error:
-                undecided.append(error)
-        run.doubt = _first_doubt(undecided, run)
+        run.doubt = _first_doubt([*undecided, *_ask_all(asked, run)], run)
         made.emulator.observers.clear()
     return run
 
@@ -435,6 +429,18 @@ def _new(judgement: Judgement) -> Any:
         return judgement.fork()
     with mistakes_of(judgement):
         return judgement() if isinstance(judgement, type) else judgement
+
+
+def _ask_all(judgements: Sequence[Any], run: GradedRun) -> list[Exception]:
+    """Add what some functions find to a run; return the exceptions of those without an answer."""
+    errors = []
+    for judgement in judgements:
+        try:
+            violation = None if isinstance(judgement, Property) else _asked(judgement, run)
+            run.violations += [] if violation is None else [violation]
+        except Exception as error:
+            errors.append(error)
+    return errors
 
 
 def _asked(judgement: Any, run: GradedRun) -> Violation | None:

@@ -14,7 +14,7 @@ from emulators.why.leads import Lead, Leads
 from emulators.why.line_text import message_text, values_of
 from emulators.why.slicing import Reached, chosen, nearest
 from emulators.why.snapshots import ABSENT, text_of
-from emulators.why.statements import Function
+from emulators.why.statements import Function, Statement
 from emulators.why.step_text import (
     Steps,
     event_text,
@@ -23,7 +23,8 @@ from emulators.why.step_text import (
     notes_on,
     where_it_waits,
 )
-from emulators.why.tracer import Tracer
+from emulators.why.tracer import Happening, Tracer
+from emulators.why.watched_values import Change
 
 _MOST_FOLLOWED = 8
 """Subjects whose chains are followed."""
@@ -76,7 +77,10 @@ def starts_of(leads: Sequence[Lead]) -> Iterator[Reached]:
 
 
 def _lines(
-    function: Function, lines: dict[int, Execution], reached: Sequence[Reached], marked: set[object]
+    function: Function,
+    lines: dict[int, Execution],
+    reached: Sequence[Reached],
+    marked: set[Statement],
 ) -> Iterator[WhyLine]:
     """Return the lines of a function; the values of a statement stand at its last line."""
     file, own = (
@@ -129,13 +133,11 @@ def _step_of(tracer: Tracer, lead: Lead) -> int | None:
 
 
 def _message_behind(lead: Lead, decisive: Execution | None) -> int:
-    causes = [
-        *(change.cause for change in lead.changes[-1:]),
-        *lead.handled,
-        lead.happening and lead.happening.cause,
-        decisive and decisive.cause,
+    behind: list[Change | Happening | Execution] = [
+        *lead.changes[-1:],
+        *filter(None, [lead.happening, decisive]),
     ]
-    cause = next(filter(None, causes), None)
+    cause = next(filter(None, [*lead.handled, *(fact.cause for fact in behind)]), None)
     return int(cause.event[3][1]) if cause and cause.event else 0
 
 

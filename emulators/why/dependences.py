@@ -145,7 +145,7 @@ class Graph:
     def skipped(
         self, effects: Collection[str], device: int | None, since: int, before: int
     ) -> list[Execution]:
-        """Return the conditions that have skipped one of some effects, each once, the latest first."""
+        """Return the conditions that have skipped one of some effects, the latest first."""
         found = []
         for statement in self._conditions:
             outcomes = {
@@ -345,7 +345,7 @@ def _binds(execution: Execution, name: str) -> bool:
 
 def _writers(write: Write | None) -> Iterator[Execution]:
     """Return the executions behind the last writes of something, each statement once."""
-    seen = set()
+    seen: set[Statement] = set()
     for _ in range(20):
         if write is None or len(seen) == _MOST_OF_KIND:
             return

@@ -29,8 +29,8 @@ _MOST_NOTED = 40
 class Cause(msgspec.Struct, eq=False):
     """Why a device runs: its start, a message, several, a timer, or the end of a wait.
 
-    `OUTSIDE` is a call by a check. `number` orders causes and events; its steps of the run
-    are those from `first_step` to `step` so far. `origin` has sent the message, or has set the timer.
+    `OUTSIDE` is a call by a check. `number` orders causes and events. Its steps of the run are
+    those from `first_step` to `step` so far. `origin` has set the timer.
     """
 
     kind: str
@@ -93,6 +93,11 @@ class Thread:
         self.batch: list[Cause] = []
         """The messages that it has received since it last waited."""
 
+    @property
+    def now(self) -> Execution | None:
+        """The execution at hand, unless only given code is running."""
+        return self.top.now if self.top else None
+
 
 class History(Protocol):
     """What the hooks need of the tracer."""
@@ -128,6 +133,7 @@ class Call:
         self._history, self._statements = history, function.statements
         self.function, self.thread, self.outer = function, thread, outer
         self.caller: Execution | None = None
+        self.arguments: tuple[Any, ...] = ()
         self.now: Any = None
         self.executions: list[Execution] = []
         self.owner: int | None = None
@@ -164,7 +170,7 @@ class Call:
     def leave(self) -> None:
         """End the call."""
         self.settle()
-        self.thread.top = self.caller and self.caller.call
+        self.thread.top = self.caller.call if self.caller else None
 
     def decided(self, outcome: bool) -> bool:
         """Note the outcome of a condition."""

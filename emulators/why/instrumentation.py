@@ -10,6 +10,7 @@ import ast
 import warnings
 from collections.abc import Sequence
 from functools import lru_cache
+from itertools import takewhile
 from types import CodeType
 from typing import Any, NamedTuple, TypeVar
 
@@ -87,6 +88,14 @@ def _is_docstring(node: ast.stmt) -> bool:
     return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
 
 
+def _is_logical(node: ast.expr) -> bool:
+    return isinstance(node, ast.BoolOp) or isinstance(getattr(node, "op", None), ast.Not)
+
+
+def _must_be_first(node: ast.stmt) -> bool:
+    return _is_docstring(node) or getattr(node, "module", "") == "__future__"
+
+
 class _Rewriter:
     """Makes the tree of a file with hooks, and its tables. The original tree stays as it is."""
 
@@ -129,16 +138,13 @@ class _Rewriter:
 
     def module(self, tree: ast.Module) -> ast.Module:
         """Return the whole file with hooks."""
-        first = 0
-        for node in tree.body:
-            first += 1
-            if not (_is_docstring(node) or getattr(node, "module", "") == "__future__"):
-                entered = self._entered(node, 0, _constant(None, node), ())
-                body = self._block(tree.body[first - 1 :], (), [])
-                return _like(
-                    tree, body=[*tree.body[: first - 1], entered, *body, self._do("leave", node)]
-                )
-        return _like(tree)
+        head = [*takewhile(_must_be_first, tree.body)]
+        code = tree.body[len(head) :]
+        if not code:
+            return _like(tree)
+        entered = self._entered(code[0], 0, _constant(None, code[0]), ())
+        body = [entered, *self._block(code, (), []), self._do("leave", code[-1])]
+        return _like(tree, body=[*head, *body])
 
     def _entered(self, at: ast.AST, number: int, outer: ast.expr, names: Sequence[str]) -> ast.stmt:
         arguments = (_name(name, at) for name in names)
@@ -248,7 +254,7 @@ class _Rewriter:
     def _simple(self, node: Any, controls: tuple[Statement, ...]) -> list[ast.stmt]:
         value = getattr(node, "value", None)
         returns = isinstance(node, ast.Return) or isinstance(value, (ast.Yield, ast.YieldFrom))
-        nodes = [node.target, value] if isinstance(node, ast.AnnAssign) else [node]
+        nodes: list[Any] = [node.target, value] if isinstance(node, ast.AnnAssign) else [node]
         start = self._do(
             "at",
             node,
@@ -273,7 +279,8 @@ class _Rewriter:
     def _target(self, target: Any) -> Any:
         """Let the target of an augmented assignment, which has its hook, count as read too."""
         if isinstance(target, (ast.Attribute, ast.Subscript)):
-            target.value.func.attr = target.value.func.attr.replace("put", "update")
+            hook: Any = target.value
+            hook.func.attr = hook.func.attr.replace("put", "update")
         return target
 
     def _condition(self, test: ast.expr, start: ast.expr, hook: str) -> ast.expr:
@@ -402,8 +409,17 @@ class _Rewriter:
 
     def _atoms(self, test: ast.expr) -> ast.expr:
         """Return a condition in which the value of each operand of and, or and not is noted."""
-        is_logical = isinstance(test, ast.BoolOp) or isinstance(getattr(test, "op", None), ast.Not)
-        return self._inside(test) if is_logical else self._noted(test)
+        return self._inside(test) if _is_logical(test) else self._noted(test)
+
+    def _with_operands(self, node: Any) -> ast.expr:
+        """Return a comparison or a logical operation whose operands are noted."""
+        if isinstance(node, ast.Compare):
+            left = self._noted(node.left)
+            return _like(node, left=left, comparators=[*map(self._noted, node.comparators)])
+        if isinstance(node, ast.BoolOp):
+            return _like(node, values=[*map(self._atoms, node.values)])
+        copied: ast.expr = _like(node, operand=self._atoms(node.operand))
+        return copied
 
     def _inside(self, node: ast.expr) -> ast.expr:
         """Return an expression with hooks in its parts."""
@@ -417,14 +433,8 @@ class _Rewriter:
             return self._subscript(node)
         if isinstance(node, ast.Call):
             return self._call_with_hooks(node)
-        if isinstance(node, ast.Compare):
-            return _like(
-                node, left=self._noted(node.left), comparators=[*map(self._noted, node.comparators)]
-            )
-        if isinstance(node, ast.BoolOp):
-            return _like(node, values=[*map(self._atoms, node.values)])
-        if isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not):
-            return _like(node, operand=self._atoms(node.operand))
+        if isinstance(node, ast.Compare) or _is_logical(node):
+            return self._with_operands(node)
         if isinstance(node, ast.Lambda):
             return self._lambda(node)
         if isinstance(node, _COMPREHENSIONS):

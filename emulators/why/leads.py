@@ -155,7 +155,7 @@ class Leads:
             yield Edge(sender, Link.SENDER if receipt else Link.DECIDES)
 
     def _refusals(self, cause: Cause, effects: Collection[str] = ()) -> list[Execution]:
-        """Return the conditions that have skipped some effects, or any, for a cause; the last first."""
+        """Return the conditions that have skipped some effects, or any, for a cause."""
         graph, found = self._graph, []
         for execution in reversed(graph.done_for(cause)):
             skipped = graph.skips(execution)

@@ -165,7 +165,8 @@ class _Line:
             is_test = type(self._values[result]) is bool and isinstance(
                 result, (ast.BoolOp, ast.Compare)
             )
-            yield f"returns {shown}{_because(self._reasons(result, self._values[result])) if is_test else ''}"
+            because = _because(self._reasons(result, self._values[result])) if is_test else ""
+            yield f"returns {shown}{because}"
 
     def _written(self) -> Iterator[str]:
         targets = [*_targets(self._statement.nodes)]

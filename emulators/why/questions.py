@@ -228,12 +228,5 @@ def _or_problem(answer: Callable[[], Why]) -> Why:
     except Untraceable as error:
         reason = str(error)
     except (Exception, Killed, Unresponsive, SystemExit) as error:
-        if RAISES:
-            raise
         reason = describe(error)
     return Why(problem=f"The run could not be traced: {reason}.")
-
-
-import os
-
-RAISES = os.environ.get("WHY_RAISES")

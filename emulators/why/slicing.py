@@ -95,9 +95,9 @@ def chosen(
         weights.setdefault(statement.function.shown, {}).setdefault(
             statement.lines[0], 0.5 ** (distance / _HALVING)
         )
-    first, *others = weights or [None]
+    first, others = [*weights][:1], [*weights][1:]
     others.sort(key=lambda function: -sum([*weights[function].values()][:3]))
-    functions = {first, *others[: MOST_FUNCTIONS - 1]}
+    functions = {*first, *others[: MOST_FUNCTIONS - 1]}
     shown: dict[Function, dict[int, Execution]] = {}
     room = MOST_LINES
     for distance, execution in ranked:

@@ -20,7 +20,14 @@ CONTAINERS = (dict, list, set, deque)
 _COLLECTIONS = (*CONTAINERS, tuple, frozenset)
 _OPAQUE = (Device, Medium, type, FunctionType, MethodType, ModuleType)
 _ADDRESSES = ("_source", "_destination")
-_BRACKETS = {dict: "{}", list: "[]", deque: "[]", tuple: "()", set: "{}", frozenset: "{}"}
+_BRACKETS: dict[type, str] = {
+    dict: "{}",
+    list: "[]",
+    deque: "[]",
+    tuple: "()",
+    set: "{}",
+    frozenset: "{}",
+}
 _LONGEST = 48
 
 
@@ -112,7 +119,7 @@ def part_of(value: Any, key: Hashable) -> Any:
     """Return an item or an attribute of a value, or `ABSENT`. A name may have an underscore."""
     kind = type(value)
     if issubclass(kind, dict):
-        return dict.get(value, key, ABSENT)  # type: ignore[arg-type]
+        return dict.get(value, key, ABSENT)
     if issubclass(kind, (set, frozenset)):
         base: Any = set if issubclass(kind, set) else frozenset
         return base.__contains__(value, key)
@@ -168,7 +175,8 @@ def text_of(taken: Any, most: int = _LONGEST) -> str:
 
 
 def _collection_text(taken: Collection, most: int) -> str:
-    kind, (first, last) = taken.kind, _BRACKETS[taken.kind]
+    kind = taken.kind
+    first, last = _BRACKETS[kind][0], _BRACKETS[kind][1]
     if kind is dict:
         items = [
             f"{text_of(key, most // 2)}: {text_of(item, most // 2)}" for key, item in taken.items
@@ -185,7 +193,8 @@ def _collection_text(taken: Collection, most: int) -> str:
 
 def _joined(items: list[str], most: int, length: int = 0) -> str:
     """Return the first items that fit, and for a collection of some `length` how many it has."""
-    shown, used = [], 0
+    shown: list[str] = []
+    used = 0
     for item in items:
         used += len(item) + 2
         if used > most and shown:

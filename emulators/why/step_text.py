@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from emulators.check import subjects
 from emulators.network.fault_kinds import OF_EVENT
 from emulators.trace.console_and_log_files import DEVICE_EVENTS, groups_as_text
-from emulators.trace.events import MESSAGE_KINDS
+from emulators.trace.events import MESSAGE_KINDS, RawEnvelope
 from emulators.why.answer import MOST_STEPS, WhyStep
 from emulators.why.dependences import Graph
 from emulators.why.executions import BATCH, MESSAGE, OUTSIDE, START, TIMER, Cause, Execution
@@ -64,7 +64,7 @@ def fault_text(happening: Happening) -> str:
     """Return a fault as a sentence without its full stop."""
     kind, _, device, subject = happening.event
     if kind in MESSAGE_KINDS:
-        return f"{message_text(subject)} from device {subject[2]} to device {subject[3]} {_FATES[kind]}"
+        return f"{_with_route(subject)} {_FATES[kind]}"
     if kind in ("partition", "heal"):
         return (
             f"The network is split: {groups_as_text(subject)}"
@@ -72,6 +72,10 @@ def fault_text(happening: Happening) -> str:
             else "The partition heals"
         )
     return f"Device {device} {DEVICE_EVENTS[kind]}"
+
+
+def _with_route(envelope: RawEnvelope) -> str:
+    return f"{message_text(envelope)} from device {envelope[2]} to device {envelope[3]}"
 
 
 class Steps:
@@ -168,7 +172,7 @@ class Steps:
         return WhyStep(f"{fault_text(fault)}.", effect, fault.step, fault.event[2], is_fault=True)
 
     def _faults(self) -> list[tuple[Happening, str]]:
-        """Return the last faults that have hit the devices of the steps, each kind once for each."""
+        """Return the last faults that have hit the devices of the steps, one of each kind."""
         causes = [*self._effects][:MOST_STEPS]
         senders = {cause.event[3][2] for cause in causes if cause.event}
         devices = {cause.device for cause in causes} | {
@@ -207,7 +211,7 @@ def notes_on(graph: Graph, leads: Sequence[Lead]) -> Iterator[str]:
     for lead in leads:
         if lead.subject.kind == subjects.IGNORED and lead.happening and not lead.handled:
             envelope = lead.happening.event[3]
-            yield f"{message_text(envelope)} from device {envelope[2]} to device {envelope[3]} {fate_of(graph, envelope[1])}."
+            yield f"{_with_route(envelope)} {fate_of(graph, envelope[1])}."
 
 
 def where_it_waits(graph: Graph, lead: Lead) -> str:

@@ -131,8 +131,7 @@ class Tracer(Observer):
     def _set_timer(
         self, set_timer: Callable[..., None], index: int, delay: float, callback: Any
     ) -> None:
-        top = self._thread().top
-        self._timers[id(getattr(callback, "__self__", None))] = top and top.now
+        self._timers[id(getattr(callback, "__self__", None))] = self._thread().now
         set_timer(index, delay, callback)
 
     # -- looking things up
@@ -170,7 +169,7 @@ class Tracer(Observer):
             if other.event[0] == kind and subjects.event(other.event) == subject
         ]
         early = [other for other in same if other.clock <= self.moment]
-        return (early or same or [None])[-1]
+        return next(reversed(early or same), None)
 
     # -- hooks of the program
 
@@ -257,7 +256,7 @@ class Tracer(Observer):
         if thread is not None and self.is_settled:
             device = thread.cause.device
             if device in self._looks:
-                self._look(device, thread.top and thread.top.now, thread)
+                self._look(device, thread.now, thread)
             thread.cause, thread.batch = Cause(RESUME, device, 0, 0, 0, 0), []
         self._check(None)
 
@@ -275,7 +274,7 @@ class Tracer(Observer):
         self._number += 1
         thread = self._thread()
         is_own = device is not None and thread.cause.device == device
-        now = thread.top.now if is_own and thread.top is not None else None
+        now = thread.now if is_own else None
         if kind == "receive" and is_own:
             self._receive(event, thread, now)
         elif kind in STEPS and is_own:
@@ -308,8 +307,7 @@ class Tracer(Observer):
         """Let a message be the cause; several that one statement takes are so together."""
         _, time, device, envelope = event
         cause = self.receipts[envelope[1]] = self._cause(MESSAGE, device, time)
-        sent = self.sends.get(getattr(envelope, "original", envelope[1]))
-        cause.event, cause.origin = event, sent and sent.execution
+        cause.event = event
         thread.batch.append(cause)
         thread.cause = cause
         if now is None:
@@ -349,13 +347,15 @@ class Tracer(Observer):
         for index, port in self.run.ports.items():
             if not port.ended:
                 thread = self._threads.get(port.main)
-                self.waiting[index] = thread.top.now if thread and thread.top else None
+                self.waiting[index] = thread.now if thread else None
         self.moment = min(self.moment, len(self.executions))
         self.is_closed = True
 
     # -- watched values
 
-    def _look(self, index: int, execution: Execution | None, thread: Thread | None = None) -> None:
+    def _look(
+        self, index: int | None, execution: Execution | None, thread: Thread | None = None
+    ) -> None:
         """Note the changes in the values of a device; `execution` has made them."""
         port = None if self.run is None or self.is_closed else self.run.ports.get(index)
         if port is None or port.device is None or port.main is None:
@@ -372,25 +372,15 @@ class Tracer(Observer):
                 )
                 watched.value = new
 
-    def _look_at_new_device(self, index: Any, restart: Cause | None) -> None:
-        port = self.run.ports.get(index) if self.run else None
-        for watched in self.values.values() if port and port.device else ():
-            if (
-                watched.subject.device == index
-                and (new := watched.read(port.device)) != watched.value
-            ):
-                places = ((id(port.device), f"{mark}{watched.path[0]}") for mark in ("", "_"))
-                write = next(filter(None, map(self.attributes.get, places)), None)
-                execution = write and write.execution
-                cause = restart or (execution and execution.cause)
-                change = Change(
-                    len(self.executions),
-                    watched.value,
-                    new,
-                    cause,
-                    self.steps,
-                    execution,
-                    bool(restart),
-                )
+    def _look_at_new_device(self, index: int | None, restart: Cause | None) -> None:
+        """Note the values with which a device begins, at first or after a `restart`."""
+        device = self.run.ports[index].device if self.run and index in self.run.ports else None
+        for watched in self.values.values() if device is not None else ():
+            if watched.subject.device == index and (new := watched.read(device)) != watched.value:
+                places = ((id(device), f"{mark}{watched.path[0]}") for mark in ("", "_"))
+                writers = (write.execution for write in map(self.attributes.get, places) if write)
+                writer = next(writers, None)
+                cause = restart or (writer.cause if writer else None)
+                clock, old, watched.value = len(self.executions), watched.value, new
+                change = Change(clock, old, new, cause, self.steps, writer, restart is not None)
                 watched.changes.append(change)
-                watched.value = new
