@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from emulators.api.lectures import Event, Property, about, happened_before, required
+from emulators.api.lectures import Event, Property, about, frozen, happened_before, required
 from lectures.lecture03_time.chat import Name, written
 
 _RETURN = "does each of the two methods return the stamp?"
@@ -81,7 +81,9 @@ class _OfStamps(Property):
 
     def stamping(self, name: Name) -> about.Subject:
         """Return the call that has made the stamp of an event."""
-        return about.call(name[0], f"stamp_{self._events[name].kind}")
+        event = self._events[name]
+        received = [frozen(event.envelope.field("stamp"))] if event.kind == "receive" else []
+        return about.call(name[0], f"stamp_{event.kind}", *received)
 
     def blame(
         self, reason: str, first: Name, second: Name, hint: str, *subjects: about.Subject
@@ -211,7 +213,8 @@ class Comparison(_OfStamps):
         else:
             truth, hint = "the events are concurrent", "every entry counts"
         call = f"happened_before({written(self.stamps[first])}, {written(self.stamps[second])})"
-        answering = about.call(device, "happened_before")
+        stamps = (frozen(self.stamps[name]) for name in (first, second))
+        answering = about.call(device, "happened_before", *stamps)
         self.blame(f"{call} is {answer}, although {truth}", first, second, hint, answering)
 
     def looked_at(self) -> str:

@@ -111,7 +111,8 @@ class OrderOfArrival(Property):
         if kind == "send":
             self.sent.add(content)
         elif device == 0 and content in self.arrived and self.arrived.pop(0) != content:
-            self.violated(f"{content!r} has waited for another one, or has overtaken it", event)
+            reason = f"{content!r} has waited for another one, or has overtaken it"
+            self.violated(reason, event, about=about.event(event))
 
 
 class GroupsOverlap(multicast.Multicast):
@@ -163,6 +164,7 @@ class AllHaveAVote(multicast.Multicast):
                     self.sending(content),
                     event,
                     hint="ISIS has no sequencer: a number is agreed when all devices have voted",
+                    about=about.event(event),
                 )
 
 

@@ -48,6 +48,7 @@ class MutualExclusion(Property):
                 event,
                 hint=f"see what allowed device {device} to enter before device {other} had left",
                 notes=["enters", "enters, too"],
+                about=about.event(event),
             )
         self._entries += 1
         self.inside.add(device)
@@ -233,7 +234,7 @@ class Fairness(Waiting):
                     f"{self._most} times are allowed",
                     self._asked[waiting],
                     event,
-                    about=about.device(waiting),
+                    about=[about.event(event), about.device(waiting)],
                     notes=["asks", f"enters {entered[device]} times"],
                 )
 
@@ -315,6 +316,7 @@ class EntryOrder(Waiting):
                     self._asked[device],
                     event,
                     notes=["asks first", "asks later", "enters first"],
+                    about=[about.event(event), about.device(other)],
                 )
         super().on_enter(event)
 

@@ -12,6 +12,7 @@ from itertools import combinations, pairwise, permutations
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.cannot_tell import Missing
+from emulators.check import subjects as about
 from emulators.check.property import Property, frozen
 from emulators.inspection.readers import parts
 from emulators.trace.events import CALL, AnyEvent, RawEvent
@@ -261,6 +262,7 @@ class Fifo(Ordered):
             self._gets[device, later],
             event,
             hint="what comes too early has to be held back, here or where its place is decided",
+            about=about.event(self._gets[device, later]),
         )
 
 
@@ -320,6 +322,7 @@ class Causal(Ordered):
             self._gets[device, effect],
             event,
             hint="what comes before its cause has to be held back",
+            about=about.event(self._gets[device, effect]),
         )
 
 
@@ -434,4 +437,5 @@ class TotalOrder(Ordered):
             self._gets[device, first],
             self._gets[device, second],
             hint="both have to learn one order from somebody, or agree on one, before they deliver",
+            about=[about.event(self._gets[early]) for early in ((device, first), (other, second))],
         )

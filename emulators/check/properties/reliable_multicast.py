@@ -199,6 +199,7 @@ class Integrity(Multicast):
                 f"{self._delivers(device, content)}, which nobody has sent",
                 event,
                 hint="what is handed up is the content, as the sender handed it down",
+                about=about.event(event),
             )
         elif self.given.get(content, []).count(device) >= self.times[content]:
             again = "a second time" if self.times[content] == 1 else "more often than it was sent"
@@ -207,6 +208,7 @@ class Integrity(Multicast):
                 self._events[content, -1],
                 self._events[content, device],
                 event,
+                about=about.event(event),
             )
         elif callable(self._members) and device not in self._members(content):
             self.violated(
@@ -214,6 +216,7 @@ class Integrity(Multicast):
                 "does not belong to",
                 self._events[content, -1],
                 event,
+                about=about.event(event),
             )
 
     def looked_at(self) -> str:
