@@ -135,7 +135,7 @@ def _step_of(tracer: Tracer, lead: Lead) -> int | None:
 def _message_behind(lead: Lead, decisive: Execution | None) -> int:
     behind: list[Change | Happening | Execution] = [
         *lead.changes[-1:],
-        *filter(None, [lead.happening, decisive]),
+        *(fact for fact in (lead.happening, decisive) if fact),
     ]
     cause = next(filter(None, [*lead.handled, *(fact.cause for fact in behind)]), None)
     return int(cause.event[3][1]) if cause and cause.event else 0
