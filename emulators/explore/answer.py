@@ -23,7 +23,7 @@ from emulators.kernel.decisions import Decision
 from emulators.runs.config import RunConfig
 from emulators.runs.replay_hint import commands
 from emulators.why.answer import Why
-from emulators.why.reporting import as_shown, has_chain, indented
+from emulators.why.reporting import as_shown, has_chain, indented, lacks_faults
 
 HOLDS = "holds in every schedule"
 BOUNDED = "holds within bounds"
@@ -40,6 +40,7 @@ class Line:
     text: str
     place: SourceLocation | None = None
     round: int = 0
+    is_fault: bool = False
 
 
 @dataclass
@@ -214,25 +215,10 @@ class Answer:
 
 
 def lines(answer: Answer, with_run: bool = True, in_full: bool = False) -> Iterator[str]:
-    """Return the lines that `explore` prints before its verdict: what was found, or the bounds.
-
-    A chain takes the place of the events of the run, unless these are asked for `in_full`, or
-    are a cycle that the violation speaks of.
-    """
+    """Return the lines that `explore` prints before its verdict: what was found, or the bounds."""
     example = answer.counterexample
     if example is not None:
-        is_cycle = example.violation.property == "livelock"
-        is_needed = in_full or is_cycle or not has_chain(example.why)
-        events = example.lines if with_run and is_needed else []
-        if events:
-            yield "The run:"
-        width = max((len(line.text) for line in example.lines), default=0)
-        shown = 0
-        for number, line in enumerate(events, start=1):
-            if line.round != shown:
-                shown = line.round
-                yield f"## ROUND {shown} ##"
-            yield f"  {number:3}  {line.text:{min(width, 60)}}  {where(line.place)}".rstrip()
+        yield from _run(example, in_full) if with_run and example.lines else ()
         yield from _found(answer.verdict, example, example.why if with_run else None)
         return
     is_unknown = answer.verdict == UNKNOWN
@@ -241,6 +227,27 @@ def lines(answer: Answer, with_run: bool = True, in_full: bool = False) -> Itera
     yield from (f"  {reason}" for reason in answer.because[is_unknown:])
     if answer.holds:
         yield from (f"  not tried: {hint}" for hint in answer.left_out.values() if hint)
+
+
+def _run(example: Counterexample, in_full: bool) -> Iterator[str]:
+    """Return the events of a counterexample: all, or beside a chain the faults that it lacks.
+
+    A livelock speaks of the last moves, and so needs them.
+    """
+    events = [*enumerate(example.lines, start=1)]
+    if in_full or example.violation.property == "livelock" or not has_chain(example.why):
+        yield "The run:"
+    else:
+        yield f"The run has {len(events):,} event{'s' * (len(events) > 1)} (--show-all prints them)."
+        faults = [(number, line) for number, line in events if line.is_fault]
+        events = faults if lacks_faults(example.why, len(faults)) else []
+        yield from ["  Its faults:"] * bool(events)
+    width, shown = max((len(line.text) for _, line in events), default=0), 0
+    for number, line in events:
+        if line.round != shown:
+            shown = line.round
+            yield f"## ROUND {shown} ##"
+        yield f"  {number:3}  {line.text:{min(width, 60)}}  {where(line.place)}".rstrip()
 
 
 def verdict_line(answer: Answer) -> str:

@@ -16,7 +16,7 @@ from emulators.stress.size import Size, faults_in_words
 from emulators.stress.story import WAITED, Story
 from emulators.stress.trial import EFFORT, NO_FAILURE
 from emulators.why.answer import Why
-from emulators.why.reporting import has_chain, indented
+from emulators.why.reporting import has_chain, indented, lacks_faults
 
 BROKEN, UNBROKEN, UNKNOWN = "broken", "not broken", "cannot tell"
 TONES = {BROKEN: BAD, UNBROKEN: GOOD, UNKNOWN: OPEN}
@@ -91,17 +91,23 @@ def find_lines(
 ) -> Iterator[str]:
     """Return what a property says about a failing run, and the chain that leads to it.
 
-    Its whole story is told `in_full`, or if there is no chain; else only the faults of that.
+    Its whole story is told `in_full`, or if there is no chain; else only the faults, unless the
+    chain has them all.
     """
     config, violation = find.run.config, find.run.flaw.violation
     if story is not None:
         settings = (f"{name}={value!r}" for name, value in config.settings.items())
         sizes = listed([f"{config.devices} devices", *settings])
-        is_told = in_full or not has_chain(why)
-        yield f"The run, with {sizes}" + (":" if is_told else " (--show-all prints its steps):")
+        is_told, faults = in_full or not has_chain(why), story.faults()
+        steps = f"{len(story.lines):,} step{'s' * (len(story.lines) != 1)}"
+        length = ":" if is_told else f", has {steps} (--show-all prints them)."
+        yield f"The run, with {sizes}{length}"
         if config.has_own_clocks:
             yield "  (each device has its own clock, and a message may take any time)"
-        yield from story.told(in_full) if is_told else ()
+        if is_told:
+            yield from story.told(in_full)
+        elif lacks_faults(why, len(faults)):
+            yield from ("  Those with a fault:", *faults)
         if config.has_own_clocks and any(WAITED in line.text for line in story.lines):
             yield "  If the algorithm may count on bounded delays and even clocks: --longest-delay"
         if story.unreceived and is_told:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from itertools import groupby
+from itertools import compress, groupby
 from pathlib import Path
 from time import process_time
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -33,6 +33,7 @@ _LONGEST_MESSAGE = 140
 _AT_ONCE = 5 * MOMENT
 """Ticks that still belong to a step: reading the clock takes a moment."""
 WAITED = "on its clock"
+_LOST, _HELD = " (lost)", " (held back)"
 _LONG_WAIT = 200 * MOMENT
 """A device with its own clock that gets a message after so long may have been waiting for it."""
 _DEEDS = frozenset({"ask", "enter", "leave", "cut", "invoke", "respond", "undeliverable", "end"})
@@ -43,13 +44,14 @@ class Line(NamedTuple):
     """A step of a `device`, or something that the network does.
 
     `when` is empty where each device has its own clock. `state` is the text of the device's
-    `appearance`, if the step has changed it.
+    `appearance`, if the step has changed it. A step `has_fault` if it tells of one.
     """
 
     when: str
     device: int | None
     text: str
     state: str = ""
+    has_fault: bool = False
 
 
 class Story(NamedTuple):
@@ -61,13 +63,21 @@ class Story(NamedTuple):
     def told(self, in_full: bool = False) -> Iterator[str]:
         """Return the lines as text, with numbers; of a long story its beginning and its end."""
         left_out = 0 if in_full else len(self.lines) - _FIRST - _LAST
-        width = max((len(line.when) for line in self.lines), default=0)
-        for number, line in enumerate(self.lines, start=1):
+        for number, text in enumerate(self._numbered(), start=1):
             if left_out < 10 or not _FIRST < number <= _FIRST + left_out:
-                when = f"{line.when:>{width}}  " * bool(width)
-                yield f"{number:5}  {when}{line.text}" + f"  [{line.state}]" * bool(line.state)
+                yield text
             elif number == _FIRST + 1:
                 yield f"       ... {left_out:,} more steps (--show-all prints them)"
+
+    def faults(self) -> list[str]:
+        """Return the lines that tell of a fault as text, with their numbers."""
+        return [*compress(self._numbered(), (line.has_fault for line in self.lines))]
+
+    def _numbered(self) -> Iterator[str]:
+        width = max((len(line.when) for line in self.lines), default=0)
+        for number, line in enumerate(self.lines, start=1):
+            when = f"{line.when:>{width}}  " * bool(width)
+            yield f"{number:5}  {when}{line.text}" + f"  [{line.state}]" * bool(line.state)
 
 
 def story_of(config: RunConfig) -> Story:
@@ -101,6 +111,7 @@ class _Step:
     device: int | None
     deeds: list[str | RawEnvelope] = field(default_factory=list)
     state: str = ""
+    has_fault: bool = False
 
 
 class _Narrator(Observer):
@@ -176,7 +187,9 @@ class _Narrator(Observer):
             self._round = subject
         elif kind == "receive":
             self._note_state(device, time)
-            self._begin(device, time, self._reception(subject))
+            text, notes = self._reception(subject)
+            step = self._begin(device, time, text + f" ({'; '.join(notes)})" * bool(notes))
+            step.has_fault = bool(notes)
         elif kind == "send":
             step = self._step_of(device, time)
             step.deeds.append(subject)
@@ -186,9 +199,11 @@ class _Narrator(Observer):
         elif kind == "lose":
             self._lost[subject[1]] = getattr(subject, "reason", "")
         elif kind == "crash" and self._run is not None and self._run.lifecycle.is_cut_short:
-            self._step_of(device, time).deeds.append("crashes right after that")
+            step = self._step_of(device, time)
+            step.deeds.append("crashes right after that")
+            step.has_fault = True
         elif kind == "crash" or kind in _OF_NETWORK:
-            self._begin(device, time, _deed(event))
+            self._begin(device, time, _deed(event)).has_fault = True
         elif kind in _DEEDS:
             self._step_of(device, time).deeds.append(_deed(event))
         elif kind == "fail" and device is not None:
@@ -197,7 +212,8 @@ class _Narrator(Observer):
     def _original(self, serial: int) -> int:
         return self._originals.get(serial, serial)
 
-    def _reception(self, envelope: RawEnvelope) -> str:
+    def _reception(self, envelope: RawEnvelope) -> tuple[str, list[str]]:
+        """Return in words that a message is received, and the faults that have hit it."""
         serial, text = self._original(envelope[1]), _one_line(describe_message(envelope))
         sent, when = self._sent[serial]
         is_first_copy = serial != envelope[1] and serial not in self._received
@@ -208,7 +224,7 @@ class _Narrator(Observer):
             *[f"late: sent {'in' if self._round else 'at'} {when}"] * self._is_held(serial),
         ]
         self._received.add(serial)
-        return f"receives {text}" + f" ({'; '.join(notes)})" * bool(notes)
+        return f"receives {text}", notes
 
     def _is_held(self, serial: int) -> bool:
         injector = self._run.attack_injector if self._run else None
@@ -223,7 +239,9 @@ class _Narrator(Observer):
         for step in self._steps:
             who = "" if step.device is None else f"device {marked(step.device, self._run.liars)} "
             deeds = ", ".join(self._words(step.deeds)) or "goes on"
-            lines.append(Line(step.when, step.device, f"{who}{deeds}", step.state))
+            fates = (self._fate(deed[1]) for deed in step.deeds if not isinstance(deed, str))
+            has_fault = step.has_fault or not {_LOST, _HELD}.isdisjoint(fates)
+            lines.append(Line(step.when, step.device, f"{who}{deeds}", step.state, has_fault))
         return Story(lines, len(self._sent.keys() - self._received))
 
     def _words(self, deeds: list[str | RawEnvelope]) -> Iterator[str]:
@@ -236,8 +254,8 @@ class _Narrator(Observer):
         if serial in self._received:
             return ""
         if (reason := self._lost.get(serial)) is not None:
-            return " (lost)" if reason in ("", "on its way") else f" (lost: {reason})"
-        return " (held back)" if self._is_held(serial) else None
+            return _LOST if reason in ("", "on its way") else f" (lost: {reason})"
+        return _HELD if self._is_held(serial) else None
 
     def _sends(self, envelopes: list[RawEnvelope]) -> str:
         """Return who gets which kind of message."""

@@ -15,6 +15,11 @@ def has_chain(why: Why | None) -> bool:
     return why is not None and bool(why.steps or why.lines)
 
 
+def lacks_faults(why: Why | None, faults: int) -> bool:
+    """Return whether the steps of a chain leave out some of so many faults of its run."""
+    return faults > sum(step.is_fault for step in (why.steps if why else ()))
+
+
 def marked_lines(why: Why | None) -> tuple[tuple[str, int], ...]:
     """Return file and number of the marked lines. Failures that share them have one cause."""
     lines = why.lines if why else ()

@@ -26,6 +26,7 @@ from emulators.explore.monitors.property_monitors import Devices, NoFailure
 from emulators.explore.search_options import RunChecks
 from emulators.explore.transition import BoundedDecisions, Step
 from emulators.kernel.decisions import Recording, ReplayDiverged
+from emulators.network.fault_kinds import OF_EVENT
 from emulators.runs.config import RunConfig, digest
 from emulators.runs.prepared_run import prepared
 from emulators.runs.unpromised import unpromised
@@ -350,7 +351,9 @@ class ScheduledRun(Observer):
             if event[0] == "round":
                 number = event[3]
             elif event[0] not in ("end", "fail"):
-                found.append(Line(describe_event(event, liars), place, number))
+                found.append(
+                    Line(describe_event(event, liars), place, number, event[0] in OF_EVENT)
+                )
         decisions = tuple(self._decisions.taken)
         beyond = unpromised(self.config, self._emulator.statistics, liars)
         late = overdue(self.config, *self._longest_wait)

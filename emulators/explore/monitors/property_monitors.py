@@ -19,6 +19,7 @@ from emulators.check.mistakes import is_outside
 from emulators.check.property import Property
 from emulators.check.snapshots.device_copies import DeviceCopies
 from emulators.check.violation import Violation
+from emulators.check.what_was_read import subjects_read
 from emulators.Device import Device
 from emulators.explore.device.fingerprint import Encoder
 from emulators.explore.device.isolated_device import Failed, MessageTable
@@ -138,13 +139,15 @@ class Condition:
         names = self.attributes or ()
         shown = (_values_in_words(index, device, names) for index, device in read.items())
         reason = "; ".join(filter(None, shown)) or "it does not hold"
-        about = tuple(
+        about = [
             subjects.value(index, name)
             for index, device in read.items()
             for name in names
             if _value_of(device, name) is not MISSING
-        )
-        return Violation(self.name, sentence, reason, about=about)
+        ]
+        if self._function is not None:
+            about = subjects_read(self._function, devices.values())
+        return Violation(self.name, sentence, reason, about=tuple(about))
 
 
 def _name_of(function: Predicate) -> str:

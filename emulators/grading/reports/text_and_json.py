@@ -27,8 +27,8 @@ _INDENT = " " * 12
 def details(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
     """Return the lines that explain why a case did not pass: one sentence, and then its chain."""
     word = str(verdict.outcome).upper()
-    heading = f"{verdict.case.sentence} ({points_of(verdict)})"
-    first, *others = wrapped(heading, f"{word}  ", " " * (len(word) + 2))
+    result = f"{word} {points_of(verdict)}  "
+    first, *others = wrapped(verdict.case.sentence, result, " " * len(result)) or [result]
     shown = colored(word, _COLORS[verdict.outcome], stream) if stream else word
     yield from (first.replace(word, shown, 1), *others)
     happened, *table = verdict.happened.splitlines() or [""]
