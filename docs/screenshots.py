@@ -167,6 +167,15 @@ def raft(folder: Path) -> None:
     write_failure(run, "window-raft")
 
 
+def why() -> None:
+    """Show the answer to why a device has a route."""
+    run = RunConfig(2, "RipCommunication", "stepping", 7, seed=1, exercises=RUN.exercises)
+    with window_at(120, "light", run) as window:
+        window.session.ask("1 routing_table[5]")
+        settle(window.session)
+        write(window, "window-why")
+
+
 def start() -> None:
     """Show the start window with one run that has been done."""
     window = StartWindow()
@@ -195,6 +204,7 @@ def main() -> None:
         themes.apply_theme(made, themes.theme("light"))
         start()
         stepping()
+        why()
         failure(Path(folder))
         raft(Path(folder))
         branches()

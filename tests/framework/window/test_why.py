@@ -1,0 +1,202 @@
+"""A click on a value, a mark or a message asks why; a failure is explained unasked."""
+
+import threading
+
+import pytest
+from PyQt6.QtCore import QPoint, QPointF, Qt
+from PyQt6.QtTest import QTest
+from PyQt6.QtWidgets import QApplication, QInputDialog
+
+from emulators.picture.asking.inquiry import Inquiry
+from tests.framework.offers import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TESTS, WAITS
+from tests.framework.window.walking import Heard, go_to, press, settled, wait
+
+Key = Qt.Key
+LEFT, SHIFT = Qt.MouseButton.LeftButton, Qt.KeyboardModifier.ShiftModifier
+
+
+@pytest.fixture
+def at(opened):
+    """Open a window that stands at a step of a program."""
+
+    def at(step, source=OFFERS):
+        shown = opened(source)
+        go_to(shown, step)
+        return shown
+
+    return at
+
+
+def click(shown, widget, *where):
+    QTest.mouseClick(widget, LEFT, *where)
+    settled(shown.session)
+
+
+def click_at(shown, widget, place, modifier=Qt.KeyboardModifier.NoModifier):
+    click(shown, widget, modifier, place)
+
+
+def click_text(shown, view, text):
+    cursor = view.document().find(text)
+    cursor.setPosition(cursor.selectionStart() + 1)
+    view.setTextCursor(cursor)
+    click_at(shown, view.viewport(), view.cursorRect(cursor).center())
+
+
+def pixel(view, point):
+    return QPoint(*(round(view.em * part) for part in point))
+
+
+def arrow(shown, serial):
+    view = shown.spacetime
+    view.grab()
+    line = next(line for line in view.picture.lines if line.arrow.message == serial)
+    places = (line.tail.part_way(line.tip, share / 10) for share in range(3, 9))
+    return pixel(view, next(at for at in places if view.picture.message_at(at) == serial))
+
+
+def shows(shown, step, code):
+    """Return whether the run stands at a step, and the pane has a line of code."""
+    text = shown.why.code.toPlainText().replace("\u200b", "")
+    return shown.why.isVisible() and shown.session.snapshot.position == step and code in text
+
+
+def test_a_value_leads_to_its_line_then_to_the_sender_and_back(at):
+    shown = at(7)
+    shown.session.select_device(2)
+    settled(shown.session)
+    click_text(shown, shown.inspector.state, "apples")
+    assert shows(shown, 6, STORES)
+    click(shown, shown.why.again)
+    assert shows(shown, 4, PASSES_ON)
+    press(shown, Key.Key_Y)
+    assert shows(shown, 1, "Offer(0, 1, 5)")
+    press(shown, Key.Key_Backspace, Key.Key_Backspace)
+    assert shows(shown, 6, STORES)
+    click(shown, shown.why.back)
+    assert (shown.session.snapshot.position, shown.why.isVisible()) == (7, False)
+
+
+def test_a_mark_says_that_it_can_be_clicked_and_leads_to_its_line(at):
+    shown = at(6)
+    view = shown.network
+    place = pixel(view, next(box for box, at, _ in view.picture.mark_areas() if at == 1).center)
+    assert "Why price of device 1?" in view.tip_at(QPointF(place))
+    click_at(shown, view, place)
+    assert shows(shown, 3, STORES)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("serial", "step", "code"), [(3, 4, PASSES_ON), (2, 5, TESTS)])
+def test_an_arrow_asks_why_it_was_sent_or_why_it_has_changed_nothing(at, serial, step, code):
+    shown = at(6)
+    click_at(shown, shown.spacetime.viewport(), arrow(shown, serial))
+    wait(lambda: shows(shown, step, code))
+
+
+@pytest.mark.slow
+def test_a_double_click_on_an_arrow_only_goes_there(at):
+    shown = at(6)
+    place, asked = arrow(shown, 3), Heard(shown.session.asked)
+    click_at(shown, shown.spacetime.viewport(), place)
+    QTest.mouseDClick(shown.spacetime.viewport(), LEFT, pos=place)
+    QTest.qWait(QApplication.doubleClickInterval() + 50)
+    settled(shown.session)
+    assert (asked.values, shown.session.snapshot.position) == ([], 4)
+
+
+def test_shift_and_a_click_on_a_message_in_transit_ask_and_deliver_nothing(at):
+    shown = at(5)
+    rows, pieces = shown.session.events, shown.network.picture.pieces
+    piece = next(piece for piece in pieces if piece.row >= 0 and rows[piece.row].message == 3)
+    click_at(shown, shown.network, pixel(shown.network, piece.box.center), SHIFT)
+    assert shows(shown, 4, PASSES_ON)
+    assert len(shown.session.snapshot.branches) == 1
+
+
+def test_in_a_list_only_the_column_why_asks(at):
+    shown = at(5)
+    press(shown, Key.Key_Tab)
+    view = shown.panels.transit
+    for column, step in ((1, 5), (view.table.headers.index("Why"), 4)):
+        click_at(shown, view.viewport(), view.visualRect(view.table.index(0, column)).center())
+        assert shown.session.snapshot.position == step
+    assert shows(shown, 4, PASSES_ON)
+
+
+def test_a_typed_question_about_nothing_gets_one_line(at):
+    shown = at(6)
+    shown.actions_table["why-typed"].trigger()
+    dialog = shown.findChild(QInputDialog)
+    dialog.setTextValue("why 1 bset")
+    dialog.accept()
+    settled(shown.session)
+    assert shown.banner.text.endswith("did you mean best?")
+    assert not shown.why.isVisible()
+
+
+@pytest.mark.parametrize(
+    ("source", "code"), [(FAILS, "30 // (6 - offer.price)"), (HANGS, WAITS)], ids=["error", "hang"]
+)
+def test_a_failure_is_explained_until_one_puts_that_away(at, source, code):
+    shown = at(0, source)
+    press(shown, Key.Key_Return)
+    assert shows(shown, 7, code)
+    press(shown, Key.Key_Escape)
+    shown.session.select_device(1)
+    settled(shown.session)
+    assert not shown.why.isVisible()
+    click(shown, shown.failure)
+    assert shows(shown, shown.session.snapshot.step.failure.step, code)
+
+
+def test_a_step_of_an_answer_can_be_clicked(at):
+    shown = at(7, FAILS)
+    click_text(shown, shown.why.steps, "Step 6")
+    assert shows(shown, 6, "30 //")
+
+
+def test_a_presentation_explains_a_failure_only_when_asked(at):
+    shown = at(0, FAILS)
+    press(shown, Key.Key_F11, Key.Key_Return)
+    assert not shown.why.isVisible()
+    press(shown, Key.Key_Y)
+    assert shows(shown, 7, "30 //")
+
+
+def test_a_newer_question_supersedes_one_that_takes_long(at, monkeypatch):
+    shown, answer = at(6), Inquiry.answer
+    has_begun, may_end = threading.Event(), threading.Event()
+
+    def slowly(inquiry, subject):
+        has_begun.set()
+        may_end.wait(20)
+        return answer(inquiry, subject)
+
+    monkeypatch.setattr(Inquiry, "answer", slowly)
+    answers, moves = Heard(shown.session.answered), Heard(shown.session.moved)
+    shown.session.ask("message 1")
+    wait(has_begun.is_set)
+    shown.session.ask("message 2")
+    shown.session.ask("message 3")
+    may_end.set()
+    settled(shown.session)
+    assert shows(shown, 4, PASSES_ON)
+    assert len(answers.values) == 2
+    assert {snapshot.position for snapshot in moves.values} <= {4, 6}
+
+
+def test_an_answer_goes_with_its_branch(at):
+    shown = at(6)
+    shown.session.ask("message 1")
+    settled(shown.session)
+    shown.session.request("act", "drop", 1)
+    settled(shown.session)
+    assert not shown.why.isVisible()
+
+
+def test_the_text_of_a_program_stays_text(at):
+    shown = at(6, OFFERS.replace("] = offer.price\n", "] = offer.price + len('<b>&lt;')\n"))
+    shown.session.ask("1 best")
+    settled(shown.session)
+    assert shows(shown, 3, "len('<b>&lt;')")
