@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from enum import Enum
 from typing import Any
 
@@ -20,6 +20,7 @@ MOST_MARKS = 24
 MOST_CELLS = 200
 """Of more cells the first ones are only counted."""
 _LONGEST = 80
+_MOST_ITEMS = 12
 _EXAMPLES = {
     "holds": '["token"]',
     "values": '{"term": 4}',
@@ -124,6 +125,29 @@ _READERS: dict[str, Callable[[str, Any], Mark]] = {
     "cells": _cells,
     "points": lambda name, said: Mark("points", name, numbers=_devices(said)),
 }
+
+
+def value_in_words(mark: Mark) -> str:
+    """Return what a mark shows, without its name, such as ``2 of 5``."""
+    if mark.kind == "pips":
+        return "{} of {}".format(*mark.numbers)
+    if mark.kind == "dots":
+        return f"{{{_some([*map(str, mark.numbers)])}}}"
+    if mark.kind == "points":
+        return f"→ {_some([*map(str, mark.numbers)])}" if mark.numbers else NO_VALUE
+    if mark.kind == "cells":
+        cells = [
+            f"{cell.text} ({cell.caption})" if cell.caption else cell.text for cell in mark.cells
+        ]
+        final = f", {mark.numbers[0]} final" if mark.numbers else ""
+        return f"[{_some(cells, mark.skipped)}]{final}"
+    return "held" if mark.kind == "holds" else mark.text
+
+
+def _some(items: Sequence[str], skipped: int = 0) -> str:
+    """Return the last items; the others are counted."""
+    others = skipped + max(0, len(items) - _MOST_ITEMS)
+    return ", ".join([f"{others} more"] * bool(others) + [*items[-_MOST_ITEMS:]])
 
 
 def merged(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:

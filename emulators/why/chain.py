@@ -178,6 +178,8 @@ def _of_value(graph: Graph, lead: Lead) -> str:
     old, new = text_of(change.old), text_of(change.new)
     if change.is_restart:
         return f"{name} was lost in a restart: it was {old}, and is {new}."
+    if change.cause is None and change.execution is None:
+        return f"{name} has been {new} from the start."
     who = f"Line {change.execution.statement.lines[0]}" if change.execution else "Given code"
     if change.old is ABSENT:
         return f"{who} set {name} to {new}."

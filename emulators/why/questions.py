@@ -6,7 +6,9 @@ import contextlib
 import io
 import sys
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from pathlib import Path
+from typing import Any
 
 from msgspec import structs
 
@@ -27,6 +29,7 @@ from emulators.trace.events import RawEvent
 from emulators.why.answer import Why
 from emulators.why.chain import chain
 from emulators.why.tracer import Happening, Tracer
+from emulators.why.watched_values import ComputedValue
 
 Repetition = Callable[[Tracer], object]
 """Does a run once more with a tracer: as an observer, with its `program`, and after `watch`."""
@@ -75,11 +78,17 @@ def ask(
     *,
     recording: Path | None = None,
     program: Program | None = None,
+    read: Callable[[Any], str | None] | None = None,
 ) -> Why:
-    """Return why something is as it is at a step of a run, or at its end. Never raises."""
+    """Return why something is as it is at a step of a run, or at its end. Never raises.
+
+    `read` computes the text of a value that is no attribute, such as a mark, from its device.
+    """
 
     def answer() -> Why:
         tracer = Tracer([subject])
+        if read is not None:
+            tracer.values[subject] = ComputedValue(subject, partial(tracer.untraced, read))
         if step is not None and subject.kind != subjects.IGNORED:
             tracer.is_enough = lambda happening: (
                 happening is None and tracer.steps >= step and tracer.is_settled

@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 
 from emulators.Device import Device
-from emulators.inspection.attributes import IMMUTABLE, variables_of
+from emulators.inspection.attributes import IMMUTABLE, mangled, variables_of
 from emulators.Medium import Medium, Timer
 
 CONTAINERS = (dict, list, set, deque)
@@ -119,6 +119,9 @@ def part_of(value: Any, key: Hashable) -> Any:
     """Return an item or an attribute of a value, or `ABSENT`. A name may have an underscore."""
     kind = type(value)
     if issubclass(kind, dict):
+        if isinstance(key, str) and not dict.__contains__(value, key):
+            members = (known for known in dict.keys(value) if issubclass(type(known), Enum))
+            key = next((member for member in members if member._name_ == key), key)
         return dict.get(value, key, ABSENT)
     if issubclass(kind, (set, frozenset)):
         base: Any = set if issubclass(kind, set) else frozenset
@@ -130,7 +133,12 @@ def part_of(value: Any, key: Hashable) -> Any:
     if issubclass(kind, tuple) and key in (names := getattr(kind, "_fields", ())):
         return tuple.__getitem__(value, names.index(key))
     variables = variables_of(value)
-    return variables.get(key, variables.get(f"_{key}", ABSENT)) if isinstance(key, str) else ABSENT
+    if not isinstance(key, str):
+        return ABSENT
+    private = (mangled(f"__{key.lstrip('_')}", base.__name__) for base in kind.__mro__)
+    return next(
+        (variables[name] for name in (key, f"_{key}", *private) if name in variables), ABSENT
+    )
 
 
 def scalars_in(taken: Any) -> Iterator[Any]:

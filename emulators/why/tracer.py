@@ -97,6 +97,7 @@ class Tracer(Observer):
         self._kept: list[object] = []  # so that no other object gets their identity
         self.is_closed = False
         self._number = 0
+        self._aside: Tracer | None = None
 
     def _compile(self, path: Path) -> CodeType:
         file = instrumented(source_of_file(path), str(path))
@@ -133,6 +134,15 @@ class Tracer(Observer):
     ) -> None:
         self._timers[id(getattr(callback, "__self__", None))] = self._thread().now
         set_timer(index, delay, callback)
+
+    def untraced(self, function: Callable[[Any], Any], device: Any) -> Any:
+        """Call a function with a device; the program's code that it runs leaves no history."""
+        self._aside = aside = Tracer(())
+        aside.functions, aside.is_closed = self.functions, True
+        try:
+            return function(device)
+        finally:
+            self._aside = None
 
     # -- looking things up
 
@@ -175,6 +185,8 @@ class Tracer(Observer):
 
     def enter(self, file: str, number: int, outer: Call | None, *arguments: Any) -> Call:
         """Begin a call of a function of a file."""
+        if self._aside is not None:
+            return self._aside.enter(file, number, outer, *arguments)
         function, thread = self.functions[file][number], self._thread()
         call, top = Call(self, function, thread, outer), thread.top
         if top is not None and top.now is not None:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from types import CodeType
 from typing import Any, NamedTuple
 
 from emulators.check.subjects import Subject
 from emulators.inspection.attributes import class_attribute, variables_of
 from emulators.why.executions import Cause, Execution
-from emulators.why.snapshots import ABSENT, CONTAINERS, part_of, snapshot
+from emulators.why.snapshots import ABSENT, CONTAINERS, Word, part_of, snapshot
 
 _WIDTH, _DEPTH = 200, 5
 
@@ -55,6 +55,25 @@ class WatchedValue:
         """Return the changes before so many executions, and up to a step."""
         early = (change for change in self.changes if change.clock <= clock)
         return [change for change in early if step is None or change.step <= step]
+
+
+class ComputedValue(WatchedValue):
+    """The changes of a text that a function computes from a device; None is no value.
+
+    While the device is between two statements the function may fail, and then nothing has changed.
+    """
+
+    def __init__(self, subject: Subject, compute: Callable[[Any], str | None]) -> None:
+        super().__init__(subject)
+        self._compute = compute
+
+    def read(self, device: Any) -> Any:
+        """Return the snapshot of the value that a device has now."""
+        try:
+            text = self._compute(device)
+        except Exception:
+            return self.value
+        return ABSENT if text is None else Word(text)
 
 
 def _is_object(value: Any) -> bool:

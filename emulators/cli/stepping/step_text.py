@@ -6,13 +6,12 @@ import sys
 from collections.abc import Iterator, Sequence
 
 from emulators.picture.description import NOBODY, DeviceView, Mark, Sentence, Step
-from emulators.picture.marks import NO_VALUE
+from emulators.picture.marks import value_in_words
 from emulators.picture.sentences import names_of
 from emulators.trace.console_and_log_files import colored, colored_device
 
 CHANGED = "*"
 """Stands before what a step has changed."""
-_MOST_ITEMS = 12
 
 
 def in_colors(sentence: Sentence) -> str:
@@ -37,27 +36,7 @@ def mark_in_words(mark: Mark) -> str:
         return mark.text
     if mark.kind == "holds":
         return f"holds {mark.name}"
-    if mark.kind == "pips":
-        text = "{} of {}".format(*mark.numbers)
-    elif mark.kind == "dots":
-        text = f"{{{_some([*map(str, mark.numbers)])}}}"
-    elif mark.kind == "points":
-        text = f"→ {_some([*map(str, mark.numbers)])}" if mark.numbers else NO_VALUE
-    elif mark.kind == "cells":
-        cells = [
-            f"{cell.text} ({cell.caption})" if cell.caption else cell.text for cell in mark.cells
-        ]
-        final = f", {mark.numbers[0]} final" if mark.numbers else ""
-        text = f"[{_some(cells, mark.skipped)}]{final}"
-    else:
-        text = mark.text
-    return f"{mark.name} {text}"
-
-
-def _some(items: Sequence[str], skipped: int = 0) -> str:
-    """Return the last items; the others are counted."""
-    others = skipped + max(0, len(items) - _MOST_ITEMS)
-    return ", ".join([f"{others} more"] * bool(others) + [*items[-_MOST_ITEMS:]])
+    return f"{mark.name} {value_in_words(mark)}"
 
 
 def _changed(text: str) -> str:

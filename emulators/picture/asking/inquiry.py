@@ -2,18 +2,29 @@
 
 from __future__ import annotations
 
-from contextlib import closing
+from contextlib import closing, nullcontext
 from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from emulators.base.usage_error import UsageError
 from emulators.check import subjects
 from emulators.check.subjects import Subject
-from emulators.picture.asking.questions import device_in, subject_of_message, subject_of_text
+from emulators.course.declaration import Picture
+from emulators.kernel.scheduler import active_scheduler
+from emulators.picture.asking.questions import (
+    APPEARANCE,
+    device_in,
+    subject_of_message,
+    subject_of_text,
+)
 from emulators.picture.description import Step
 from emulators.picture.lookahead import Lookahead
+from emulators.picture.marks import marks_of, merged, value_in_words
+from emulators.picture.telling.student_calls import beside_run, only_reading
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.stepper import Stepper
+from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import without_output
 from emulators.why import questions
 from emulators.why.answer import Why
@@ -69,11 +80,32 @@ class Inquiry:
             finding=finding,
         )
         if subject is not None:
-            return questions.ask(config, subject, self._step.number, program=branch.program)
+            return answer_about(config, subject, self._step.number, branch.program)
         violation = self._lookahead.findings.violation if self._step.failure else None
         if violation is None:
             return Why(problem="The run has not failed up to this step.")
         return questions.explain(config, violation, program=branch.program)
+
+
+def answer_about(
+    config: RunConfig, subject: Subject, step: int | None, program: Program | None = None
+) -> Why:
+    """Return why a subject is as it is at a step of a run. A mark is watched as a value is."""
+    if subject.kind != subjects.CALL or subject.path[0] != APPEARANCE:
+        return questions.ask(config, subject, step, program=program)
+    name = subject.path[1]
+    shown = Subject(subjects.VALUE, subject.device, (f"“{name}”",))
+    read = partial(_text_of_mark, config.declaration.picture, name)
+    return questions.ask(config, shown, step, program=program, read=read)
+
+
+def _text_of_mark(picture: Picture, name: object, device: Any) -> str | None:
+    """Return what a device shows under a name, or None."""
+    scheduler = active_scheduler()
+    with beside_run(scheduler) if scheduler else nullcontext(), only_reading(device):
+        declared = marks_of((picture.marks and picture.marks(device)) or {})
+        marks = merged(declared, marks_of(device.appearance()))
+    return next((value_in_words(mark) for mark in marks if mark.name == name), None)
 
 
 def next_subject(why: Why) -> Subject | None:

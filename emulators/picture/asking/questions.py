@@ -19,7 +19,7 @@ from emulators.picture.marks import short
 
 Path = tuple[Hashable, ...]
 """The names and keys that lead to a value. That of a local variable begins as ``run()`` does."""
-_APPEARANCE = "appearance"
+APPEARANCE = "appearance"
 _NUMBER = r"(\d{1,9})"
 _OF_MESSAGE = re.compile(rf"message {_NUMBER}(?:[ .](\w+))?")
 _NOT_HANDLED = re.compile(rf"not(?: (?:message )?{_NUMBER})?")
@@ -173,7 +173,7 @@ def _keys(lines: Sequence[StateLine]) -> Iterator[Hashable]:
 
 def subject_of_mark(device: int, name: str) -> Subject:
     """Return the subject of a mark of a device."""
-    return Subject(subjects.CALL, device, (_APPEARANCE, name))
+    return Subject(subjects.CALL, device, (APPEARANCE, name))
 
 
 def subject_of_message(

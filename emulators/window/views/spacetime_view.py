@@ -371,7 +371,9 @@ class SpaceTimeView(QAbstractScrollArea):
     def mouseDoubleClickEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Move the run to the event that was clicked."""
         self._single_click.stop()
-        if event is not None and (row := self._row_at(event.position())) is not None:
+        if self._session.selected_row >= 0 and self._clicked:  # the first click has moved the lanes
+            self._session.go_to_event(self._session.selected_row)
+        elif event is not None and (row := self._row_at(event.position())) is not None:
             self._session.go_to_event(row)
 
     def wheelEvent(self, event: QWheelEvent | None) -> None:  # noqa: N802

@@ -57,6 +57,21 @@ def test_why_goes_to_the_step_and_prints_the_line(walked, typed, lines, step, co
     assert code in said
 
 
+def test_a_private_attribute_and_the_key_of_an_enum_are_asked_as_the_state_shows_them(
+    walked, typed
+):
+    source = OFFERS.replace("_best", "__best").replace('"apples"', "Fruit.APPLE")
+    source += "import enum\nFruit = enum.Enum('Fruit', 'APPLE')\n"
+    assert typed(walked(source), "why 1 best[APPLE]")[0] == 3
+
+
+def test_a_mark_leads_to_its_own_last_change_and_not_to_that_of_its_attribute(walked, typed):
+    source = OFFERS.replace("offer.price >", "offer.price !=")
+    source = source.replace('self._best["apples"]}}', 'self._best["apples"] > 0}}')
+    assert typed(walked(source), "why 1 best")[0] == 5
+    assert typed(walked(source), "why 1 price")[0] == 3
+
+
 def test_a_chain_ends_at_a_message_that_nothing_has_caused(walked, typed):
     with pytest.raises(UsageError, match="no message has led to this"):
         typed(walked(), "why message 1", "why")
