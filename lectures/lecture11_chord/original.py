@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import EarlierTemplates, Event, attribute, index_of, peek
+from emulators.api.lectures import EarlierTemplates, Event, about, attribute, index_of, peek
 from lectures.lecture11_chord import properties as ours
 from lectures.lecture11_chord.properties import Ended, Node, pairs_in
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
-    from emulators.api.suites import GradedRun, Submission
+    from emulators.api.suites import Answer, GradedRun, Submission
 
 _USUAL = 10
 """The number of devices in the text of the original course."""
@@ -70,6 +70,7 @@ class KeysAtOwners(ours.KeysAtOwners):
                     f"device {node} has saved {amount} pieces of data, "
                     f"and {ended} PUTs have ended there",
                     hint="who passes a PUT on does not keep its data",
+                    about=about.value(node, "saved_data"),
                 )
 
 
@@ -99,7 +100,7 @@ class DataFound(ours.DataFound):
             self._idle = "the original course asks for no GET"
 
 
-def device_1_joins(run: GradedRun) -> str | None:
+def device_1_joins(run: GradedRun) -> Answer:
     """Device 1 has a place in the ring."""
     from emulators.api.suites import NotYetImplemented
 
@@ -107,7 +108,10 @@ def device_1_joins(run: GradedRun) -> str | None:
         return None
     if not any(event.device == 1 and message.destination for event, message in run.messages()):
         raise NotYetImplemented("device 1 asks nobody for its place")
-    return "in the end device 1 has no routing data"
+    return run.wrong(
+        "in the end device 1 has no routing data",
+        about=[*ours.about_join(run), about.value(1, "routing_data")],
+    )
 
 
 def fitted(submission: Submission, alone: Mapping[str, Any], **options: Any) -> dict[str, Any]:

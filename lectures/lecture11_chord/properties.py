@@ -6,7 +6,7 @@ addresses.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import (
@@ -15,6 +15,7 @@ from emulators.api.lectures import (
     Missing,
     Property,
     PropertyFactory,
+    about,
     attribute,
     index_of,
     required,
@@ -23,15 +24,17 @@ from emulators.api.lectures import (
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
+    from emulators.api.suites import GradedRun
 
 Node = tuple[int, int]
 """A member of the ring: index of the device and chord id."""
 _NEWCOMER = 1
+_NOTIFY, _STABILIZE = "NotifyMessage", "StabilizeMessage"
 _PATIENCE = 10 * ROUND
 """So long the client waits for an answer, for each device of the network."""
 
 
-def members(run: RunView) -> list[Any]:
+def members(run: RunView | GradedRun) -> list[Any]:
     """Return the devices that have a place in the ring. Raises `Missing` if there is none."""
     found = [device for device in run.devices if attribute(device, "routing_data") is not None]
     if not found:
@@ -43,7 +46,7 @@ def _known(device: Any, name: str) -> Any:
     return required(attribute(device, "routing_data"), name)
 
 
-def ring_of(run: RunView) -> list[Node]:
+def ring_of(run: RunView | GradedRun) -> list[Node]:
     """Return the nodes of the ring in the order of their ids."""
     nodes = [(index_of(device), _known(device, "chord_id")) for device in members(run)]
     return sorted((node for node in nodes if isinstance(node[1], int)), key=lambda node: node[1])
@@ -100,6 +103,31 @@ def saved_guids(device: Any, ended: Ended) -> list[Any]:
     return guids
 
 
+def about_way(ring: list[Node], right: Node, hops: Sequence[Event]) -> list[about.Subject]:
+    """Return the first hop of a request that brings it no nearer to its owner, or else its end."""
+    end = ring.index(right)
+    steps_left = {node[0]: (end - place) % len(ring) for place, node in enumerate(ring)}
+    for hop in hops:
+        sender = hop.envelope.sender
+        left = steps_left.get(hop.device, len(ring)) if hop.kind == "receive" else len(ring)
+        if sender == right[0]:
+            return [about.message(hop)]
+        if left >= steps_left.get(sender, len(ring) + 1):
+            return [about.message(hop, "destination")]
+    return [about.ignored(hop) for hop in hops[-1:]]
+
+
+def about_join(run: GradedRun) -> list[about.Subject]:
+    """Return the last message of a JOIN that does not go on: what its receiver did with it."""
+    others = "PutMessage", "GetReqMessage", "GetRspMessage", "QuitMessage"
+    events = run.trace.of("receive", "undeliverable")
+    of_join = [event for event in events if not event.envelope.is_a(*others)]
+    return [
+        about.ignored(event) if event.kind == "receive" else about.message(event, "destination")
+        for event in of_join[-1:]
+    ]
+
+
 class Chord(Property):
     """Base class for properties of Chord: knows the size of the circle, and whether a node joins.
 
@@ -115,6 +143,7 @@ class Chord(Property):
         self._is_sized = True
         self._client = client
         self._join_began: int | None = None
+        self._of_join: dict[tuple[int | None, str], Event] = {}
         self._looked_at = ""
         self._idle = ""
 
@@ -130,11 +159,18 @@ class Chord(Property):
         return PropertyFactory(cls, make)
 
     def on_receive(self, event: Event) -> None:
-        """Note when a JOIN begins, and that it is over."""
+        """Note when a JOIN begins, who hears of it, and that it is over."""
         if event.envelope.is_a("StartJoinMessage") and event.device != self._client:
             self._join_began = event.time
         elif event.envelope.is_a("JoinDoneMessage"):
             self._join_began = None
+        elif (name := event.envelope.cls.__name__) in (_NOTIFY, _STABILIZE):
+            self._of_join[event.device, name] = self._of_join[None, name] = event
+
+    def news(self, device: int, name: str) -> list[about.Subject]:
+        """Return the last such message of a JOIN that a device has got, or else any device."""
+        event = self._of_join.get((device, name)) or self._of_join.get((None, name))
+        return [about.ignored(event)] if event else []
 
     def may_come(self, run: RunView, since: int | None) -> bool:
         """Return whether the run was stopped while the client could still hope for an answer."""
@@ -177,7 +213,7 @@ class KeysAtOwners(Chord):
         self.on_links: dict[int, int] = {}
         self.ended: Ended = {}
         self._events: dict[int, Event] = {}
-        self._ways: dict[int, tuple[int, ...]] = {}
+        self._ways: dict[int, tuple[Event, ...]] = {}
 
     def guids_at(self, device: Any) -> list[Any]:
         """Return the guids of the data that a device stores."""
@@ -199,7 +235,7 @@ class KeysAtOwners(Chord):
             guid = event.envelope.required("guid")
             self.on_links[guid] = self.on_links.get(guid, 0) - 1
             note_put(self.ended, event.device, guid, sent=False)
-            self._ways[guid] = (*self._ways.get(guid, ())[-50:], event.device)
+            self._ways[guid] = (*self._ways.get(guid, ())[-50:], event)
             self._events[guid] = event
 
     def on_undeliverable(self, event: Event) -> None:
@@ -232,24 +268,40 @@ class KeysAtOwners(Chord):
                 f"its owner is device {right[0]} with id {right[1]}",
                 last,
                 hint=self._hint(guid, places, right[0]),
+                about=self._subjects(guid, places, ring),
             )
         self._idle = f"the data for {words.listed(late)} is still on its way" if late else ""
         self._looked_at = f"{len(guids)} of {len(guids)} at their owners"
 
     def _hint(self, guid: int, places: list[int], right: int) -> str:
-        """Return what to look at, if data is not at its owner alone."""
+        """Return the rule that is broken, if data is not at its owner alone."""
         if right in places:
             has_copy = len(set(places)) > 1
             return "who passes data on, or hands it over, does not keep it" if has_copy else ""
         if places and right == _NEWCOMER:
             return f"device {right} owns it since it has joined: who hands it over?"
-        if places or (self._circles(guid) and right in self._ways[guid]):
+        if places or (self._circles(guid) and right in self._visited(guid)):
             return "a node owns what follows the id of its prev, up to and including its own id"
-        return f"what did device {self._events[guid].device} do with it?"
+        return ""
+
+    def _subjects(self, guid: int, places: list[int], ring: list[Node]) -> list[about.Subject]:
+        """Return where a PUT has left its way, or who should have handed its data over."""
+        right, last = owner(ring, guid, self._bits), self._events[guid]
+        strangers = [place for place in places if place != right[0]][:1]
+        kept = [about.value(place, "saved_data") for place in strangers or [right[0]]]
+        if strangers and right[0] == _NEWCOMER:
+            return [*self.news(strangers[0], _NOTIFY), *kept]
+        if right[0] in places:
+            return kept
+        hops = [*self._ways.get(guid, ()), *[last] * (last.kind == "send")]
+        return [*about_way(ring, right, hops), *kept]
+
+    def _visited(self, guid: int) -> list[int]:
+        return [event.device for event in self._ways.get(guid, ())]
 
     def _circles(self, guid: int) -> bool:
         """Return whether a PUT has come back to a node again and again."""
-        way = self._ways.get(guid, ())
+        way = self._visited(guid)
         return bool(way) and way.count(way[-1]) > 2 * max(1, self.put[guid])
 
     def _where(self, guid: int, places: list[int]) -> str:
@@ -290,9 +342,10 @@ class RightRing(Chord):
             self.violated(
                 f"{who} has {_in_words(prev, before)} as its prev; "
                 f"right is {_in_words(before, prev)}",
-                hint="who tells a node that another one has come before it?"
-                if before[0] == _NEWCOMER
-                else "",
+                about=[
+                    about.value(node[0], "routing_data", "prev"),
+                    *(self.news(node[0], _NOTIFY) if before[0] == _NEWCOMER else ()),
+                ],
             )
         for number, finger in enumerate(fingers):
             start = (node[1] + 2**number) % 2**self._bits
@@ -301,12 +354,16 @@ class RightRing(Chord):
                 self.violated(
                     f"finger {number} of {who} points to {_in_words(finger, right)}; "
                     f"the owner of {start} is {_in_words(right, finger)}",
-                    hint="which nodes need a better finger when a node joins?"
-                    if _NEWCOMER in (node[0], right[0])
-                    else "",
+                    about=[
+                        about.value(node[0], "routing_data", "finger_table", number),
+                        *(self.news(node[0], _STABILIZE) if right[0] == _NEWCOMER else ()),
+                    ],
                 )
         if len(fingers) < self._bits:
-            self.violated(f"{who} has {len(fingers)} of its {self._bits} fingers")
+            self.violated(
+                f"{who} has {len(fingers)} of its {self._bits} fingers",
+                about=about.value(node[0], "routing_data", "finger_table"),
+            )
 
 
 def _as_node(entry: Any) -> tuple[Any, ...]:
@@ -384,14 +441,15 @@ class FewHops(Chord):
                 self.violated(
                     f"the request for {request[1]} goes in a circle: {shown}",
                     *way[1 - len(circle) :],
-                    hint="which of them goes past the guid? After the largest address comes 0",
+                    about=[about.message(hop, "destination") for hop in way[1 - len(circle) :]],
                 )
                 return
         self.violated(
             f"the request for {request[1]} takes hop number {len(way) - 1}; "
             f"{self._bits} are enough for 2**{self._bits} addresses",
             *way,
-            hint="take the farthest finger that is not past the guid, not always the successor",
+            hint="a request goes to the farthest finger that is not past the guid",
+            about=about.message(way[1], "destination"),
         )
 
     def on_duplicate(self, event: Event) -> None:
@@ -431,20 +489,26 @@ class DataFound(Chord):
         self.stored: dict[int, Any] = {}
         self.waiting: set[Any] = set()
         self._events: dict[int, Event] = {}
+        self._answers: dict[int, Event] = {}
+        self._ways: dict[int, tuple[Event, ...]] = {}
 
     def on_send(self, event: Event) -> None:
-        """Note what a client stores and requests."""
+        """Note what a client stores and requests, and what the nodes answer."""
         if event.device != self._client:
-            return
-        if event.envelope.is_a("PutMessage"):
+            if (guid := _guid_in(event, "GetRspMessage")) is not None:
+                self._answers[guid] = event
+        elif event.envelope.is_a("PutMessage"):
             self.stored[event.envelope.required("guid")] = event.envelope.required("data")
         elif event.envelope.is_a("GetReqMessage"):
             self.waiting.add(event.envelope.required("guid"))
             self._events[event.envelope.required("guid")] = event
 
     def on_receive(self, event: Event) -> None:
-        """Note a correct response."""
-        if event.device == self._client and event.envelope.is_a("GetRspMessage"):
+        """Note a correct response, and the first hops of the latest request."""
+        if (asked := _guid_in(event, "GetReqMessage")) is not None:
+            way = () if event.envelope.sender == self._client else self._ways.get(asked, ())
+            self._ways[asked] = (*way, event)[:50]
+        elif event.device == self._client and event.envelope.is_a("GetRspMessage"):
             guid = event.envelope.required("guid")
             if event.envelope.required("data") == self.stored.get(guid):
                 self.waiting.discard(guid)
@@ -458,10 +522,47 @@ class DataFound(Chord):
                 self.violated(
                     f"the client asked for {guid} and did not get {self.stored[guid]!r}",
                     self._events[guid],
-                    hint=f"follow the request for {guid}: where does it end?",
+                    about=self._subjects(run, guid),
                 )
         self._looked_at = f"{len(asked)} of {len(self.stored)} asked for and found"
         if missing:
             self._idle = f"the client still waits for {words.listed(missing)}"
         elif not asked:
             self._idle = "the client has asked for nothing that it has stored"
+
+    def _subjects(self, run: RunView, guid: int) -> list[about.Subject]:
+        answer = self._answers.get(guid)
+        return about_get(run, guid, self._ways.get(guid, ()), answer, self._bits, self._client)
+
+
+def _guid_in(event: Event, kind: str) -> int | None:
+    guid = event.envelope.field("guid") if event.envelope.is_a(kind) else None
+    return guid if isinstance(guid, int) else None
+
+
+def about_get(
+    run: RunView | GradedRun,
+    guid: int,
+    hops: Sequence[Event],
+    answer: Event | None,
+    bits: int,
+    client: int = 0,
+) -> list[about.Subject]:
+    """Return why a GET has not brought its data: its way, its answer, or where the data is."""
+    try:
+        ring = ring_of(run)
+        holders = [index_of(node) for node in run.devices if guid in [g for g, _ in saved(node)]]
+        right = owner(ring, guid, bits)
+    except (Missing, TypeError, ValueError):  # the verdict does not rest on the state of the nodes
+        return [about.ignored(hop) for hop in hops[-1:]]
+    if answer is None:
+        return about_way(ring, right, hops)
+    if answer.envelope.destination != client:
+        return [about.message(answer, "destination")]
+    if answer.device != right[0]:
+        return [about.message(answer), *about_way(ring, right, hops)]
+    if right[0] in holders:
+        return [about.message(answer, "data")]
+    successor = ring[(ring.index(right) + 1) % len(ring)][0]
+    stores = holders[:1] or [successor if right[0] == _NEWCOMER else right[0]]
+    return [about.value(stores[0], "saved_data"), about.message(answer, "data")]

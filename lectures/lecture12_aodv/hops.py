@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.api.lectures import Event, Missing, required
+from emulators.api.lectures import Event, Missing, about, required
 from lectures.lecture12_aodv import original
 
 if TYPE_CHECKING:
@@ -58,6 +59,19 @@ def _read(trace: Trace, kind: str, of: str, first: str, last: str) -> list[Hop]:
 def requests(run: GradedRun) -> list[Hop]:
     """Return the route requests as they leave their first device."""
     return [hop for hop in hops(run, "send", "AodvRreqMessage") if hop.device == hop.first]
+
+
+def about_search(run: GradedRun, request: Hop) -> list[about.Subject]:
+    """Return where the search for a route has ended: at its last reply, or at its last device."""
+    asked = [hop for hop in hops(run, "receive", "AodvRreqMessage") if hop[1:] == request[1:]]
+    replies: list[Hop] = []
+    with suppress(Missing):
+        replies = [hop for hop in hops(run, "receive", "AodvRrepMessage") if hop[1:] == request[1:]]
+    ends = replies[-1:] or [hop for hop in asked if hop.device == hop.last] or asked[-1:]
+    return [
+        about.ignored((ends or [request])[0].event),
+        about.missing(request.device, "DataMessage"),
+    ]
 
 
 def neighbors(run: GradedRun, device: int) -> set[int]:

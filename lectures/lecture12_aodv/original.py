@@ -191,7 +191,8 @@ def _pieces(run: GradedRun) -> list[Hop]:
 
 def all_data_arrives(run: GradedRun) -> Answer:
     """All data that is sent arrives at the device that it is for."""
-    from lectures.lecture12_aodv.hops import hops, requests
+    from lectures.lecture12_aodv.hops import about_search, hops, requests
+    from lectures.lecture12_aodv.properties import about_data
 
     heard = hops(run, "receive", DATA)
     texts = {(hop.last, _text(hop.event)) for hop in heard if hop.device == hop.last}
@@ -203,17 +204,17 @@ def all_data_arrives(run: GradedRun) -> Answer:
     for hop in missing:
         if hop.event.kind == "receive":
             reason = f"a message for device {hop.last} came as far as device {hop.device}"
-            hint = f"what did device {hop.device} do with it?"
-            return run.wrong(reason, hop.event, hint=hint, at_end=True)
+            return run.wrong(reason, hop.event, at_end=True, about=about_data(hop.event, hop.last))
     left = {(hop.device, hop.last) for hop in hops(run, "send", DATA)}
     firsts = {hop.first for hop in pieces}
     asked = (hop for hop in requests(run) if hop.first not in firsts)
     for hop in unexcused(run, [hop for hop in asked if (hop.first, hop.last) not in left]):
         reason = f"device {hop.first} asks for a route, and its data never leaves it"
-        return run.wrong(reason, hop.event, at_end=True)
+        return run.wrong(reason, hop.event, at_end=True, about=about_search(run, hop))
     if missing:
         reason = f"{len(late)} of {len(pieces)} pieces of data do not arrive"
-        return run.wrong(reason, missing[0].event, at_end=True)
+        event, _, last = missing[0]
+        return run.wrong(reason, event, at_end=True, about=about_data(event, last))
     if all(hop.first == hop.last for hop in pieces if hop not in late):
         return run.nothing_to_judge("no data had a way to another device")
     return None

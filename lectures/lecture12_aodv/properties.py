@@ -6,11 +6,19 @@ from collections import Counter
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Event, frozen, index_of, required, words
+from emulators.api.lectures import Event, about, frozen, index_of, required, words
 from lectures.lecture02_routing.properties import Delivery, distances, network_of, routed, under_way
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
+
+
+def about_data(event: Event, last: int) -> list[about.Subject]:
+    """Return what the last event of data that does not arrive is about: the route there."""
+    hop = about.ignored(event) if event.kind == "receive" else about.message(event, "destination")
+    if event.device == last or not isinstance(last, int):
+        return [hop]
+    return [hop, about.value(event.device, "forward_path", last)]
 
 
 class DataArrives(Delivery):
@@ -31,6 +39,8 @@ class DataArrives(Delivery):
         self.pieces: dict[int, Hashable] = {}
         self.crashed: set[int] = set()
         self._asked: dict[int, Event] = {}
+        self._replies: dict[int, Event] = {}  # the last that was received, by its `first`
+        self._requests: dict[int, Event] = {}  # likewise, at its `last`
         self._last_hop: dict[Hashable, Event] = {}
         self._exempt: dict[int, str] = {}
         self._arrived, self._is_early = 0, False
@@ -52,6 +62,17 @@ class DataArrives(Delivery):
                 if (key, device) not in self.had and self.wanted.setdefault(device, last) == last:
                     self.pieces[device] = key
             super().on_send(event)
+
+    def on_receive(self, event: Event) -> None:
+        """Note how far the search of a device for its route has come, and follow its data."""
+        envelope = event.envelope
+        first = envelope.fields.get("first")
+        if isinstance(first, int) and first not in self.pieces:
+            if envelope.is_a("AodvRrepMessage"):
+                self._replies[first] = event
+            elif envelope.fields.get("last") == event.device:
+                self._requests.setdefault(first, event)
+        super().on_receive(event)
 
     def _count(self, event: Event, key: Hashable, change: int) -> None:
         super()._count(event, key, change)
@@ -82,11 +103,15 @@ class DataArrives(Delivery):
             event = self._last_hop[key]
             ends = f"from device {event.device} to device {event.envelope.destination}"
             to = f"is still on its way {ends}"
-            self.violated(f"{data} {to} ({count})", event)
+            subjects = about_data(event, self.wanted[late[0]])
+            self.violated(f"{data} {to} ({count})", event, about=subjects)
             return
         event = self._stuck[key][-1]
-        hint = f"what did device {event.device} do with it?" if event.kind == "receive" else ""
-        self.violated(f"{data} came as far as device {event.device} ({count})", event, hint=hint)
+        subjects = about_data(event, self.wanted[late[0]])
+        if event.kind != "receive" and event.envelope.destination in self.crashed:
+            subjects.append(about.device(late[0]))  # who should send it again
+        reason = f"{data} came as far as device {event.device} ({count})"
+        self.violated(reason, event, about=subjects)
 
     def _excuse(self, run: RunView, late: list[int]) -> None:
         """Exempt the devices whose data has no way but through crashed devices."""
@@ -101,11 +126,12 @@ class DataArrives(Delivery):
         reason = f"the data of {words.devices(kept)} never left ({count})"
         first = kept[0]
         if first in self._asked:
-            hint = f"follow the request of device {first}: does a reply come back, and what then?"
-            self.violated(reason, self._asked[first], hint=hint)
+            farthest = self._replies.get(first) or self._requests.get(first) or self._asked[first]
+            subjects = [about.ignored(farthest), about.missing(first, "DataMessage")]
+            self.violated(reason, self._asked[first], about=subjects)
         else:
             hint = f"device {first} sends no AodvRreqMessage with its own index as `first`"
-            self.violated(reason, hint=hint)
+            self.violated(reason, hint=hint, about=about.missing(first, "AodvRreqMessage"))
 
     def not_judged(self) -> str:
         """Return why the data was not judged, or an empty text."""
@@ -144,10 +170,12 @@ class SavedOnce(DataArrives):
                 self.violated(
                     f"device {last} has saved {data!r} {times} times",
                     self._last_hop[last, data],
-                    hint="data that is sent again may come twice",
+                    about=about.value(last, "saved_data"),
                 )
             if not self.missing[last, data]:
                 self._arrived += senders
                 if not saved[last] and not self.crashed and not under_way(run):
                     reason = f"device {last} has received {data!r}, and has saved nothing"
-                    self.violated(reason, self._last_hop[last, data])
+                    arrival = self._last_hop[last, data]
+                    subjects = [about.ignored(arrival), about.value(last, "saved_data")]
+                    self.violated(reason, arrival, about=subjects)

@@ -12,7 +12,7 @@ from functools import lru_cache
 from numbers import Number
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Event, Missing, Property
+from emulators.api.lectures import Event, Missing, Property, about
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -44,6 +44,7 @@ class Snapshots(Property):
         """Snapshot and node -> how many were sent to, and taken from, each other node before."""
         self.money: dict[int, dict[int, int]] = {}  # snapshot -> balances when it began
         self._transfers: dict[Channel, tuple[Event, ...]] = {}
+        self._tokens: dict[tuple[int, Channel], Event] = {}  # the first of a snapshot on a channel
 
     def cut(self, event: Event, snapshot: int, node: int) -> None:
         """Check the cut of a snapshot at a node. Subclasses override this."""
@@ -69,6 +70,31 @@ class Snapshots(Property):
         taken = self.cuts[snapshot, destination][1].get(source, 0)
         return sent, self.taken.get(channel, ())[:taken]
 
+    def on_its_way(self, snapshot: int, channel: Channel) -> list[int]:
+        """Return the places of the transfers that were in a channel at the cut."""
+        sent, taken = self.before(snapshot, channel)
+        return [place for place in range(sent) if place not in taken]
+
+    # -- subjects
+
+    def about_token(self, snapshot: int, channel: Channel) -> about.Subject:
+        """Return the token of a snapshot on a channel, or that it was not sent."""
+        token = self._tokens.get((snapshot, channel))
+        return about.ignored(token) if token else about.missing(channel[0], "SnapshotToken")
+
+    def about_channel(
+        self, snapshot: int, channel: Channel, found: list[int]
+    ) -> list[about.Subject]:
+        """Return a transfer that the record of a channel lacks or has too much, and the record."""
+        source, node = channel
+        record = about.value(node, "records", snapshot, "channels", source)
+        amounts, surplus = self.sent.get(channel, ()), [*found]
+        for place in self.on_its_way(snapshot, channel):
+            if amounts[place] not in surplus:
+                return [about.ignored(self._transfers[channel][place]), record]
+            surplus.remove(amounts[place])
+        return [record, self.about_token(snapshot, channel)] if surplus else []
+
     # -- events
 
     def on_cut(self, event: Event) -> None:
@@ -82,7 +108,7 @@ class Snapshots(Property):
         self.cut(event, snapshot, node)
 
     def on_send(self, event: Event) -> None:
-        """Note a transfer of money, a new node or a reply."""
+        """Note a transfer of money, a token, a new node or a reply."""
         sent = event.envelope
         serial, source, destination = sent.serial, sent.sender, sent.destination
         role, fields = role_of(sent.cls), sent.fields
@@ -93,6 +119,9 @@ class Snapshots(Property):
             self.places[serial] = len(amounts)
             self.sent[channel] = (*amounts, event.envelope.required("amount"))
             self._transfers[channel] = (*self._transfers.get(channel, ()), event)
+        elif role == "token":
+            if isinstance(number := fields.get("snapshot"), int):
+                self._tokens.setdefault((number, (source, destination)), event)
         elif role == "Command" and name == "Create":
             self.numbers[destination], self.balances[destination] = fields["arguments"][:2]
         elif role == "Reply" and name == "Collect" and source in self.numbers:
@@ -103,13 +132,17 @@ class Snapshots(Property):
     def has_amounts(self, event: Event, snapshot: int, node: int, values: list[Any]) -> bool:
         """Return whether a record consists of numbers, and report it if not."""
         held = (values[0], *(amount for _, *amounts in values[1] for amount in amounts))
-        for value in held:
+        for place, value in enumerate(held):
             if not isinstance(value, Number):
+                sources = [source for source, *amounts in values[1] for _ in amounts]
+                part = ("channels", sources[place - 1]) if place else ("balance",)
+                is_message = "Transfer" in type(value).__name__
                 self.violated(
                     f"snapshot {snapshot}: {self.named(node)} has recorded a value of the type "
                     f"{type(value).__name__}, which is no amount",
                     event,
-                    hint="record the amount of a transfer, not the message",
+                    hint="record the amount of a transfer, not the message" if is_message else "",
+                    about=about.value(node, "records", snapshot, *part),
                 )
                 return False
         return True
@@ -151,9 +184,19 @@ class ConsistentCut(Snapshots):
                     f"its record, and {self.named(node)} received it before its own",
                     self._transfers[source, node][early[0]],
                     event,
-                    hint="a node sends its tokens as soon as it has recorded, and records at the "
-                    "first token; and the channels have to be FIFO",
+                    hint=self._rule(snapshot, (source, node), early[0]),
+                    about=[
+                        self.about_token(snapshot, (source, node)),
+                        about.value(node, "records", snapshot),
+                    ],
                 )
+
+    def _rule(self, snapshot: int, channel: Channel, place: int) -> str:
+        """Return the rule that would have kept a transfer behind the cut."""
+        token = self._tokens.get((snapshot, channel))
+        if token is None or token.envelope.serial > self._transfers[channel][place].envelope.serial:
+            return "a node sends its tokens as soon as it has recorded, before any money"
+        return "the token was sent first: a node records at the first token, and channels are FIFO"
 
     def not_judged(self) -> str:
         """Return why no transfer could have crossed a cut."""
@@ -214,12 +257,11 @@ class ChannelStates(Snapshots):
                 f"snapshot {snapshot}: {name} is complete before both ends have recorded",
                 event,
                 hint="a channel is complete when the token has come on it",
+                about=about.value(channel[1], "records", snapshot, "open"),
             )
             return
-        sent, taken = self.before(snapshot, channel)
-        amounts = self.sent.get(channel, ())[:sent]
-        places = [place for place in range(len(amounts)) if place not in taken]
-        expected = sorted(amounts[place] for place in places)
+        places = self.on_its_way(snapshot, channel)
+        expected = sorted(self.sent[channel][place] for place in places)
         if found != expected:
             later = enumerate(self.sent.get(channel, ()))
             places += [
@@ -231,6 +273,7 @@ class ChannelStates(Snapshots):
                 *(self._transfers[channel][place] for place in sorted(places)),
                 event,
                 hint="record what comes on a channel after the own record and before the token",
+                about=self.about_channel(snapshot, channel, found),
             )
 
 
@@ -243,6 +286,7 @@ class Conservation(Snapshots):
     def __init__(self) -> None:
         super().__init__()
         self.found: dict[int, dict[int, int]] = {}  # snapshot -> money in the record of each node
+        self._records: dict[tuple[int, int], tuple[Any, ...]] = {}  # by snapshot and node
 
     def recorded(self, event: Event, snapshot: int, node: int, values: list[Any]) -> None:
         """Add up the money when all nodes have recorded; report a wrong sum."""
@@ -251,6 +295,7 @@ class Conservation(Snapshots):
         expected = self.money.get(snapshot)
         found = self.found.setdefault(snapshot, {})
         found[node] = values[0] + sum(sum(amounts) for _, *amounts in values[1])
+        self._records[snapshot, node] = tuple(values)
         if expected is None or found.keys() != expected.keys():
             return
         total, money = sum(found.values()), sum(expected.values())
@@ -260,8 +305,37 @@ class Conservation(Snapshots):
                 f"snapshot {snapshot} has {total}, the bank has {money}: "
                 f"{abs(total - money)} was {what}",
                 event,
-                hint="see whether an amount is in a balance and in a channel, or in neither",
+                about=self._subjects(snapshot),
             )
+
+    def _subjects(self, snapshot: int) -> list[about.Subject]:
+        """Return the first channel or balance of a snapshot that does not fit the transfers."""
+        nodes = [node for node in sorted(self.found[snapshot]) if (snapshot, node) in self.cuts]
+        for node in nodes:
+            for source, *amounts in self._records[snapshot, node][1]:
+                if source in nodes:
+                    sent, taken = self.before(snapshot, (source, node))
+                    if any(place >= sent for place in taken):
+                        record = about.value(node, "records", snapshot)
+                        return [self.about_token(snapshot, (source, node)), record]
+                    if subjects := self.about_channel(snapshot, (source, node), amounts):
+                        return subjects
+        for node in nodes:
+            sent_to, taken_from = self.cuts[snapshot, node]
+            given = (self.sent[node, to][:count] for to, count in sent_to.items())
+            got = [
+                (by, place)
+                for by, count in taken_from.items()
+                for place in self.taken[by, node][:count]
+            ]
+            change = sum(self.sent[by, node][place] for by, place in got) - sum(map(sum, given))
+            lack = self.balances[node] + change - self._records[snapshot, node][0]
+            if lack:
+                transfers = [self._transfers[by, node][place] for by, place in got]
+                fitting = [one for one in transfers if one.envelope.field("amount") == lack]
+                balance = about.value(node, "records", snapshot, "balance")
+                return [*map(about.ignored, (fitting or transfers)[-1:]), balance]
+        return [about.value(node, "records", snapshot) for node in nodes[-1:]]
 
     def _complete(self) -> int:
         return sum(
@@ -319,9 +393,25 @@ class CompleteRecords(Snapshots):
                 self.violated(
                     f"{self.named(node)} {lack}",
                     self._replies[snapshot, node],
-                    hint="the first token of a snapshot lets a node record, and send its tokens; "
-                    "each token closes one channel",
+                    about=self._subjects(snapshot, node),
                 )
+
+    def _subjects(self, snapshot: int, node: int) -> list[about.Subject]:
+        """Return the token that should have completed a record, or why that was not sent."""
+        still_open = self._replies[snapshot, node].envelope.fields["values"][-1]
+        channel = (still_open[0], node) if still_open else None
+        if channel and (snapshot, channel) in self._tokens:
+            record = about.value(node, "records", snapshot, "open")
+            return [self.about_token(snapshot, channel), record]
+        idle = channel[0] if channel else node
+        tokens = (
+            at
+            for (number, ends), at in self._tokens.items()
+            if (number, ends[1]) == (snapshot, idle)
+        )
+        first = [about.ignored(token) for token in tokens][:1]
+        lacking = about.missing(idle, "SnapshotToken")
+        return [*first, lacking, about.value(idle, "records", snapshot)]
 
     def not_judged(self) -> str:
         """Return why no record was judged."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from emulators.api.lectures import Event, Property
+from emulators.api.lectures import Event, Property, about
 
 MOST_ENTRIES = 2
 """So often may a device enter while all know that another one waits. A queue allows it once."""
@@ -35,6 +35,7 @@ class OneToken(Property):
                 event,
                 hint="who has sent the token has it no more, until it comes back",
                 notes=[*[""] * len(self._last), "has no token"],
+                about=[about.message(event), about.value(device, "token")],
             )
         self.holder = None
         self._sent += 1
@@ -72,6 +73,8 @@ class NoStarvation(Property):
         self.passed: dict[int, dict[int, int]] = {}  # waiting device -> other one -> its entries
         self.gone: set[int] = set()
         self._events: dict[int, list[Event]] = {}
+        self._token: Event | None = None
+        self._heard: dict[tuple[int, int], Event] = {}  # by sender and receiver, open requests
 
     def on_send(self, event: Event) -> None:
         """Note that a device waits for the token."""
@@ -87,11 +90,13 @@ class NoStarvation(Property):
         """Note who has heard an open request, and who waits no more."""
         device, envelope = event.device, event.envelope
         if envelope.is_a("MonitorToken"):
+            self._token = event
             self._forget(device)
         elif envelope.is_a("MonitorRequest") and envelope.sender in self.unaware:
             is_open = envelope.required("number") == self.numbers[envelope.sender]
             if is_open:
                 self.unaware[envelope.sender].discard(device)
+                self._heard[envelope.sender, device] = event
 
     def on_end(self, event: Event) -> None:
         """Note a device that neither waits nor hears any more."""
@@ -118,7 +123,18 @@ class NoStarvation(Property):
                         *(past for past in self._events[other] if past.device in (other, device)),
                         hint="who has waited longest goes first: append to the queue of the "
                         "token, and take its head",
+                        about=self._subjects(other, device),
                     )
+
+    def _subjects(self, waiting: int, inside: int) -> list[about.Subject]:
+        """Return why the token has passed a device by, or else why it has not left."""
+        token, asked = self._token, self._events[waiting][0]
+        if token and token.envelope.serial > asked.envelope.serial:
+            holder, choice = token.envelope.sender, about.message(token, "destination")
+        else:
+            holder, choice = inside, about.missing(inside, "MonitorToken")
+        heard = self._heard.get((waiting, holder))
+        return [choice, about.ignored(heard)] if heard else [choice]
 
 
 class WriterAlone(Property):
@@ -143,7 +159,8 @@ class WriterAlone(Property):
             for other, work in sorted(self.at_work.items()):
                 if other != device and "writes" in (said, work):
                     reason = f"device {device} {said} while device {other} {work}"
-                    self.violated(reason, self._began[other], event)
+                    subjects = [about.call(device, "execute"), about.call(other, "execute")]
+                    self.violated(reason, self._began[other], event, about=subjects)
             self.at_work[device], self._began[device] = said, event
 
     def on_crash(self, event: Event) -> None:
@@ -167,6 +184,7 @@ class StateOfAll(Property):
         self.executed: dict[int, int] = {}
         self.crashed = False
         self._compared = 0
+        self._came: tuple[Event, ...] = ()  # the last token
 
     def on_enter(self, event: Event) -> None:
         """Count an entry into the critical section."""
@@ -188,8 +206,9 @@ class StateOfAll(Property):
                 self.violated(
                     f"device {event.device} sends the token, and {wrong}",
                     event,
-                    hint="the state must be made from the token's bytes whenever the token comes",
+                    about=[*map(about.ignored, self._came), about.message(event, "state")],
                 )
+        self._came = (event,)
 
     def not_judged(self) -> str:
         """Return why no state was compared, where that is so."""

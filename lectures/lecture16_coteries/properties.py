@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from emulators.api.lectures import Event, Missing, Property
+from emulators.api.lectures import Event, Missing, Property, about
 
 Request = tuple[int, int]
 """A request: its timestamp and the device that asks. The smaller one is the older one."""
@@ -51,6 +51,7 @@ class IntersectingCoteries(Voting):
         super().__init__()
         self.asked: dict[int, frozenset[int]] = {}
         self.coteries: dict[int, frozenset[int]] = {}
+        self._requests: dict[int, Event] = {}
 
     def on_send(self, event: Event) -> None:
         """Note which devices are asked for permission."""
@@ -58,6 +59,7 @@ class IntersectingCoteries(Voting):
         if envelope.is_a("Request"):
             asked = self.asked.get(event.device, frozenset())
             self.asked[event.device] = asked | {envelope.destination}
+            self._requests[event.device] = event
 
     def on_enter(self, event: Event) -> None:
         """Report a coterie that does not intersect that of another device."""
@@ -73,6 +75,12 @@ class IntersectingCoteries(Voting):
                     f"device {other} after asking {_named(theirs)}: nobody was asked by both",
                     event,
                     hint="the row of one device must cross the column of the other",
+                    about=[
+                        about.message(self._requests[asker], "destination")
+                        if asker in self._requests
+                        else about.missing(asker, "Request")
+                        for asker in (device, other)
+                    ],
                 )
 
     def not_judged(self) -> str:
@@ -153,7 +161,7 @@ class OldestFirst(Voting):
                 f"device {voter} said Yes to device {chosen}, "
                 "which had not asked, or had released already",
                 event,
-                hint="see to whom the vote goes after Relinquish and Release",
+                about=about.message(event, "destination"),
             )
             return
         oldest = min(
@@ -167,6 +175,7 @@ class OldestFirst(Voting):
                 event,
                 hint="the queue of a voter is ordered by (timestamp, index)",
                 notes=[f"passes over {oldest[1]}"],
+                about=[about.message(event, "destination"), about.value(voter, "queue")],
             )
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Event, Property, peek
+from emulators.api.lectures import Event, Property, about, peek
 from emulators.api.students import Device, Medium
 from lectures.lecture17_rpc.given import KEYS, SERVER, StoreServer
 
@@ -100,6 +100,7 @@ class BoundedMemory(Property):
                 hint="a client has one call at a time: what does its latest number say of all "
                 "earlier ones?",
                 notes=[f"{old:,} values", f"{new:,} values"],
+                about=about.value(SERVER, name),
             )
 
     def not_judged(self) -> str:
@@ -183,15 +184,19 @@ class AnswersForgotten(Property):
                 yield last
 
     def _report(self, name: str, answer: Event) -> None:
-        client = answer.device
+        client, kept = answer.device, about.value(SERVER, name)
+        is_last = answer is self._last[client]
         self.violated(
             f"self.{name} of device {SERVER} still has the answer {answer.subject!r:.30}\n"
             f"  device {client} has received it, and has ended",
             answer,
             hint="no request follows the last answer: what tells the server that it has arrived?"
-            if answer is self._last[client]
+            if is_last
             else "what does the next request of a client say of the answer before?",
             notes=["has arrived"],
+            about=[kept, about.call(client, "close"), about.call(SERVER, "handle")]
+            if is_last
+            else kept,
         )
 
     def not_judged(self) -> str:

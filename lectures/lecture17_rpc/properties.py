@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Event, Property, seconds
+from emulators.api.lectures import Event, Property, about, seconds
 from lectures.lecture17_rpc.given import Operation, execution
 
 if TYPE_CHECKING:
@@ -82,10 +82,13 @@ class OwnAnswers(Calls):
                 self._invoked[client],
                 *received,
                 event,
-                hint="to which request does that result belong? Can the client tell, and is the "
-                "server right to take this request for a copy?"
+                hint=""
                 if received
                 else "a call returns only when its reply has come, however long that takes",
+                about=[
+                    about.call(client, "call"),
+                    *(about.message(reply, "result") for reply in received),
+                ],
                 notes=["", *["takes this"] * len(received), "not its result"],
             )
         super().on_respond(event)
@@ -120,8 +123,8 @@ class AtMostOnce(Property):
                 f"device {event.device} executes {operation} twice",
                 self._first[operation],
                 event,
-                hint="how can the server tell a copy from a new request, however late it comes?",
                 notes=["once", "twice"],
+                about=about.call(event.device, "execute"),
             )
         elif operation is not None:
             self.executed.add(operation)
@@ -138,7 +141,6 @@ class AllAnswered(Calls):
     name = "all_answered"
     sentence = "Every call returns, once messages arrive again."
     vacuous = ("_invoked", "no client has called anything")
-    _hint = "the client must ask again and again, and a copy of its request needs an answer, too"
 
     def __init__(self) -> None:
         super().__init__()
@@ -161,14 +163,16 @@ class AllAnswered(Calls):
     def end(self, run: RunView) -> None:
         """Report the call that has been open for longest."""
         for client, operation in self.open.items():
-            sent = self._sent[client]
+            sent, in_transit = self._sent[client], {one.serial for one in run.in_transit()}
+            arrived = [event for event in sent if event.envelope.serial not in in_transit]
+            requests = [event for event in arrived if event.envelope.is_a("Request")] or arrived
             self.violated(
                 f"device {client} gets no answer to {operation}\n"
                 f"  it has sent {len(sent):,} message{'s' * (len(sent) != 1)} since the call began",
                 self._invoked[client],
                 *sent[:2],
-                hint=self._hint,
                 notes=["never returns"],
+                about=[*map(about.ignored, requests[-1:]), about.device(client)],
             )
 
 
@@ -200,8 +204,8 @@ class NoFlood(Calls):
                 self.violated(
                     f"device {client} sends {len(requests)} requests within {waited:.2f} s",
                     *requests[-3:],
-                    hint="only a timeout of at least 0.25 s is a reason to send again; "
-                    "an old reply is none",
+                    hint="only a timeout of at least 0.25 s is a reason to send again",
+                    about=about.message(event),
                 )
 
     def looked_at(self) -> str:

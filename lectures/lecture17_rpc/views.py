@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Envelope, Event, Property
+from emulators.api.lectures import Envelope, Event, Property, about
 from lectures.lecture17_rpc.given import FIRST_VIEW, SERVER, View
 from lectures.lecture17_rpc.properties import AllAnswered, Calls
 
@@ -62,7 +62,7 @@ class SafeViews(Views):
         if view.number <= old.number:
             wrong = f"another view gets the number {view.number}", "each change is a new view"
         elif view.primary == view.backup:
-            wrong = f"device {view.primary} becomes its own backup", "who is a spare, and who not?"
+            wrong = f"device {view.primary} becomes its own backup", ""
         elif is_promoted and view.primary != old.backup:
             wrong = f"device {view.primary} becomes primary, but was not the backup", _HAS_STATE
         elif is_promoted and not self.is_confirmed:
@@ -72,7 +72,12 @@ class SafeViews(Views):
             )
         else:
             return
-        self.violated(f"{wrong[0]}\n  {view} follows {old}", *self._announced[-2:], hint=wrong[1])
+        self.violated(
+            f"{wrong[0]}\n  {view} follows {old}",
+            *self._announced[-2:],
+            hint=wrong[1],
+            about=about.message(event, "view"),
+        )
 
     def looked_at(self) -> str:
         """Return how many views were judged."""
@@ -97,6 +102,7 @@ class OnePrimary(Views, Calls):
         self.floors: dict[int, int] = {}  # client -> `newest` when its call began
         self.replies: dict[int, set[tuple[int, str]]] = {}  # client -> sources and results
         self._first: dict[int, Event] = {}  # view -> its first Reply
+        self._taken: dict[tuple[int, int], Event] = {}  # client and source -> the last Reply
 
     def announced(self, view: View, event: Event) -> None:
         """Note the primary."""
@@ -121,6 +127,7 @@ class OnePrimary(Views, Calls):
             self.knows[device] = max(view.number, self.knows.get(device, 0))
         elif device in self.open and envelope.is_a("Reply"):
             self.replies[device].add((envelope.sender, repr(envelope.field("result"))))
+            self._taken[device, envelope.sender] = event
 
     def on_respond(self, event: Event) -> None:
         """Report a result that only former primaries have sent."""
@@ -139,6 +146,7 @@ class OnePrimary(Views, Calls):
                 hint="a primary that is cut off does not know that it is replaced. Who does know, "
                 "and is that device asked before every answer?",
                 notes=["the new primary answers", "", "from the old primary"],
+                about=about.message(self._taken[client, min(sources)]),
             )
         super().on_respond(event)
 
@@ -149,10 +157,6 @@ class AnsweredUnlessStuck(Views, AllAnswered):
     name = "answered_unless_stuck"
     sentence = "Every call returns, unless the primary crashes without a backup to take over."
     events_only = True
-    _hint = (
-        "follow the request: does the client learn of the view, is what the backup has not "
-        "acknowledged sent again, and is a silent replica replaced?"
-    )
 
     def __init__(self) -> None:
         super().__init__()

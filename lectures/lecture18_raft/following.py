@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import lru_cache
 from textwrap import indent
 
-from emulators.api.lectures import Event, Property
+from emulators.api.lectures import Event, Property, about
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.logs import ServerState, side_by_side, state_of
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
@@ -29,6 +29,11 @@ def _listener(judge: type, verb: str, message: type) -> Callable[..., None] | No
 
 def _listens(judge: type, verb: str) -> bool:
     return any(_listener(judge, verb, message) for message in _KINDS)
+
+
+def effects_of(*events: Event | None) -> list[about.Subject]:
+    """Return what their receivers have done with some messages, as far as there are any."""
+    return [about.ignored(event) for event in events if event is not None]
 
 
 def _state_if_server(device: object) -> ServerState | None:
@@ -103,7 +108,14 @@ class ServerProperty(Property):
         event = self._received.get(server.device)
         return event if event is not None and event.time == self._now else None
 
-    def accuse(self, reason: str, *evidence: Evidence, hint: str, at: int | None = None) -> None:
+    def accuse(
+        self,
+        reason: str,
+        *evidence: Evidence,
+        hint: str = "",
+        at: int | None = None,
+        about: Iterable[about.Subject] = (),
+    ) -> None:
         """Report a violation with the logs, of long ones the part around the index `at`."""
         shown = {id(event): (event, note) for event, note in evidence if event is not None}
         events = sorted(shown.values(), key=lambda pair: pair[0].time)
@@ -113,4 +125,5 @@ class ServerProperty(Property):
             *(event for event, _ in events),
             hint=hint,
             notes=[note for _, note in events],
+            about=about,
         )

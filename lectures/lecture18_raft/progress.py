@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict, deque
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Event, seconds, ticks
+from emulators.api.lectures import Event, about, seconds, ticks
 from lectures.lecture18_raft import bounds
-from lectures.lecture18_raft.following import ServerProperty
+from lectures.lecture18_raft.following import ServerProperty, effects_of
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
 
@@ -18,6 +19,32 @@ _IN_TIME = ticks(0.1)
 """The longest way of a message in a calm network: one round."""
 _JUST_HEARD = (ticks(0.11), ticks(bounds.ELECTION_TIMEOUT_RANGE[0] - 0.05))
 """A heartbeat of this age has been handled, and no election timeout can be over since."""
+
+
+def about_election(
+    servers: Sequence[ServerState], votes: Sequence[about.Subject] = ()
+) -> list[about.Subject]:
+    """Return what keeps servers from following one leader; `votes` are their last messages."""
+    leaders = sorted((server for server in servers if server.leads), key=lambda one: one.term)
+    oldest, *_, newest = sorted([*servers, servers[0]], key=lambda server: server.term)
+    if not leaders:
+        best = max(servers, key=lambda server: server.end)
+        return [*votes, about.missing(best.device, "RequestVote")]
+    if leaders[0].term < newest.term:
+        return [about.value(newest.device, "term"), about.value(leaders[0].device, "role")]
+    return [about.missing(leaders[0].device, "AppendEntries"), about.value(oldest.device, "term")]
+
+
+def about_backlog(
+    server: ServerState, leader: ServerState, news: Sequence[about.Subject]
+) -> list[about.Subject]:
+    """Return what keeps a server from applying the leader's log; `news` are their last messages."""
+    if not server.holds(leader.last, leader.end[0]):
+        return [*news, about.missing(leader.device, "AppendEntries")]
+    for slow in (leader, server):
+        if slow.commit < leader.last:
+            return [about.value(slow.device, "commit_index"), *news]
+    return [about.missing(server.device, "apply")]
 
 
 class ProgressProperty(ServerProperty):
@@ -117,16 +144,19 @@ class LeaderElected(ProgressProperty):
                     (event, "stands"),
                     hint="each AppendEntries of this term starts the election timeout anew, "
                     f"which is at least {bounds.ELECTION_TIMEOUT_RANGE[0]} s",
+                    about=[about.ignored(heard), about.message(event)],
                 )
 
     def end(self, run: RunView) -> None:
         """Demand a leader, if there has been time to find one."""
         self.has_leader = self.leader() is not None
         if not self.has_leader and (calm := self.calm_for(run)) >= bounds.ELECT_WITHIN:
+            running = self.running()
+            last = sorted(self._received.values(), key=lambda event: event.time)
+            of_votes = [event for event in last if event.envelope.is_a("RequestVote", "Vote")]
             self.accuse(
                 f"after {calm:.0f} s without a fault, there is no leader that all servers follow",
-                hint="is each timeout drawn anew? Does it run for every server that does not lead? "
-                "Does a refused vote leave it alone?",
+                about=about_election(running, effects_of(*of_votes[-2:])),
             )
 
     def looked_at(self) -> str:
@@ -159,30 +189,32 @@ class Agreement(ProgressProperty):
         commands = [entry.command is not None for entry in leader.log]
         due = max((at for at, has in enumerate(commands, leader.start + 1) if has), default=0)
         servers = sorted(self.running(), key=lambda server: (server.last, not server.leads))
-        late = next(filter(None, (_backlog(server, leader, due) for server in servers)), None)
+        late = next((server for server in servers if _backlog(server, leader, due)), None)
         calm = self.calm_for(run, self.last_news)
         if late is None:
             self.agreed = leader.last
         elif calm >= bounds.time_to_agree(leader.last):
-            self.accuse(f"after {calm:.0f} s without a fault, {late[0]}", hint=late[1])
+            news = effects_of(*map(self._received.get, (late.device, leader.device)))
+            self.accuse(
+                f"after {calm:.0f} s without a fault, {_backlog(late, leader, due)}",
+                about=about_backlog(late, leader, news),
+            )
 
     def looked_at(self) -> str:
         """Return on how many entries all agree."""
         return f"entries: {self.agreed}"
 
 
-def _backlog(server: ServerState, leader: ServerState, due: int) -> tuple[str, str] | None:
-    """Return what a server has still to do, with a hint. `due` is the index of the last command."""
+def _backlog(server: ServerState, leader: ServerState, due: int) -> str:
+    """Return what a server has still to do, if anything. `due` is the index of the last command."""
     who = f"device {server.device}"
     if not server.holds(leader.last, leader.term):
-        hint = "what does the leader do after a refusal? Does a heartbeat repeat what was lost?"
-        return f"{who} still lacks the leader's entry at index {leader.last}", hint
+        return f"{who} still lacks the leader's entry at index {leader.last}"
     if server.commit < leader.last:
-        hint = "does the leader count itself? Does a heartbeat pass its commit index on?"
-        return f"{who} has not committed index {leader.last}", hint
+        return f"{who} has not committed index {leader.last}"
     if max(server.start, server.applied[-1][0] if server.applied else 0) < due:
-        return f"{who} has not applied index {due}", "call apply for each entry that is committed"
-    return None
+        return f"{who} has not applied index {due}"
+    return ""
 
 
 class FewMessages(ServerProperty):
@@ -214,7 +246,7 @@ class FewMessages(ServerProperty):
             self.accuse(
                 f"device {sender} has sent device {destination} {count} messages in {time:.1f} s",
                 (event, "one too many"),
-                hint="how often does a heartbeat go out? Does every answer cause another message?",
+                about=[about.message(event)],
             )
 
     def looked_at(self) -> str:
@@ -248,4 +280,5 @@ class ShortLogs(ProgressProperty):
                     self.accuse(
                         f"device {server.device} keeps {kept} committed entries in its log",
                         hint="every server makes snapshots of its own, and sets snapshot_index",
+                        about=[about.value(server.device, "snapshot_index")],
                     )

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from emulators.api.lectures import Event
-from lectures.lecture18_raft.following import ServerProperty
+from emulators.api.lectures import Event, about
+from lectures.lecture18_raft.following import ServerProperty, effects_of
 from lectures.lecture18_raft.logs import ServerState, same
 from lectures.lecture18_raft.messages import AppendEntries, Entry
 
@@ -36,7 +36,7 @@ class ElectionSafety(ServerProperty):
                 f"device {first} and device {device} both lead term {term}",
                 (elected, "leads"),
                 (event, "leads, too"),
-                hint="whose votes did each count? Does a leader stop when it sees a later term?",
+                about=[about.value(device, "role"), about.value(first, "role")],
             )
 
     def looked_at(self) -> str:
@@ -59,8 +59,8 @@ class LeaderAppendOnly(ServerProperty):
                 self.accuse(
                     f"device {now.device} leads, and removes its entry at index {index}",
                     (self.cause(now), f"removes {before.entry(index)}"),
-                    hint="which messages may change a log, and what is a server that obeys them?",
                     at=index,
+                    about=[about.value(now.device, "log")],
                 )
 
 
@@ -86,16 +86,17 @@ class LogMatching(ServerProperty):
                     f"device {now.device} has {entry} at index {index}, where device {other} "
                     f"has had {known} of the same term",
                     (self.cause(now), f"stores {entry}"),
-                    hint="where does each entry of a message belong? Who may make entries?",
                     at=index,
+                    about=[about.value(now.device, "log")],
                 )
             elif previous != its_previous:
                 self.accuse(
                     f"device {now.device} has {entry} at index {index} as device {other} has had, "
                     "but after another entry",
                     (self.cause(now), f"stores {entry}"),
-                    hint="what must a follower check before it appends? What goes on a conflict?",
+                    hint="an entry may be appended only where the one before it is the leader's",
                     at=index,
+                    about=[about.value(now.device, "log")],
                 )
 
     def looked_at(self) -> str:
@@ -165,8 +166,8 @@ class LeaderCompleteness(CommitProperty):
                     f"which device {commit.device} has committed at index {index}",
                     commit.evidence,
                     (self.cause(leader), f"leads without {commit.entry}"),
-                    hint="was it committed by the rule? Did the voters keep it, and compare logs?",
                     at=index,
+                    about=[about.value(leader.device, "role"), *effects_of(commit.event)],
                 )
                 return
 
@@ -201,8 +202,8 @@ class StateMachineSafety(CommitProperty):
                     f"{_told_apart(commit.entry, entry)}",
                     commit.evidence,
                     (self.cause(now), f"commits {entry}"),
-                    hint="did a majority have it? How far is a follower's log known to agree?",
                     at=index,
+                    about=[about.value(now.device, "commit_index"), *effects_of(commit.event)],
                 )
         previous = before.applied[-1][0] if before.applied else 0
         for index, command in now.applied[len(before.applied) :]:
@@ -212,6 +213,7 @@ class StateMachineSafety(CommitProperty):
                     (self.cause(now), f"applies {command}"),
                     hint="call apply(index, command) once for each committed entry, in order",
                     at=index,
+                    about=[about.call(now.device, "apply")],
                 )
             previous = index
 
@@ -225,8 +227,8 @@ class StateMachineSafety(CommitProperty):
                 f"{now.device} now has {_told_apart(new, old) if new else 'nothing'} there",
                 commit.evidence,
                 (self.cause(now), f"{new} replaces {old}" if new else f"removes {old}"),
-                hint="was it committed by the rule? If so: why was it removed?",
                 at=index,
+                about=[about.value(now.device, "log"), *effects_of(commit.event)],
             )
 
     def _wrongly_applied(self, server: ServerState, previous: int, index: int, command: Any) -> str:

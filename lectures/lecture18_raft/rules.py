@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import NamedTuple
 
-from emulators.api.lectures import Event
-from lectures.lecture18_raft.following import Evidence, ServerProperty
+from emulators.api.lectures import Event, about
+from lectures.lecture18_raft.following import Evidence, ServerProperty, effects_of
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
 
@@ -55,7 +55,8 @@ class VoteRules(ServerProperty):
                 "for which it was not asked",
                 (self._received.get(voter), "is asked"),
                 (event, "votes"),
-                hint="what if the term of the request is earlier than your own, or later?",
+                hint="a vote is for the term of its request",
+                about=[about.message(event, "granted"), about.message(event, "term")],
             )
             return
         end, request = self.asked[voter, candidate, vote.term]
@@ -65,7 +66,8 @@ class VoteRules(ServerProperty):
                 f"device {voter} votes for device {candidate}, whose log is less up to date",
                 (request, f"its log ends at {theirs[1]}, term {theirs[0]}"),
                 (event, "votes"),
-                hint="what counts first, and what only in a tie? What does the candidate send?",
+                hint="the terms of the last entries decide, and only in a tie the lengths",
+                about=[about.message(event, "granted"), about.message(request, "last_log_term")],
             )
 
     def _is_first_vote(self, voter: int, term: int, candidate: int, event: Event) -> bool:
@@ -76,7 +78,10 @@ class VoteRules(ServerProperty):
                 f"device {voter} votes twice in term {term}: for {whom[0]}, and for {whom[1]}",
                 (given, "votes"),
                 (event, "votes again"),
-                hint="when is voted_for set, and when is it cleared? Does it survive a restart?",
+                about=[
+                    about.message(event, "term" if candidate == voter else "granted"),
+                    about.value(voter, "voted_for"),
+                ],
             )
         return given is event
 
@@ -110,14 +115,17 @@ class VoteRules(ServerProperty):
             self.accuse(
                 f"device {device} acts as the leader of term {term}, for which it did not stand",
                 (event, "leads"),
-                hint="what must stop when a server sees a later term? Who may count votes?",
+                about=[*([about.message(event)] if event else []), about.value(device, "role")],
             )
+        answers = self._answers[device][-len(self.servers) :]
+        void = [answer for answer, note in answers if note != "a vote"]
         self.accuse(
             f"device {device} leads term {term} with the votes of {votes} of "
             f"{len(self.servers)} servers",
-            *self._answers[device][-len(self.servers) :],
+            *answers,
             (event, "leads"),
-            hint="count each server once, and only votes of this term. How many are a majority?",
+            hint=f"a majority is {self.majority} different servers that vote for it in this term",
+            about=[about.value(device, "role"), *effects_of(*void[-1:])],
         )
 
     def looked_at(self) -> str:
@@ -172,15 +180,14 @@ class AppendRules(AckProperty):
             return
         if leader.term < sent.term and (leader.device, sent.term) not in self.leaders:
             problem = f"to device {leader.device}, the leader of an earlier term"
-            hint = "what does a server answer to a message of an earlier term?"
+            hint, field = "a message of an earlier term is refused", "success"
         elif index > server.last:
             problem = f"while its log ends at {server.last}"
-            hint = "store first, and answer afterwards. Does the entry at prev_log_index exist?"
+            hint, field = "a follower confirms only what it has stored already", "match_index"
         elif leader.leads and leader.term == sent.term and not _agree(server, leader, index):
             problem = f"but its entry there is not that of device {leader.device}"
-            hint = (
-                "check prev_log_term, of a heartbeat too. How far does this message prove a match?"
-            )
+            hint = "a message proves a match only up to its last entry, and if prev_log_term fits"
+            field = "match_index"
         else:
             return
         self.accuse(
@@ -189,6 +196,7 @@ class AppendRules(AckProperty):
             (event, f"confirms index {index}"),
             hint=hint,
             at=index,
+            about=[about.message(event, field), *effects_of(self._received.get(server.device))],
         )
 
     def changed(self, before: ServerState, now: ServerState) -> None:
@@ -200,8 +208,9 @@ class AppendRules(AckProperty):
                 "which it has confirmed to its leader",
                 (ack.event, f"confirms index {ack.at}"),
                 (self.cause(now), f"removes {before.entry(index)}"),
-                hint="a message may come late, or twice. When alone may an entry be removed?",
+                hint="an entry is removed only if the leader sends another one for its index",
                 at=index,
+                about=[about.value(now.device, "log")],
             )
 
 
@@ -254,8 +263,9 @@ class CommitRule(ServerProperty):
                 f"has confirmed {f'only {heard}' if heard else 'nothing'} in term {sent.term}",
                 self._replies.get((server.device, follower), (None, "")),
                 (event, f"believes in {believed}"),
-                hint="begin each term at 0, and believe only the index in a reply of this term",
+                hint="match_index is what a follower has confirmed in this term",
                 at=believed,
+                about=[about.value(server.device, "match_index", follower)],
             )
 
     def changed(self, before: ServerState, now: ServerState) -> None:
@@ -285,6 +295,7 @@ class CommitRule(ServerProperty):
             (self.cause(now), f"commits {entry or index}"),
             hint=hint,
             at=index,
+            about=[about.value(now.device, "commit_index"), *effects_of(self.cause(now))],
         )
 
     def looked_at(self) -> str:
@@ -344,15 +355,16 @@ class Persistence(AckProperty):
         if vote is not None:
             self.votes.setdefault((server.device, term), (vote, event))
         if term > server.term:
-            problem = f"names term {term} before it has stored it"
+            problem, name = f"names term {term} before it has stored it", "term"
         elif term == server.term and vote not in (None, server.voted_for):
-            problem = "sends its vote before it has stored it in voted_for"
+            problem, name = "sends its vote before it has stored it in voted_for", "voted_for"
         else:
             return
         self.accuse(
             f"device {server.device} {problem}",
             (event, "not stored yet"),
             hint="a server may crash right after any send: store first, and send afterwards",
+            about=[about.message(event), about.value(server.device, name)],
         )
 
     def changed(self, before: ServerState, now: ServerState) -> None:
@@ -371,11 +383,13 @@ class Persistence(AckProperty):
         vote, ack = self.votes.get((now.device, now.term)), self.acks.get(now.device)
         if now.term < term:
             forgotten, said = f"that it was in term {term}", (named, f"names term {term}")
+            name = "term"
         elif vote and now.voted_for not in (vote[0], old.voted_for):
             forgotten, said = f"its vote in term {now.term}", (vote[1], "votes")
+            name = "voted_for"
         elif ack and not now.holds(ack.at, ack.entry_term):
             forgotten = f"index {ack.at}, which it had confirmed"
-            said = ack.event, f"confirms index {ack.at}"
+            said, name = (ack.event, f"confirms index {ack.at}"), "log"
         else:
             return
         self.accuse(
@@ -383,7 +397,8 @@ class Persistence(AckProperty):
             said,
             (crash, "crashes"),
             (event, "has forgotten"),
-            hint="only what `stable` names survives a crash. Does run() overwrite it?",
+            hint=f"{name} has to survive a crash, and only what `stable` names does",
+            about=[about.value(now.device, name)],
         )
 
     def looked_at(self) -> str:

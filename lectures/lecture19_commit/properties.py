@@ -7,10 +7,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import ROUND, Envelope, Event, Property, ticks, words
+from emulators.api.lectures import ROUND, Envelope, Event, Property, about, ticks, words
 from lectures.lecture19_commit.given import (
     ABORT,
     ABORTED,
+    COMMIT,
     COMMITTED,
     COORDINATOR,
     JOURNAL,
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
 DEADLINE = 10
 """Seconds without a fault in which a participant has to decide."""
 _VERBS = {PREPARED: "prepares", REFUSED: "refuses", COMMITTED: "commits", ABORTED: "aborts"}
+_METHODS = {PREPARED: "prepare", REFUSED: "prepare", COMMITTED: "commit", ABORTED: "abort"}
 
 
 def _is_slow(envelope: Envelope) -> bool:
@@ -33,6 +35,11 @@ def _is_slow(envelope: Envelope) -> bool:
 def entry_of(event: Event) -> str:
     """Return what an account has done in an event, or an empty text."""
     return str(event.subject) if getattr(event.subject, "name", "") == JOURNAL else ""
+
+
+def about_entry(bank: int, entry: str) -> about.Subject:
+    """Return the call with which a bank has made an entry in the journal."""
+    return about.call(bank, _METHODS[entry])
 
 
 class OfAccounts(Property):
@@ -73,12 +80,14 @@ class Atomicity(OfAccounts):
     def __init__(self) -> None:
         super().__init__()
         self._restarted: set[int] = set()
-        self._said_abort: set[int] = set()
+        self._said: dict[tuple[int, str], Event] = {}  # the first Decision, by sender and outcome
 
     def on_send(self, event: Event) -> None:
-        """Note who tells another to abort, for the hint."""
-        if event.envelope.is_a("Decision") and event.envelope.field("outcome") == ABORT:
-            self._said_abort.add(event.device)
+        """Note who tells another what to do, for the report."""
+        if event.envelope.is_a("Decision"):
+            outcome = event.envelope.field("outcome")
+            if outcome in (COMMIT, ABORT):
+                self._said.setdefault((event.device, COMMIT if outcome == COMMIT else ABORT), event)
 
     def on_restart(self, event: Event) -> None:
         """Note who may have forgotten something."""
@@ -98,7 +107,20 @@ class Atomicity(OfAccounts):
                 event,
                 hint=self._hint(other if entry == COMMITTED else bank, REFUSED in (entry, its)),
                 notes=[_VERBS[its], _VERBS[entry]],
+                about=self._subjects({other: its, bank: entry}),
             )
+
+    def _subjects(self, entries: dict[int, str]) -> list[about.Subject]:
+        """Return the first Decision of each kind, or the entry of a bank that nobody has told."""
+        untold, told = [], []
+        for bank, entry in entries.items():
+            outcome = COMMIT if entry == COMMITTED else ABORT
+            sent = [event for (_, said), event in self._said.items() if said == outcome]
+            if entry != REFUSED and sent:
+                told.append(about.message(sent[0], "outcome"))
+            elif entry != REFUSED:
+                untold.append(about_entry(bank, entry))
+        return [*untold, *reversed(told), about_entry(*[*entries.items()][-1])]
 
     def _report_second(self, bank: int, entry: str, event: Event) -> None:
         before = self.entries[bank]
@@ -107,9 +129,9 @@ class Atomicity(OfAccounts):
             f"device {bank} {_VERBS[entry]}{again}",
             self._events[bank],
             event,
-            hint=f"after its restart, does device {bank} still know that it has decided?"
-            if bank in self._restarted
-            else "a message may come late or twice: what does a participant do that has decided?",
+            hint="a participant that has decided does nothing more with its account"
+            + ", also after a restart" * (bank in self._restarted),
+            about=about_entry(bank, entry),
             notes=[_VERBS[before], f"{_VERBS[entry]}{' again' * (entry == before)}"],
         )
 
@@ -117,18 +139,12 @@ class Atomicity(OfAccounts):
         if has_refused:
             return "nobody may commit until every participant has promised that it can"
         for bank in self.having(PREPARED, COMMITTED):
-            if bank != aborter and bank in self._said_abort:
-                return (
-                    f"device {bank} has answered with ABORT, and has also prepared. "
-                    "Does it abort itself before it says so, and then vote no?"
-                )
-        questions = [
-            f"had device {aborter} voted yes, and who has decided that it aborts?",
-            *["What does it know after its restart?"] * (aborter in self._restarted),
-            *["What had the coordinator stored when it crashed?"]
-            * (COORDINATOR in self._restarted),
-        ]
-        return " ".join(questions)
+            if bank != aborter and (bank, ABORT) in self._said:
+                return f"device {bank} has answered with ABORT, and has also prepared"
+        if {(COORDINATOR, COMMIT), (COORDINATOR, ABORT)} <= self._said.keys():
+            restarted = ", and has restarted" * (COORDINATOR in self._restarted)
+            return f"the coordinator has sent both COMMIT and ABORT{restarted}"
+        return ""
 
 
 class Validity(OfAccounts):
@@ -147,8 +163,8 @@ class Validity(OfAccounts):
             self.violated(
                 f"device {bank} commits, but the account of device {lacking[0]} has not prepared",
                 event,
-                hint="whose yes votes were counted? A vote may be a no, come twice, or not at all",
                 notes=["commits"],
+                about=[about.value(COORDINATOR, "decision"), about_entry(bank, entry)],
             )
 
 
@@ -164,6 +180,7 @@ class AfterFaults(OfAccounts):
         self.cuts = 0
         self._of_devices: list[Event] = []
         self._of_messages: list[Event] = []
+        self._heard: dict[tuple[int, int], Event] = {}  # the last message, by sender and receiver
 
     def on_crash(self, event: Event) -> None:
         """Note that a device is down, or stands still."""
@@ -190,7 +207,8 @@ class AfterFaults(OfAccounts):
             self._of_messages.append(event)
 
     def on_receive(self, event: Event) -> None:
-        """Note a message that is late."""
+        """Note a message, and whether it is late."""
+        self._heard[event.envelope.sender, event.device] = event
         if _is_slow(event.envelope):
             self._of_messages.append(event)
 
@@ -212,8 +230,8 @@ class NoNeedlessAbort(AfterFaults):
                 f"device {first.device} aborts, although no account has refused "
                 "and nothing has failed",
                 first,
-                hint="who gives up, and how long has it waited? An answer can take 0.2 s",
                 notes=["aborts"],
+                about=[about_entry(first.device, ABORTED), about.value(COORDINATOR, "decision")],
             )
 
     def not_judged(self) -> str:
@@ -274,7 +292,8 @@ class AllDecide(AfterFaults):
             self.violated(
                 f"device {bank} neither votes nor aborts",
                 *faults,
-                hint="how long does a participant wait for Prepare, also after a restart?",
+                hint="a participant that has not voted may abort by itself, and has to in the end",
+                about=[about.device(bank), about.missing(bank, "abort")],
             )
             return
         self.violated(
@@ -283,13 +302,23 @@ class AllDecide(AfterFaults):
             *faults,
             hint=self.hint(bank),
             notes=["stays locked"],
+            about=self._subjects(bank),
         )
 
+    def _knowing(self) -> list[int]:
+        """Return the devices that could tell a participant the outcome."""
+        return [COORDINATOR]
+
+    def _subjects(self, bank: int) -> list[about.Subject]:
+        """Return where a bank waits, and its last exchange with one that could have told it."""
+        other = [*self._knowing(), COORDINATOR][0]
+        messages = filter(None, map(self._heard.get, [(bank, other), (other, bank)]))
+        last = sorted(messages, key=lambda event: event.envelope.serial)[-1:]
+        return [*map(about.ignored, last), about.device(bank), about.device(other)]
+
     def hint(self, bank: int) -> str:
-        """Return what to look at if a participant that has voted yes does not decide."""
-        crashed = {event.device for event in self._of_devices if event.kind == "crash"}
-        after = f" And after the crash of {words.devices(sorted(crashed))}?" * bool(crashed)
-        return f"does the coordinator decide? Who sees to it that device {bank} learns it?{after}"
+        """Return what the run shows of a participant that has voted yes and does not decide."""
+        return ""
 
     def not_judged(self) -> str:
         """Return why there is nothing to judge if nobody has decided, and nobody had to."""
@@ -326,7 +355,7 @@ class NoNeedlessBlocking(AllDecide):
     def hint(self, bank: int) -> str:
         """Return who could have told it."""
         if knowing := self._knowing():
-            return f"device {knowing[0]} is not uncertain. Is it asked, and does it answer?"
+            return f"device {knowing[0]} is not uncertain, and could tell it"
         return super().hint(bank)
 
 

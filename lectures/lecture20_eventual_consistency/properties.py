@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Envelope, Event, Property, seconds, ticks
+from emulators.api.lectures import Envelope, Event, Property, about, seconds, ticks
 from lectures.lecture20_eventual_consistency.given import LOOK_EVERY
 from lectures.lecture20_eventual_consistency.specifications import (
     Objection,
@@ -37,7 +37,13 @@ class Observed(Property):
         self.down: set[int] = set()
         self.partitions: list[list[list[int]]] = []
         self._calls: dict[int, Event] = {}
+        self._receipts: dict[int, Event] = {}
         self._disturbed = 0
+
+    def about_value(self, device: int) -> list[about.Subject]:
+        """Return what a device shows, and what it has done with its last message."""
+        receipts = filter(None, [self._receipts.get(device)])
+        return [about.call(device, "value"), *map(about.ignored, receipts)]
 
     def on_invoke(self, event: Event) -> None:
         """Note an operation."""
@@ -50,7 +56,8 @@ class Observed(Property):
         self.shown[event.device] = event.subject
 
     def on_receive(self, event: Event) -> None:
-        """Note a late message."""
+        """Note a message, and whether it is late."""
+        self._receipts[event.device] = event
         self._disturbed = max(self._disturbed, _late_arrival(event.envelope))
 
     def on_lose(self, event: Event) -> None:
@@ -145,7 +152,6 @@ class History(Observed):
         self.surely: dict[int, Numbers] = defaultdict(frozenset)
         self.perhaps: dict[int, Numbers] = defaultdict(frozenset)
         self.carried: dict[int, Numbers] = {}
-        self._receipts: dict[int, Event] = {}
         self.unread: dict[int, Numbers] = defaultdict(frozenset)
         self._events: list[list[Event]] = []  # the call of each update, and its answer
 
@@ -179,7 +185,6 @@ class History(Observed):
     def on_receive(self, event: Event) -> None:
         """Note what a replica can have learnt."""
         super().on_receive(event)
-        self._receipts[event.device] = event
         (self.unread if self.is_exact else self.perhaps)[event.device] |= self.carried[
             event.envelope.serial
         ]
@@ -204,15 +209,25 @@ class History(Observed):
         """Return the updates with these numbers, the oldest first."""
         return [self.updates[number] for number in sorted(numbers)]
 
-    def report(self, who: str, objection: Objection, *last: Event) -> None:
-        """Report an objection with its updates."""
+    def report(
+        self, who: str, objection: Objection, *last: Event, subjects: Iterable[about.Subject] = ()
+    ) -> None:
+        """Report an objection with its updates, which follow the other `subjects`."""
         guilty: list[Event] = []
         notes: list[str] = []
         for update, note in sorted(objection.notes.items()):
             events = [event for event in self._events[update.number] if event not in last]
             guilty += events
             notes += [note, ""][: len(events)]
-        self.violated(f"{who} {objection.reason}", *guilty, *last, hint=objection.hint, notes=notes)
+        updates = {update.method: update for update in sorted(objection.notes)}.values()
+        self.violated(
+            f"{who} {objection.reason}",
+            *guilty,
+            *last,
+            hint=objection.hint,
+            notes=notes,
+            about=[*subjects, *(about.call(update.device, update.method) for update in updates)],
+        )
 
     def looked_at(self) -> str:
         """Return how many updates there were."""
@@ -228,11 +243,11 @@ class RightValues(History):
 
     def on_wrong_value(self, event: Event, objection: Objection) -> None:
         """Report it; a read comes with the message before it."""
-        is_read = (
-            self._calls[event.device].subject.name == "read" and event.device in self._receipts
-        )
-        before = [self._receipts[event.device]] if is_read else []
-        self.report(f"device {event.device}", objection, *before, event)
+        device, method = event.device, self._calls[event.device].subject.name
+        before = [self._receipts[device]] if method == "read" and device in self._receipts else []
+        cause = [*map(about.ignored, before)] if method == "read" else [about.call(device, method)]
+        subjects = [*cause, about.call(device, "value")]
+        self.report(f"device {device}", objection, *before, event, subjects=subjects)
 
 
 class EventualHistory(History, Eventual):
@@ -246,13 +261,14 @@ class EventualHistory(History, Eventual):
         self._has_lost = True
 
     def hint_for_unheard(self, device: int) -> str:
-        """Return what to look at if an update never reaches a device."""
+        """Return what the run shows if an update never reaches a device."""
         if self._has_lost:
             return f"device {device} never hears of this: who tells it, if a message is lost?"
-        return (
-            f"no message was lost, but nobody tells device {device}: does every replica get to "
-            "send, also one that keeps receiving?"
-        )
+        return f"no message was lost, but nobody tells device {device}"
+
+    def about_unheard(self, update: Update) -> list[about.Subject]:
+        """Return why the replica of an update does not pass it on."""
+        return [about.missing(update.device, "State"), about.device(update.device)]
 
     def has_had_time(self, run: RunView) -> bool:
         """Return whether the replicas must have caught up; exact messages do it as they arrive."""
@@ -277,7 +293,8 @@ class NoUpdateLost(EventualHistory):
                 reason = f"has not heard of “{unheard[0]}” at device {unheard[0].device}"
                 hint = self.hint_for_unheard(device)
                 objection = Objection(reason, hint, {unheard[0]: f"never reaches {device}"})
-            self.report(f"in the end device {device}", objection)
+            subjects = self.about_unheard(unheard[0]) if unheard else self.about_value(device)
+            self.report(f"in the end device {device}", objection, subjects=subjects)
 
 
 class Convergence(EventualHistory):
@@ -305,13 +322,18 @@ class Convergence(EventualHistory):
                 *self._events[update.number],
                 hint=self.hint_for_unheard(deaf),
                 notes=[f"never reaches {deaf}"],
+                about=self.about_unheard(update),
             )
             return
-        hint = "does merge give the same in either order, also if two stamps are equal?"
-        if not self.is_exact:
-            hint = f"does each replica pass on its newest data, and merge what arrives? And {hint}"
+        hint = "both have seen the same updates" * self.is_exact
+        merges = [about.call(device, "merge") for device in (first, other)]
         calls = (self._calls[device] for device in (first, other) if device in self._calls)
-        self.violated(reason, *sorted(calls, key=lambda call: call.time), hint=hint)
+        self.violated(
+            reason,
+            *sorted(calls, key=lambda call: call.time),
+            hint=hint,
+            about=[*merges, *self.about_value(other)],
+        )
 
 
 class Available(Property):
@@ -347,7 +369,10 @@ class Available(Property):
         """Report a replica that stops."""
         hint = "a replica serves for ever: its run must not return"
         self.violated(
-            f"device {event.device} stops, and answers its user no more", event, hint=hint
+            f"device {event.device} stops, and answers its user no more",
+            event,
+            hint=hint,
+            about=about.device(event.device),
         )
 
     def end(self, run: RunView) -> None:
@@ -363,6 +388,7 @@ class Available(Property):
                 call,
                 hint="an update changes the replica's own data; the others hear of it later",
                 notes=["waits"],
+                about=[about.call(device, "updated"), about.call(device, call.subject.name)],
             )
 
     def looked_at(self) -> str:
@@ -391,7 +417,7 @@ class FewMessages(Property):
                 f"device {channel[0]} sends device {channel[1]} {self._sent[channel]} messages "
                 f"in {seconds(event.time):.1f} seconds",
                 event,
-                hint="if every message causes another one, they never end: what needs no answer?",
+                about=about.message(event),
             )
 
     def looked_at(self) -> str:

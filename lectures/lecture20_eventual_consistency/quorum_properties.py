@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Event, Property, seconds
+from emulators.api.lectures import Event, Property, about, seconds
 from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, Elements, R, W
 from lectures.lecture20_eventual_consistency.properties import Eventual, Observed
 
@@ -16,6 +16,7 @@ ANSWER_WITHIN = 3
 """Seconds without a fault in which a client that reaches a quorum has to answer."""
 _NODES = HOME + STAND_INS
 _QUORUMS = {"get": R, "put": W}
+_REPLACES = "a put replaces all that its client has read and written"
 
 
 class Puts(Observed):
@@ -46,6 +47,10 @@ class Puts(Observed):
             for value in self.written(event.subject):
                 self.context[event.device] |= {value, *self.replaced[value]}
 
+    def about_put(self, value: str) -> about.Subject:
+        """Return the last put of the client that has written a value."""
+        return about.call(self._puts[value].device, "put")
+
     def written(self, result: object) -> list[str]:
         """Return the values in a result that some put has written."""
         return [value for value in self.replaced if isinstance(result, list) and value in result]
@@ -74,14 +79,15 @@ class OnlySiblings(Puts):
         values, returns = self.written(event.subject), f"device {event.device} gets {event.subject}"
         if not isinstance(event.subject, list) or len(values) < len(event.subject):
             hint = "get returns a set of the values alone, without their vectors"
-            self.violated(f"{returns}, which is no set of values that were put", event, hint=hint)
+            reason = f"{returns}, which is no set of values that were put"
+            self.violated(reason, event, hint=hint, about=about.call(event.device, "get"))
         for value in values:
             for later in self.successors(value, values):
                 self.violated(
                     f"{returns}, although {later} replaces {value}",
                     *(self._puts[value], self._puts[later], event),
-                    hint="does the vector of a put include all that its client has read and "
-                    "written? Are the answers of different nodes compared with each other?",
+                    hint=_REPLACES,
+                    about=[about.call(event.device, "get"), self.about_put(later)],
                     notes=["is replaced", f"knows {value}"],
                 )
 
@@ -111,8 +117,7 @@ class FreshReads(Puts):
                 self.violated(
                     f"device {event.device} gets {event.subject} after the put of {value}",
                     *(self._puts[value], event),
-                    hint="are the home nodes asked first, and do all their answers count? "
-                    "Is a version kept that is concurrent with another?",
+                    about=[about.call(event.device, "get"), self.about_put(value)],
                     notes=["is finished", f"lacks {value}"],
                 )
 
@@ -129,25 +134,33 @@ class SiblingsAtHome(Puts, Eventual):
             held = self.shown.get(node, Elements())
             holds = f"in the end device {node} holds {held}"
             if not isinstance(held, list) or len(self.written(held)) < len(held):
-                self.violated(f"{holds}, which is no set of values that were put")
+                reason = f"{holds}, which is no set of values that were put"
+                self.violated(reason, about=about.call(node, "value"))
                 return
             for value in self.done:
                 if value not in held and not self.successors(value, [*self.replaced]):
                     self.violated(
                         f"{holds}, and lacks {value}",
                         self._puts[value],
-                        hint="is a concurrent version kept? Does a stand-in forget only what is "
-                        "confirmed? How does a home node learn what it has missed?",
+                        about=[*self._about_holders(value), *self.about_value(node)],
                         notes=["nothing replaces it"],
                     )
                 for later in self.successors(value, self.done) if value in held else ():
                     self.violated(
                         f"{holds}, although {later} replaces {value}",
                         *(self._puts[value], self._puts[later]),
-                        hint="does the vector of a put include all that its client has read and "
-                        "written? Does every version reach every home node?",
+                        hint=_REPLACES,
+                        about=[self.about_put(later), *self.about_value(node)],
                         notes=["is replaced", f"knows {value}"],
                     )
+
+    def _about_holders(self, value: str) -> list[about.Subject]:
+        """Return a node that keeps a value to itself, or else the stand-ins that have been used."""
+        shown = {node: self.shown[node] for node in _NODES if node in self.shown}
+        holders = [node for node, held in shown.items() if value in self.written(held)]
+        if holders:
+            return [about.device(holders[0])]
+        return [about.call(node, "value") for node in STAND_INS if node in shown][:1]
 
 
 class HandedOff(Eventual):
@@ -163,8 +176,7 @@ class HandedOff(Eventual):
                 self.violated(
                     f"in the end device {node}, a stand-in, holds {self.shown[node]}",
                     self._calls[node],
-                    hint="does it offer its versions again and again, and forget them when they "
-                    "are confirmed?",
+                    about=[*self.about_value(node), about.device(node)],
                 )
 
     def looked_at(self) -> str:
@@ -224,7 +236,8 @@ class Quorums(Property):
             self.violated(
                 f"device {event.device} ends “{call.subject}”, and has heard {heard}",
                 *(call, event),
-                hint="does an answer count twice, or one to an earlier operation?",
+                hint="each node counts once, and only with an answer to this operation",
+                about=about.call(event.device, call.subject.name),
             )
 
     def looked_at(self) -> str:
@@ -276,7 +289,7 @@ class SloppilyAvailable(Observed):
                     f"device {client} reaches {len(nodes)} nodes, "
                     f"and does not finish “{call.subject}”",
                     call,
-                    hint="does it ask again, and does it ask the stand-ins?",
+                    about=[about.device(client), about.call(client, call.subject.name)],
                     notes=["waits"],
                 )
 

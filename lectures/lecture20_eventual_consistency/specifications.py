@@ -36,7 +36,6 @@ class Objection(NamedTuple):
 
 
 Updates = list[Update]
-_SHARED = "does each replica have data of its own, and does value() return just the value?"
 
 
 class Specification:
@@ -74,8 +73,7 @@ class Sum(Specification):
         but = f"the updates add up to {least}" if len(sums) == 1 else "no updates add up to that"
         return Objection(
             f"shows {value}, but {but}",
-            "which update is missing, or counts twice? A state may be old, come twice, or "
-            "contain updates that the receiver has seen already",
+            "each update counts once, however old a state is and however often it comes",
             {update: f"{_step(update):+}" for update in perhaps},
         )
 
@@ -93,18 +91,16 @@ class LastWrite(Specification):
         if value is None and not surely:
             return None
         if value is None:
-            hint = "which stamp has a register before its first write, and which has that write?"
             reason = f"shows None, although {surely[-1].argument} was written"
-            return Objection(reason, hint, {surely[-1]: "is lost"})
+            return Objection(reason, "", {surely[-1]: "is lost"})
         if not writes:
-            return Objection(f"shows {value}, which no write has brought", _SHARED, {})
+            return Objection(f"shows {value}, which no write has brought", "", {})
         later = [write for write in surely if writes[-1].number in write.surely]
         if not later:
             return None
         return Objection(
             f"shows {value}, although {later[0].argument} was written after it",
-            "is the stamp of a write larger than every stamp that its replica has seen? "
-            "The clocks of two devices differ by seconds",
+            "a write replaces every write that its replica has seen, whatever the clocks show",
             {writes[-1]: "comes back", later[0]: f"overwrites {value}"},
         )
 
@@ -122,7 +118,7 @@ class AddWins(Specification):
     def objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
         """Object to an element without a living add, and to the lack of one with such an add."""
         if not isinstance(value, Elements):
-            return Objection(f"shows {value}, which is no set", _SHARED, {})
+            return Objection(f"shows {value}, which is no set", "", {})
         for element in value:
             if not _living(element, surely, perhaps):
                 return _unwanted(element, surely, perhaps)
@@ -157,11 +153,10 @@ def _living(element: Any, surely: Updates, perhaps: Updates) -> Updates:
 def _unwanted(element: Any, surely: Updates, perhaps: Updates) -> Objection:
     adds = _of("add", perhaps, element)
     if not adds:
-        return Objection(f"shows {element}, which no add has brought", _SHARED, {})
+        return Objection(f"shows {element}, which no add has brought", "", {})
     return Objection(
         f"shows {element}, although it was removed",
-        "does a remove undo every add that it has seen? And how does merge tell an add that was "
-        "removed from one that is new?",
+        "a remove undoes every add that it has seen, and no merge brings these back",
         dict.fromkeys(adds, "is undone")
         | dict.fromkeys(_of("remove", surely, element), "has seen the add"),
     )
@@ -170,11 +165,9 @@ def _unwanted(element: Any, surely: Updates, perhaps: Updates) -> Objection:
 def _lacking(add: Update, removes: Updates) -> Objection:
     notes = {add: "is lost"} | dict.fromkeys(removes, "has not seen that add")
     if not removes:
-        hint = "does merge keep what either side has? Does an update reach every replica?"
-        return Objection(f"lacks {add.argument}, which nobody has removed", hint, notes)
+        return Objection(f"lacks {add.argument}, which nobody has removed", "", notes)
     return Objection(
         f"lacks {add.argument}, although no remove has seen its add at device {add.device}",
-        "can a remove tell this add from every other add of the element, on any replica? "
-        "Is an add recorded if the element is there already? Does merge keep all concurrent adds?",
+        "each add counts by itself, on any replica, also if the element is there already",
         notes,
     )

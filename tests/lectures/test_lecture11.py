@@ -5,10 +5,18 @@ Finger tables and client are given. Routing is judged in a ring that nobody join
 
 from dataclasses import replace
 
-from emulators.api.lectures import required
+from emulators.api.lectures import Missing, about, required
 from emulators.api.suites import CouldNotRun, Failed, case
 from lectures.lecture11_chord import original
-from lectures.lecture11_chord.properties import note_put, owner, ring_of, saved_guids
+from lectures.lecture11_chord.properties import (
+    about_get,
+    about_join,
+    about_way,
+    note_put,
+    owner,
+    ring_of,
+    saved_guids,
+)
 
 LIMITS = {"max_messages": 20_000}
 ALONE = {"network": {"crash": [{"device": 1, "at": "0r"}]}, **LIMITS}  # device 1 never joins
@@ -28,6 +36,12 @@ def runs(submission, devices, **options):
     return submission.runs(**options)
 
 
+def way_of(run, kind, guid, since=-1):
+    """The events in which requests for a guid arrive, or find nobody."""
+    arrivals = (*run.messages("receive", of=kind), *run.messages("undeliverable", of=kind))
+    return [event for event, request in arrivals if request.guid == guid and event.time >= since]
+
+
 def puts_come_near(run):
     """Every PUT reaches its owner or a node beside it: the way there is found."""
     ring, bits = ring_of(run), getattr(run.module, "address_size", 6)
@@ -39,10 +53,23 @@ def puts_come_near(run):
             return run.wrong(
                 f"the data for {guid} does not come near its owner, device {ring[place][0]}",
                 *hops[:bits],
-                hint="which node takes it for its own, or passes it on in vain?",
                 at_end=True,
+                about=about_way(ring, ring[place], way_of(run, "PutMessage", guid)),
             )
-    return None if heard else "no PutMessage arrives"
+    if heard:
+        return None
+    return run.wrong("no PutMessage arrives", about=about.missing(0, "PutMessage"))
+
+
+def about_put(run, guid, last):
+    """Where a PUT that nobody has saved has left its way; `last` is its last hop."""
+    try:
+        ring = ring_of(run)
+        right = owner(ring, guid, getattr(run.module, "address_size", 6))
+    except (Missing, TypeError, ValueError):  # the verdict does not rest on the ring
+        return [about.message(last)]
+    way = way_of(run, "PutMessage", guid)
+    return [*about_way(ring, right, way), about.value(right[0], "saved_data")]
 
 
 def everything_is_stored(run):
@@ -63,7 +90,7 @@ def everything_is_stored(run):
     for guid, (event, to) in lost_first:
         if guid not in stored and to is None:
             reason = f"device {event.device} passes on the data for {guid}: the destination is None"
-            return run.wrong(reason, event, hint="does next_hop return a node in every case?")
+            return run.wrong(reason, event, about=about.message(event, "destination"))
         if guid not in stored:
             way = [hop.device for hop, put in run.messages(of="PutMessage") if put.guid == guid]
             circles = ", in a circle" if way.count(to) > 2 and event.device != to else ""
@@ -76,8 +103,11 @@ def everything_is_stored(run):
                 event,
                 hint="in a small ring a finger can be the node itself" if to_itself else "",
                 at_end=event.kind == "send",
+                about=about_put(run, guid, event),
             )
-    return None if last_hops else "the client sends no PutMessage"
+    if last_hops:
+        return None
+    return run.wrong("the client sends no PutMessage", about=about.missing(0, "PutMessage"))
 
 
 STORED = ("keys_at_owners", everything_is_stored)
@@ -102,9 +132,21 @@ def first_unanswered(run, since=-1):
                 if request.guid == guid and event.time >= since
             ]
             what = f"does not get {data!r} back" if way else f"does not ask for {guid}"
-            hint = f"follow the request for {guid}: who answers it, and to whom?" if way else ""
-            return run.wrong(f"{when}the client {what}", *way[-6:], hint=hint, at_end=True)
+            subjects = about_answer(run, guid, since) if way else about.missing(0, "GetReqMessage")
+            return run.wrong(f"{when}the client {what}", *way[-6:], at_end=True, about=subjects)
     return None if stored else run.nothing_to_judge("the client has stored nothing")
+
+
+def about_answer(run, guid, since):
+    """Why the GETs for a guid have not brought its data, from some time on."""
+    answers = (
+        event
+        for event in run.trace.of("send")
+        if event.envelope.is_a("GetRspMessage") and event.envelope.field("guid") == guid
+    )
+    last = [None, *(event for event in answers if event.time >= since)][-1]
+    way = way_of(run, "GetReqMessage", guid, since)
+    return about_get(run, guid, way, last, getattr(run.module, "address_size", 6))
 
 
 def the_client_gets_answers(run):
@@ -119,11 +161,13 @@ def device_1_joins(run):
     ]
     if not done:
         began = [event for event, _ in run.messages("receive", of="StartJoinMessage")]
-        hint = "who can tell device 1 its place, and how does device 1 learn that all is done?"
+        subjects = [*about_join(run), about.missing(1, "JoinDoneMessage")]
         reason = "no JoinDoneMessage reaches the client"
-        return run.wrong(reason, *began[:1], hint=hint, at_end=True)
+        return run.wrong(reason, *began[:1], at_end=True, about=subjects)
     if required(run.devices[1], "routing_data") is None:
-        return run.wrong("in the end device 1 has no routing data", done[0], at_end=True)
+        subjects = [about.value(1, "routing_data"), about.message(done[0])]
+        reason = "in the end device 1 has no routing data"
+        return run.wrong(reason, done[0], at_end=True, about=subjects)
     return first_unanswered(run, done[0].time)
 
 

@@ -8,10 +8,10 @@ from dataclasses import replace
 from functools import wraps
 from itertools import combinations, product
 
-from emulators.api.lectures import Liar, attribute, frozen, words
+from emulators.api.lectures import Liar, about, attribute, frozen, words
 from emulators.api.suites import Adversary, CouldNotRun, Failed, case
 from lectures.lecture12_aodv import original
-from lectures.lecture12_aodv.hops import hops, neighbors, requests, returned
+from lectures.lecture12_aodv.hops import about_search, hops, neighbors, requests, returned
 from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
 
 LONG = {"max_rounds": 3000, "max_time": 300}  # one message a round is enough
@@ -96,16 +96,17 @@ def requests_arrive(run):
         if lost and not unexcused and lost == requests(run):
             return run.nothing_to_judge("no request had a way")
         lost = unexcused
-    for event, first, last in lost:
+    for request in lost:
+        event, first, last = request
         reason = f"the request of {first} for {last} does not reach device {last}"
         if early := sorted(returned(run)):
             reason += f"; {words.devices(early)} ended without a QuitMessage"
-            hint = "does handle_ingoing return True in every other case?"
-            return run.wrong(reason, event, hint=hint, at_end=True)
+            return run.wrong(reason, event, at_end=True, about=about.device(early[0]))
         for hop in dead_ends(run, first, last):
-            hint = f"device {hop.device} gets it for the first time, and does not send it on: why?"
-            return run.wrong(reason, event, hop.event, hint=hint, at_end=True)
-        return run.wrong(reason, event, at_end=True)
+            hint = f"device {hop.device} gets it for the first time, and does not send it on"
+            subject = about.ignored(hop.event)
+            return run.wrong(reason, event, hop.event, hint=hint, at_end=True, about=subject)
+        return run.wrong(reason, event, at_end=True, about=about_search(run, request))
     return None
 
 
@@ -127,7 +128,8 @@ def somebody_asks(run):
     if requests(run):
         return None
     reason = "no device sends an AodvRreqMessage with its own index as `first`"
-    return run.wrong(reason, hint="who has data and no route asks all its neighbors")
+    hint = "who has data and no route asks all its neighbors"
+    return run.wrong(reason, hint=hint, about=about.missing(None, "AodvRreqMessage"))
 
 
 def floods_end(run):
@@ -146,6 +148,7 @@ def floods_end(run):
                 f"device {hop.device} has sent the request of device {hop.first} for device "
                 f"{hop.last} to its neighbor {link[1]} {COPIES + 1} times",
                 hop.event,
+                about=about.message(hop.event),
             )
     return None
 
@@ -176,7 +179,8 @@ def the_run_ends(run):
         return None
     if run.is_original and original.need_not_end(run, left):
         return None
-    return f"{words.devices(sorted(left))} had not ended when the run was over"
+    reason = f"{words.devices(sorted(left))} had not ended when the run was over"
+    return run.wrong(reason, about=about.device(min(left)))
 
 
 def somebody_else_answers(run):
@@ -186,6 +190,21 @@ def somebody_else_answers(run):
         hop.device != hop.last and (hop.device, *hop[1:]) not in heard
         for hop in hops(run, "send", "AodvRrepMessage")
     )
+
+
+def could_answer(run):
+    """The requests that are new to a device which has had a reply with a route to their end."""
+    known, firsts = {}, {}
+    for hop in hops(run, "receive", "AodvRrepMessage"):
+        known.setdefault((hop.device, hop.last), hop.event.time)
+    for hop in hops(run, "receive", "AodvRreqMessage"):
+        firsts.setdefault((hop.device, *hop[1:]), hop)
+    return [
+        hop
+        for hop in firsts.values()
+        if hop.device != hop.first
+        and known.get((hop.device, hop.last), hop.event.time) < hop.event.time
+    ]
 
 
 # -- task 2
@@ -366,12 +385,12 @@ def test_others_may_answer(submission):
     submission.runs(devices=(2, 5, 10, 20), seeds=2, **SMALL).satisfy(*right)
     submission.stress(runs=16).satisfy(*right)
     slow = submission.runs(types=("async",), devices=(20,), seeds=8, latency=(0, 0.5), **SMALL)
-    answered = [somebody_else_answers(run) for run in slow]
-    if not any(answered):
-        raise Failed(
-            "in 8 runs no device has answered a request in the place of the last device",
-            hint="who knows a route to `last`, and when?",
-        )
+    done = [*slow]
+    if not any(map(somebody_else_answers, done)):
+        run = max(done, key=lambda run: bool(could_answer(run)))
+        reason = "in 8 runs no device has answered a request in the place of the last device"
+        subjects = [about.ignored(hop.event) for hop in could_answer(run)[:1]]
+        raise slow.blame(run, "one of them", run.wrong(reason, about=subjects))
 
 
 @case(

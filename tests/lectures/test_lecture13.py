@@ -6,7 +6,7 @@ its messages, and everything else that is no `Transfer` is a token.
 
 import re
 
-from emulators.api.lectures import textbook
+from emulators.api.lectures import about, textbook
 from emulators.api.suites import case
 from lectures.lecture13_bank.properties import role_of
 
@@ -60,6 +60,10 @@ def begins_badly(run, begun, missing):
         f"node {begun.device} begins snapshot {begun.message.arguments[0]} and {lack} "
         "before it does anything else",
         begun,
+        about=[
+            about.ignored(begun),
+            about.missing(begun.device, "SnapshotToken" if without else "record"),
+        ],
     )
 
 
@@ -185,9 +189,32 @@ def prints(*expected):
         found = [line for line in printed if not line.endswith("= 0")]
         if found == list(expected):
             return None
-        return f"the snapshot should have {_list(expected)}; it has {_list(found) or 'nothing'}"
+        return run.wrong(
+            f"the snapshot should have {_list(expected)}; it has {_list(found) or 'nothing'}",
+            about=[
+                subject
+                for line in sorted({*expected} ^ {*found}, reverse=True)[:1]
+                for subject in about_state(run, line)
+            ],
+        )
 
     return states
+
+
+def about_state(run, line):
+    """The part of a record that a printed line shows; for a channel, also its last transfer."""
+    orders = [event.message for event in run.trace.of("send") if role(event) == "Command"]
+    device = {order.arguments[0]: order.destination for order in orders if order.name == "Create"}
+    collected = [order.arguments[0] for order in orders if order.name == "Collect"]
+    *source, node = map(device.get, map(int, re.findall(r"\d+", line.partition("=")[0])))
+    if node is None or not collected:
+        return []
+    if not source:
+        return [about.value(node, "records", collected[-1], "balance")]
+    transfers = (event for event in run.trace.of("receive") if role(event) == "Transfer")
+    own = [event for event in transfers if (event.envelope.sender, event.device) == (*source, node)]
+    channel = about.value(node, "records", collected[-1], "channels", *source)
+    return [*map(about.ignored, own[-1:]), channel]
 
 
 def _list(lines):

@@ -8,7 +8,7 @@ an entry costs no more than it must.
 import re
 from collections import Counter, defaultdict
 
-from emulators.api.lectures import Limits, required, textbook
+from emulators.api.lectures import Limits, about, index_of, required, textbook
 from emulators.api.suites import case
 
 BOTH = ("sync", "async")
@@ -40,18 +40,39 @@ def traffic(run):
             yield f"{event.kind} token", event, event.message
 
 
+def last_of(run, kind, of, device=None):
+    """A list with the last event of a kind at a device, or at any; empty if there is none."""
+    events = (event for event in run.trace.of(kind) if event.envelope.is_a(of))
+    return [event for event in events if device in (None, event.device)][-1:]
+
+
+def about_requests(run, device):
+    """The last request of a device, or that it has sent none."""
+    sent = last_of(run, "send", "MonitorRequest", device)
+    return [*map(about.message, sent)] or [about.missing(device, "MonitorRequest")]
+
+
 def asks_everybody(run):
     """Whoever needs the token asks each other device once, with the number 1 at first."""
     for device in range(1, run.config.devices):
-        first = {}
+        first, events = {}, {}
         for event, message in run.messages(of="MonitorRequest"):
             if event.device == device:
                 first.setdefault(message.destination, required(message, "number"))
+                events.setdefault(message.destination, event)
         others = set(range(run.config.devices)) - {device}
         if set(first) != others:
-            return f"device {device} asks {sorted(first)}; it has to ask {sorted(others)}"
+            sent = [events[to] for to in first if to not in others] or [*events.values()]
+            return run.wrong(
+                f"device {device} asks {sorted(first)}; it has to ask {sorted(others)}",
+                about=[about.message(event, "destination") for event in sent[:1]]
+                or about.missing(device, "MonitorRequest"),
+            )
         if set(first.values()) != {1}:
-            return f"the first request of device {device} has the numbers {sorted(first.values())}"
+            return run.wrong(
+                f"the first request of device {device} has the numbers {sorted(first.values())}",
+                about=about.message(next(events[to] for to in first if first[to] != 1), "number"),
+            )
     return nobody_asks_anew(run)
 
 
@@ -68,6 +89,7 @@ def nobody_asks_anew(run):
                     f"device {event.device} sends request {number} before it has had the token",
                     event,
                     hint="one entry needs one number: add one to rn once for each request",
+                    about=about.message(event, "number"),
                 )
     return None
 
@@ -87,7 +109,13 @@ def test_who_needs_the_token_asks_all_others(submission):
 def gives_it_away(run):
     """Device 0, which has the token and is done, gives it to one that asks."""
     if not any(run.messages(of="MonitorToken")):
-        return "device 0 is asked for the token, does not use it, and sends it to nobody"
+        return run.wrong(
+            "device 0 is asked for the token, does not use it, and sends it to nobody",
+            about=[
+                *map(about.ignored, last_of(run, "receive", "MonitorRequest", 0)),
+                about.missing(0, "MonitorToken"),
+            ],
+        )
     return None
 
 
@@ -104,6 +132,14 @@ def test_a_token_that_is_not_used_is_given_away(submission):
     submission.runs(devices=(2, 3), seeds=5, **BRIEF).satisfy("one_token", gives_it_away)
 
 
+def about_the_token(run):
+    """Where the token is in the end: what that device did with it, and with the last request."""
+    came = last_of(run, "receive", "MonitorToken")
+    holder = came[0].device if came else 0
+    asked = last_of(run, "receive", "MonitorRequest", holder)
+    return [about.missing(holder, "MonitorToken"), *map(about.ignored, asked + came)]
+
+
 def the_token_is_used(run):
     """The token does not vanish: a second device gets in."""
     if len({event.device for event in run.trace.of("enter")}) > 1:
@@ -114,8 +150,8 @@ def the_token_is_used(run):
         if came
         else "the token never reaches a second device",
         *came,
-        hint="keep the token that comes, take over its state, and hand it on afterwards",
         at_end=True,
+        about=[*map(about.ignored, came)] or about.missing(0, "MonitorToken"),
     )
 
 
@@ -153,7 +189,9 @@ def test_everybody_gets_in(submission):
         tasks = 2 * items if is_buffer else entries * run.config.devices
         executed = sum(1 for _ in run.trace.of("enter"))
         if executed < tasks and not run.violations:  # or else somebody waits, which says more
-            return run.wrong(f"{executed} of {tasks} tasks are executed", at_end=True)
+            return run.wrong(
+                f"{executed} of {tasks} tasks are executed", at_end=True, about=about_the_token(run)
+            )
         return None
 
     submission.runs(devices=(2, 3, 8), seeds=2, **LONG).satisfy(
@@ -187,7 +225,14 @@ def nothing_twice(items):
             return None
         missing = [item for item in range(1, items + 1) if item not in received]
         twice = [item for item, count in received.items() if count > 1]
-        return f"missing are {missing}, received twice {twice}"
+        takers = [device for device in run.devices if {*twice} & {*required(device, "received")}]
+        return run.wrong(
+            f"missing are {missing}, received twice {twice}",
+            about=[
+                *map(about.ignored, last_of(run, "receive", "MonitorToken")),
+                *(about.value(index_of(device), "received") for device in takers[:2]),
+            ],
+        )
 
     return each_once
 
@@ -227,12 +272,29 @@ def one_request_for_an_entry(run):
         asked = sum(event.device == device for event, _ in run.messages(of="MonitorRequest"))
         if asked > others * entries:
             reason = f"device {device} has sent {asked} requests for {entries} entries"
-            return run.wrong(reason, hint="ask each other device once, and only without the token")
+            hint = "ask each other device once, and only without the token"
+            return run.wrong(reason, hint=hint, about=about_requests(run, device))
     tokens = sum(1 for _ in run.messages(of="MonitorToken"))
     entries = sum(1 for _ in run.trace.of("enter"))
     if tokens > entries:
-        return f"the token was sent {tokens} times for {entries} entries"
+        return run.wrong(
+            f"the token was sent {tokens} times for {entries} entries",
+            about=[about.message(event, "destination") for event in in_vain(run)[:1]],
+        )
     return None
+
+
+def in_vain(run):
+    """The sends of tokens after which nobody enters before the next one."""
+    events = [
+        event
+        for event in run.trace.of("send", "enter")
+        if event.kind == "enter" or event.envelope.is_a("MonitorToken")
+    ]
+    after = [*(event.kind for event in events[1:]), "send"]
+    return [
+        event for event, kind in zip(events, after, strict=True) if event.kind == kind == "send"
+    ]
 
 
 @case(
@@ -264,6 +326,7 @@ def who_gets_the_token_has_asked(run):
                     f"device {event.device} sends the token to device {to}, "
                     "which has no request that is not served",
                     event,
+                    about=about.message(event, "destination"),
                 )
             served[to] = number
     return None
@@ -277,10 +340,12 @@ def nobody_is_forgotten(run):
     if not any(required(message, "queue") for _, message in run.messages(of="MonitorToken")):
         return run.nothing_to_judge("no token has a queue")
     heard = {}  # receiver and sender of a request -> its largest number, and when it came
+    latest = {}  # and the request that came last
     for what, event, message in traffic(run):
         if what == "receive request":
             pair = event.device, message.source
             heard[pair] = max(heard.get(pair, (0, 0)), (message.number, event.time))
+            latest[pair] = event
         elif what == "send token":
             served = {message.destination, *message.queue}
             for other, last in enumerate(required(message, "ln")):
@@ -290,6 +355,11 @@ def nobody_is_forgotten(run):
                         f"device {event.device} hands the token on and does not queue device "
                         f"{other}, of which it has heard request {number}; {last} are served",
                         event,
+                        about=[
+                            about.message(event, "queue"),
+                            about.value(event.device, "rn", other),
+                            *map(about.ignored, filter(None, [latest.get((event.device, other))])),
+                        ],
                     )
     return None
 
@@ -331,9 +401,10 @@ def all_read_and_write(run):
     for device in range(run.config.devices):
         for words in ("reads", "has read") if device % 2 else ("writes", "has written"):
             if said[device, words] != ENTRIES:
-                return (
+                return run.wrong(
                     f"device {device} logs “{words}” {said[device, words]} times, "
-                    f"and not {ENTRIES} times"
+                    f"and not {ENTRIES} times",
+                    about=[about.device(device), about.call(device, "execute")],
                 )
     return None
 
@@ -366,7 +437,8 @@ def test_readers_work_at_the_same_time(submission):
                 reading.discard(event.device)
             if len(reading) > 1:
                 return
-    raise runs.blame(run, violation=run.wrong("there is never more than one reader at a time"))
+    reason = "there is never more than one reader at a time"
+    raise runs.blame(run, violation=run.wrong(reason, about=about.call(1, "execute")))
 
 
 # -- bonus: failures
@@ -383,7 +455,8 @@ def those_that_live_are_done(run):
         run.exempt(device, "crashed")
     for device in set(range(run.config.devices)) - failed:
         if entries[device] < 6:
-            return f"device {device} has executed {entries[device]} of 6 tasks"
+            reason = f"device {device} has executed {entries[device]} of 6 tasks"
+            return run.wrong(reason, about=[about.device(device), *about_the_token(run)])
     return None
 
 
@@ -396,12 +469,17 @@ def the_counter_is_right(run):
     most = sum(1 for _ in run.trace.of("enter"))
     if not printed:
         hint = "let print_result print the newest state that the device knows, as in `counter 9`"
-        return run.wrong("no living device prints the counter", hint=hint, at_end=True)
+        subject = about.call(None, "print_result")
+        return run.wrong(
+            "no living device prints the counter", hint=hint, at_end=True, about=subject
+        )
     if least <= (found := max(printed)) <= most:
         return None
-    return (
+    entered = [event.device for event in run.trace.of("enter") if event.device not in gone]
+    return run.wrong(
         f"the largest counter that is printed is {found}; the living devices have added {least}, "
-        f"and there were {most} tasks together"
+        f"and there were {most} tasks together",
+        about=[about.value(device, "state") for device in entered[-1:]],
     )
 
 

@@ -7,7 +7,7 @@ those of adversaries.
 from collections import Counter
 from typing import NamedTuple
 
-from emulators.api.lectures import ROUND, Limits, Network
+from emulators.api.lectures import ROUND, Limits, Network, about
 from emulators.api.suites import Adversary, case
 
 GATEWAY = 0
@@ -137,6 +137,61 @@ def answered(run, is_read, since=0):
     return len(some), sum(one.answer is not None for one in some)
 
 
+def about_unanswered(run, kind, since):
+    """The first request, from a round on, that a node gets from the gateway and does not answer."""
+    events = [*run.trace.of("send", "receive")]
+    answers = {
+        event.envelope.field("answers")
+        for event in events
+        if event.device >= FIRST and event.envelope.destination == GATEWAY
+    }
+    unanswered = [
+        event
+        for event in events
+        if event.envelope.sender == GATEWAY
+        and event.envelope.is_a(kind)
+        and event.time >= since * ROUND
+        and event.envelope.field("number") not in answers
+    ]
+    heard = [event for event in unanswered if event.kind == "receive"]
+    if heard:
+        return [about.ignored(heard[0])]
+    return [about.missing(None, "LeaderMessage")] if unanswered else [about.missing(None, kind)]
+
+
+def answer_of_node(run, one):
+    """A list with the message in which a node has answered an operation, if that is known."""
+    kind = "ClientReadResponse" if one.is_read else "ClientWriteResponse"
+    answers = [
+        event
+        for event in run.trace.of("receive")
+        if event.envelope.is_a(kind)
+        and event.time <= one.answer.time
+        and (not one.is_read or event.envelope.field("value") == one.value)
+    ]
+    taken = [event.envelope.sent for event in answers if event.device == one.call.device]
+    before = [event for event in answers if event.device == GATEWAY and [event.time] <= taken[-1:]]
+    return before[-1:]
+
+
+def about_read(run, read, missed=None):
+    """The answer to a read; what its node has heard of a `missed` write, and the answer to that."""
+    answers = answer_of_node(run, read)
+    subjects = [about.message(answer, "value") for answer in answers]
+    if missed is None:
+        return subjects
+    news = [
+        event
+        for answer in answers
+        for event in run.trace.of("receive")
+        if event.device == answer.envelope.sender
+        and event.time <= answer.envelope.sent
+        and any(part == missed.value for part in event.envelope.carried())
+    ]
+    told = map(about.message, answer_of_node(run, missed))
+    return [*subjects, *map(about.ignored, news[-1:]), *told]
+
+
 def share(least, since=0):
     """Demand that a share of the reads and of the writes is answered, from a round on."""
 
@@ -145,7 +200,9 @@ def share(least, since=0):
             number, good = answered(run, is_read, since)
             if good < least * number or not number:
                 after = f" after round {since}" if since else ""
-                return f"{good} of {number} {name}{after} are answered"
+                kind = "ClientReadRequest" if is_read else "ClientWriteRequest"
+                reason = f"{good} of {number} {name}{after} are answered"
+                return run.wrong(reason, about=about_unanswered(run, kind, since))
         return None
 
     enough.__doc__ = f"At least {least:.0%} of the reads and of the writes are answered."
@@ -161,11 +218,15 @@ def nothing_stale_is_read(run):
         old = writes.get(read.value)
         if old is None and read.value is not None:
             return run.wrong(
-                f"client {read.call.device} reads {read.value}: nobody wrote it", read.answer
+                f"client {read.call.device} reads {read.value}: nobody wrote it",
+                read.answer,
+                about=about_read(run, read),
             )
         if old is not None and old.call.time > read.answer.time:
             return run.wrong(
-                f"client {read.call.device} reads {read.value} before it is written", read.answer
+                f"client {read.call.device} reads {read.value} before it is written",
+                read.answer,
+                about=about_read(run, read),
             )
         end = -1 if old is None else (old.answer.time if old.answer else None)
         for new in done if end is not None else ():
@@ -179,6 +240,7 @@ def nothing_stale_is_read(run):
                     new.answer,
                     read.call,
                     read.answer,
+                    about=about_read(run, read, missed=new),
                 )
     first = min((write.answer.time for write in done), default=float("inf"))
     if not any(read.is_read and read.answer and read.call.time > first for read in everything):
@@ -192,18 +254,23 @@ def nothing_stale_is_read(run):
 def every_request_goes_to_a_node(run):
     """The gateway hands every request that it gets to one node."""
     kinds = ("ClientReadRequest", "ClientWriteRequest")
-    came = Counter()
+    came, requests = Counter(), {}  # the last of each kind that the gateway has got
     for event in run.trace.of("receive", "send"):
         if event.device == GATEWAY and event.envelope.is_a(*kinds):
             came[event.kind] += 1
+            if event.kind == "receive":
+                requests[event.envelope.cls] = event
             if event.kind == "send" and not event.envelope.destination >= FIRST:
                 return run.wrong(
-                    f"the gateway sends a request to device {event.envelope.destination}", event
+                    f"the gateway sends a request to device {event.envelope.destination}",
+                    event,
+                    about=about.message(event, "destination"),
                 )
     if not came["receive"]:
-        return "no client sends a request"
+        return run.wrong("no client sends a request", about=about.device(GATEWAY + 1))
     if came["send"] != came["receive"]:
-        return f"the gateway gets {came['receive']} requests and hands on {came['send']}"
+        reason = f"the gateway gets {came['receive']} requests and hands on {came['send']}"
+        return run.wrong(reason, about=[*map(about.ignored, requests.values())])
     return None
 
 
@@ -326,7 +393,8 @@ LED = {"ROUTING": "leader"}
 def one_node_gets_all(run):
     """A node makes itself known to the gateway as leader, and gets the requests."""
     if not any(event.device == GATEWAY for event, _ in run.messages("receive", of="LeaderMessage")):
-        return "no LeaderMessage reaches the gateway"
+        reason = "no LeaderMessage reaches the gateway"
+        return run.wrong(reason, about=about.missing(None, "LeaderMessage"))
     kinds = ("ClientReadRequest", "ClientWriteRequest")
     sent = [
         event.envelope.destination
@@ -334,10 +402,16 @@ def one_node_gets_all(run):
         if event.device == GATEWAY and event.envelope.is_a(*kinds)
     ]
     if not sent:
-        return "the gateway hands on no request"
+        subjects = [about.missing(GATEWAY, kind) for kind in kinds]
+        return run.wrong("the gateway hands on no request", about=subjects)
     later = Counter(sent[len(sent) // 2 :])
     if len(later) > 1:
-        return f"without faults, the later requests go to nodes {sorted(later)}, not to one leader"
+        claims = {event.device: event for event, _ in run.messages(of="LeaderMessage")}
+        return run.wrong(
+            f"without faults, the later requests go to nodes {sorted(later)}, not to one leader",
+            about=[about.message(claims[node]) for node in later if node in claims][:2]
+            or about.value(GATEWAY, "leader"),
+        )
     return None
 
 

@@ -7,12 +7,32 @@ channel below: the algorithm goes on although messages are lost.
 from collections import Counter
 from dataclasses import replace
 
-from emulators.api.suites import Failed, NotYetImplemented, case
+from emulators.api.lectures import about, frozen
+from emulators.api.suites import NotYetImplemented, case
 
 LONG = {"max_rounds": 400, "max_time": 40, "max_messages": 10_000}
 LOSSY = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}
 RELIABLE = "ReliableSanders"
 GOES_ON = ("mutual_exclusion", "deadlock", "everyone_enters")
+
+
+def name_of(event):
+    """What the copies of a message have in common."""
+    sent = event.envelope
+    return sent.sender, sent.destination, sent.cls, frozen(sent.fields.get("number"))
+
+
+def about_standstill(run, waiting):
+    """A lost message of which no copy arrives, or else the last new one; and who waits."""
+    firsts = {}
+    for event in run.trace.of("receive"):
+        if not event.envelope.is_a("Received"):
+            firsts.setdefault(name_of(event), event)
+    lost = (event for event in run.trace.of("lose") if not event.envelope.is_a("Received"))
+    for event in (event for event in lost if name_of(event) not in firsts):
+        again = about.missing(event.envelope.sender, event.envelope.cls.__name__)
+        return [again, about.message(event), about.device(waiting)]
+    return [*map(about.ignored, [*firsts.values()][-1:]), about.device(waiting)]
 
 
 def everyone_enters_again_and_again(run):
@@ -21,12 +41,17 @@ def everyone_enters_again_and_again(run):
     never = [index for index in range(run.config.devices) if not entered[index]]
     last = max((event.time for event in run.trace.of("enter")), default=0)
     if last < run.statistics.time / 2:
-        return (
+        asked = [event.device for event in run.trace.of("ask")]
+        return run.wrong(
             f"after {entered.total()} entries nobody enters any more, "
-            f"and {run.statistics.lost} messages were lost in this run"
+            f"and {run.statistics.lost} messages were lost in this run",
+            about=about_standstill(run, asked[-1] if asked else 0),
         )
     if never:
-        return f"device {never[0]} never enters, and all others have {entered.total()} entries"
+        return run.wrong(
+            f"device {never[0]} never enters, and all others have {entered.total()} entries",
+            about=about_standstill(run, never[0]),
+        )
     return None
 
 
@@ -35,11 +60,28 @@ def the_network_is_not_flooded(run):
     half = run.statistics.time / 2
     sent = Counter(event.time > half for event in run.trace.of("send"))
     if sent[True] > 2 * sent[False]:
-        return (
+        return run.wrong(
             f"{sent[False]} messages are sent in the first half of the run, "
-            f"and {sent[True]} in the second one"
+            f"and {sent[True]} in the second one",
+            about=about_flood(run),
         )
     return None
+
+
+def about_flood(run):
+    """The message that is sent most often: what became of its last copy, and why it was sent."""
+    (name, _), *_ = Counter(map(name_of, run.trace.of("send"))).most_common(1)
+    sender, destination, _, number = name
+    copies = [event for event in run.trace.of("send", "receive") if name_of(event) == name]
+    answers = [
+        event
+        for event in run.trace.of("receive")
+        if event.envelope.is_a("Received")
+        and (event.envelope.sender, event.device, name_of(event)[3])
+        == (destination, sender, number)
+    ]
+    heard = answers or [event for event in copies if event.kind == "receive"]
+    return [*map(about.ignored, heard[-1:]), about.message(copies[-1])]
 
 
 def what_is_answered_stays_unsent(run):
@@ -64,7 +106,7 @@ def what_is_answered_stays_unsent(run):
                     "although it is answered",
                     answer,
                     event,
-                    hint="who forgets a message when its answer comes?",
+                    about=[about.ignored(answer), about.message(event)],
                 )
             sent.add((name, envelope.cls))
     return None
@@ -80,7 +122,15 @@ def what_is_lost_is_sent_again(run):
     return run.wrong(
         "all messages are lost, and none is sent again",
         *list(first.values())[:1],
-        hint="who looks, in each round, for messages that have waited too long for their answer?",
+        about=[
+            subject
+            for event in list(first.values())[:1]
+            for subject in (
+                about.missing(event.device, event.envelope.cls.__name__),
+                about.call(event.device, "messages"),
+                about.message(event),
+            )
+        ],
     )
 
 
@@ -147,8 +197,12 @@ def test_the_channel_changes_nothing(submission):
     runs = submission.runs(devices=(2, 4, 9), seeds=4, **LONG)
     runs.satisfy("mutual_exclusion", everyone_enters_again_and_again)
     if not has_a_channel(submission):
-        verdict = NotYetImplemented if submission.is_unfinished() else Failed
-        raise verdict(f"{submission.name_of(RELIABLE)} answers nothing, and sends nothing again")
+        reason = f"{submission.name_of(RELIABLE)} answers nothing, and sends nothing again"
+        if submission.is_unfinished():
+            raise NotYetImplemented(reason)
+        run = next(iter(runs))
+        subjects = [about.missing(None, "Received"), about.call(None, "messages")]
+        raise runs.blame(run, "nor does any other run", run.wrong(reason, about=subjects))
 
 
 @case(

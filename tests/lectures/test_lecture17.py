@@ -6,7 +6,7 @@ A client that retries, a server that executes once, one that forgets; a bonus: p
 from collections import Counter
 from itertools import pairwise
 
-from emulators.api.lectures import Property, seconds
+from emulators.api.lectures import Property, about, seconds
 from emulators.api.suites import case, uses_request
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
@@ -34,14 +34,16 @@ def all_calls_are_made(run):
     answered = Counter(event.device for event in run.trace.of("respond"))
     for client in clients_of(run.devices):
         if answered[client.index] != OPERATIONS:
-            return f"device {client.index} performs {answered[client.index]}, not {OPERATIONS}"
+            reason = f"device {client.index} performs {answered[client.index]}, not {OPERATIONS}"
+            return run.wrong(reason, about=about.device(client.index))
     return None
 
 
 def by_hand(run):
     """The client retries by itself."""
-    if any(map(uses_request, clients_of(run.devices))):
-        return "the client uses `request` of the framework, which it is to write"
+    for client in filter(uses_request, clients_of(run.devices)):
+        reason = "the client uses `request` of the framework, which it is to write"
+        return run.wrong(reason, about=about.call(client.index, "call"))
     return None
 
 
@@ -54,8 +56,10 @@ def nothing_is_sent_twice(run):
                 f"device {event.device} sends a Request with the number {request.number} twice",
                 first[event.device, request.number],
                 event,
-                hint="each call needs a new number. A reply may take 0.2 s, and once it has come, "
-                "nothing is sent again",
+                hint="a reply may take 0.2 s, and once it has come, nothing is sent again"
+                if first[event.device, request.number].message.operation == request.operation
+                else "each call needs a new number",
+                about=about.message(event, "number"),
             )
     return None
 
@@ -64,7 +68,10 @@ def few_messages(run):
     """Where no message is lost or late, an operation costs at most 4 messages, and a client 2."""
     clients = len(clients_of(run.devices))
     if run.statistics.sent > clients * (4 * OPERATIONS + 2):
-        return f"{clients * OPERATIONS} operations cost {run.statistics.sent} messages"
+        kinds = Counter(event.envelope.cls for event in run.trace.of("send"))
+        most = max(run.trace.of("send"), key=lambda event: (kinds[event.envelope.cls], event.time))
+        reason = f"{clients * OPERATIONS} operations cost {run.statistics.sent} messages"
+        return run.wrong(reason, about=about.message(most))
     return None
 
 
@@ -80,13 +87,32 @@ def is_reply(message):
     return isinstance(message, Reply)
 
 
-def all_have(story, answers, hint="", within=PATIENCE):
+def about_waiting(story, client):
+    """What became of the last reply to a client, if it is the newer one, or of its last request."""
+    asked = story.sent(lambda sent: is_request(sent) and sent.source == client)
+    number = asked[-1].message.number if asked else None
+    return [
+        *story.about_last(
+            lambda sent: (
+                (is_request(sent) and sent.source == client)
+                or (is_reply(sent) and (sent.destination, sent.number) == (client, number))
+            )
+        ),
+        about.device(client),
+    ]
+
+
+def all_have(story, answers, within=PATIENCE):
+    def subjects(devices):
+        slowest = min(clients_of(devices), key=lambda client: client.calls_answered)
+        return about_waiting(story, slowest.index)
+
     story.until(
         lambda devices: all(client.calls_answered >= answers for client in clients_of(devices)),
         within=within * answers,
         expected="each client has its answer" + "s" * (answers > 1),
         otherwise="a client still waits",
-        hint=hint,
+        about=subjects,
     )
 
 
@@ -111,6 +137,7 @@ def the_server_is_cut_off(story):
         f"the client asks again at least every {LONGEST_TIMEOUT} s",
         otherwise=f"it sends no Request for {pause:.1f} s",
         hint="a request or its reply may be lost, any number of times",
+        about=lambda devices: [about.device(1), *map(about.message, story.sent(is_request)[-1:])],
     )
     story.heal()
     all_have(story, 1)
@@ -152,11 +179,7 @@ def replies_are_lost(story):
     story.lose(is_reply, "all replies")
     story.wait(PATIENCE)
     story.heal()
-    all_have(
-        story,
-        OPERATIONS,
-        hint="a copy of a request is not executed, but its client still needs the answer",
-    )
+    all_have(story, OPERATIONS)
 
 
 def old_messages_come_again(story):
@@ -240,6 +263,7 @@ def answer_for(story, client, *operation):
         within=TAKEOVER,
         expected=f"{story.name(client)} has its answer",
         otherwise=f"{story.name(client)} still waits",
+        about=lambda devices: [*about_waiting(story, client), about.value(SERVER, "view")],
     )
 
 
@@ -303,6 +327,9 @@ def the_state_does_not_arrive(story):
         "the primary confirms a view only when its backup has the state",
         otherwise=f"view {view.number} is confirmed, and nothing has reached its backup",
         hint="the view server takes a confirmation for a promise that the backup can take over",
+        about=lambda devices: about.message(
+            story.sent(lambda message: confirms(message, view))[0], "confirmed"
+        ),
     )
     story.cut([PRIMARY])
     is_answered = answer_for(story, BOB, "get", "x")
@@ -357,8 +384,8 @@ class NoWordTwice(Property):
                     f"device {client} gets {result!r:.40}, which has {word} twice",
                     append,
                     event,
-                    hint="a word that appears twice was executed twice. Did the new primary get "
-                    "the table by which it knows copies, and keep it up to date as a backup?",
+                    hint="a word that appears twice was executed twice",
+                    about=about.call(None, "execute"),
                 )
 
 

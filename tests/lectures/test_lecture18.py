@@ -9,8 +9,8 @@ from collections import Counter
 from functools import partial
 from itertools import count, islice
 
-from emulators.api.lectures import textbook
-from emulators.api.suites import Failed, case
+from emulators.api.lectures import about
+from emulators.api.suites import case
 from lectures.lecture18_raft import bounds
 from lectures.lecture18_raft.given import BaseClient, BaseServer
 from lectures.lecture18_raft.logs import logs_of, state_of
@@ -23,6 +23,7 @@ from lectures.lecture18_raft.messages import (
     RequestVote,
     Vote,
 )
+from lectures.lecture18_raft.progress import about_backlog, about_election
 
 ROUND_TRIP = 0.4
 """Seconds in which a message arrives, is handled, and its answer has come back."""
@@ -77,6 +78,27 @@ class Cluster:
             self.story.heal()
             self.story.cut(group)
 
+    def last_among(self, group, *kinds):
+        """Return what became of the last message of each kind between some servers."""
+        return [
+            subject
+            for kind in kinds
+            for subject in self.story.about_last(
+                lambda sent, kind=kind: (
+                    isinstance(sent, kind) and {sent.source, sent.destination} <= {*group}
+                )
+            )
+        ]
+
+    def about_election(self, group):
+        votes = self.last_among(group, RequestVote, Vote)
+        return about_election([*map(self.state, group)], votes)
+
+    def about_backlog(self, server, leader):
+        pair = self.servers if server == leader else (server, leader)
+        news = self.last_among(pair, AppendReply, InstallSnapshot, AppendEntries)
+        return about_backlog(self.state(server), self.state(leader), news)
+
     # -- leaders
 
     def elect(self, group=None):
@@ -105,9 +127,7 @@ class Cluster:
             bounds.ELECT_WITHIN + SETTLED,
             f"{self.named(group)} have one leader",
             instead,
-            "does the election timer run for every server that does not lead, with a timeout drawn "
-            "anew? Does a refused vote leave it alone? Who gets a vote? Does a later term make "
-            "everybody a follower?",
+            about=lambda devices: self.about_election(group),
         ).index
 
     def only_candidate(self, server):
@@ -160,6 +180,7 @@ class Cluster:
                     bool(self.story.cue(leader, "submit", command)),
                     "a leader takes a command, and says so at once",
                     f"server {leader} leads, but its submit does not return True",
+                    about=about.call(leader, "submit"),
                 )
         return new[-1]
 
@@ -180,8 +201,9 @@ class Cluster:
             round(bounds.time_to_agree(self.state(leader).last), 1),
             f"{self.named(group)} apply {command}",
             lambda devices: f"{command} is not applied by {self.named(late())}",
-            "look at the logs. Is the entry missing: what does the leader do after a refusal, or "
-            "without an answer? Is it not committed: who counts, and who tells the followers?",
+            about=lambda devices: self.about_backlog(
+                min(late(), key=lambda server: self.state(server).last), leader
+            ),
         )
 
     def reached(self, server):
@@ -201,8 +223,16 @@ class Cluster:
             ANSWER_WITHIN,
             f"client {client} has its answer",
             f"client {client} has no answer",
-            "who answers when an operation is applied? And when it comes again, after it was done?",
+            about=lambda devices: self.about_request(client),
         )
+
+    def about_request(self, client):
+        """Return what the latest leader has done with the request of a client, and not done."""
+        leader = max(self.servers, key=lambda at: (self.state(at).leads, self.state(at).term))
+        asked = self.story.about_last(
+            lambda sent: (sent.source, sent.destination) == (client, leader)
+        )
+        return [*asked, about.missing(leader, "answer"), about.call(leader, "apply")]
 
     def do(self, client, *operation):
         self.begin(client, *operation)()
@@ -244,8 +274,18 @@ def calm(story, cluster):
         2 * LONGEST_TIMEOUT,
         f"all stay in term {term}",
         "a server begins a new term, although nothing has failed",
-        "does the leader send heartbeats again and again? Whose election timer must not ring?",
+        about=lambda devices: about_new_term(story, cluster, leader),
     )
+
+
+def about_new_term(story, cluster, leader):
+    """The leader's silence, or else its last heartbeat for the server that has given up on it."""
+    rebel = max(cluster.servers, key=lambda server: cluster.state(server).term)
+    term = about.value(rebel, "term")
+    recent = max(0, story.now - bounds.ELECTION_TIMEOUT_RANGE[0])
+    if story.sent(lambda sent: (sent.source, sent.destination) == (leader, rebel), since=recent):
+        return [*cluster.last_among((leader, rebel), AppendEntries), term]
+    return [about.missing(leader, "AppendEntries"), term]
 
 
 @case("Election", points=2, task="1")
@@ -266,6 +306,7 @@ def re_election(story, cluster):
         lambda devices: not cluster.leaders(minority),
         2 * LONGEST_TIMEOUT,
         "nobody is elected without a majority",
+        about=lambda devices: about.value(cluster.leaders(minority)[0], "role"),
     )
     majority = [*minority, cluster.without(second, *minority)[0]]
     cluster.regroup(majority)
@@ -379,6 +420,7 @@ def commands_in_a_calm_network(story, cluster):
         not story.cue(follower, "submit", "no"),
         "a follower refuses a command",
         f"server {follower} does not lead, but its submit returns True",
+        about=about.call(follower, "submit"),
     )
     for commands in (1, 5):
         cluster.await_command(cluster.submit(leader, commands), leader, cluster.servers)
@@ -402,6 +444,9 @@ def minority(story, cluster):
         lambda devices: all(cluster.state(server).commit < index for server in few),
         LONGEST_TIMEOUT,
         "the minority commits nothing",
+        about=lambda devices: about.value(
+            max(few, key=lambda server: cluster.state(server).commit), "commit_index"
+        ),
     )
     cluster.agree(cluster.without(*few))
     story.heal()
@@ -452,7 +497,16 @@ def keeps_asking(story, cluster):
         cluster.leaders(rest),
         f"one of {story.name(*rest)} is elected within {bounds.ELECT_WITHIN:g} s",
         f"nobody is elected while server {behind} keeps asking for votes",
-        "does a server restart its election timer when it refuses a vote? See rule 4",
+        about=lambda devices: [
+            *story.about_last(
+                lambda sent: (
+                    isinstance(sent, RequestVote)
+                    and sent.source == behind
+                    and sent.destination in rest
+                )
+            ),
+            *cluster.about_election(rest),
+        ],
     )
 
 
@@ -556,6 +610,7 @@ def figure_8(story, cluster, crashes=False):
         lambda devices: next(map(story.device, cluster.leaders(rest)), None),
         bounds.ELECT_WITHIN,
         f"one of {story.name(*rest)} is elected",
+        about=lambda devices: cluster.about_election(rest),
     ).index
     cluster.submit(rival)
     second = cluster.elect(all_but(rival))
@@ -766,6 +821,7 @@ def far_behind(story, cluster):
             f"server {server} has caught up after at most {bounds.MOST_REFUSALS} refusals",
             f"server {server} has refused {most} AppendEntries of one leader",
             "what can a refusal tell the leader, so that it skips more than one entry?",
+            about=[about.ignored(event) for event in refusals if event.device == server][-2:-1],
         )
     story.heal()
     cluster.elect()
@@ -795,14 +851,16 @@ def snapshots(story, cluster):
         f"no log has more than {bounds.LONGEST_LOG} committed entries",
         f"server {longest} keeps {kept[longest]} committed entries in its log",
         "every server makes snapshots of its own, and sets snapshot_index",
+        about=about.value(longest, "snapshot_index"),
     )
     story.restart(behind)
-    index = cluster.state(cluster.elect()).commit
+    leader = cluster.elect()
+    index = cluster.state(leader).commit
     story.until(
         lambda devices: cluster.reached(behind) >= index,
         round(bounds.time_to_agree(index), 1),
         f"server {behind} has caught up",
-        hint="what does a leader send when it no longer has the entries that a follower needs?",
+        about=lambda devices: cluster.about_backlog(behind, leader),
     )
     cluster.do(first, "append", "x", "n")
     story.wait(ROUND_TRIP)
@@ -819,13 +877,5 @@ def snapshots(story, cluster):
 @case("CompactStore", points=2, task="6", bonus=True, needs=[test_the_store_survives_an_adversary])
 def test_snapshots(submission):
     """Logs stay short, and a snapshot brings store and answers to a follower and over a restart."""
-    try:
-        told(submission, snapshots, servers=(3,), clients=2)
-        submission.stress(runs=6, settings={"OPERATIONS": 8}).satisfy("all")
-    except Failed as failure:  # the store was linearizable without snapshots
-        failure.hint = failure.hint.replace(
-            textbook.Linearizable.hint,
-            "is the snapshot a copy, when it is taken and when it is restored? Does it hold what "
-            "is remembered of each client?",
-        )
-        raise
+    told(submission, snapshots, servers=(3,), clients=2)
+    submission.stress(runs=6, settings={"OPERATIONS": 8}).satisfy("all")

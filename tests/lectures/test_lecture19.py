@@ -3,10 +3,10 @@
 from dataclasses import replace
 from functools import partial
 
-from emulators.api.lectures import required
+from emulators.api.lectures import about, required
 from emulators.api.suites import Adversary, NotYetImplemented, case
 from lectures.lecture19_commit.given import ABORTED, COMMITTED, COORDINATOR, PREPARED, REFUSED
-from lectures.lecture19_commit.properties import entry_of
+from lectures.lecture19_commit.properties import about_entry, entry_of
 
 NOBODY = -1
 SHORT, LONG = 0.3, 5.0  # seconds: less than any timeout of the text, and more than two
@@ -116,7 +116,12 @@ def the_uncertain_wait(run):
     """If all have voted yes and none has heard the decision, all wait for the coordinator."""
     crash = next(run.trace.of("crash"), None)
     if crash is None:
-        return "not every account prepares, although none is closed and nothing fails"
+        prepared = {event.device for event in run.trace.of("log") if entry_of(event) == PREPARED}
+        idle = sorted({*range(COORDINATOR + 1, run.config.devices)} - prepared)
+        return run.wrong(
+            "not every account prepares, although none is closed and nothing fails",
+            about=[about.missing(bank, "prepare") for bank in idle[:1]],
+        )
     for event in run.trace.of("log", "restart"):
         if event.kind == "restart":
             break
@@ -128,12 +133,16 @@ def the_uncertain_wait(run):
                 crash,
                 event,
                 hint=f"can it tell this run from one in which the coordinator decided to {other}?",
+                about=about_entry(event.device, entry_of(event)),
             )
     return None
 
 
 def shows_blocking(outcomes, run):
-    """Return what is wrong unless one bank is blocked, and the other has one of these outcomes."""
+    """Return what is wrong unless one bank is blocked, and the other has one of these outcomes.
+
+    That is about the scenario, and the events say what the banks have done in it.
+    """
     if run.liars or any(run.trace.of("corrupt", "pause")):
         return "in this scenario devices lie or stand still; use crashes and cut links"
     entries = [event for event in run.trace.of("log") if entry_of(event)]

@@ -1,5 +1,6 @@
 """Lecture 20: three replicated data types, anti-entropy, and sloppy quorums."""
 
+from emulators.api.lectures import about
 from emulators.api.suites import case
 from lectures.lecture20_eventual_consistency.given import BUSY_FOR, HOME, STAND_INS, snapshot
 from lectures.lecture20_eventual_consistency.properties import CATCH_UP
@@ -35,12 +36,22 @@ def begin(story):
         story.cue(device, "dismiss_user")
 
 
+def about_value(story, device):
+    """What a device has done with its last message, and what it shows."""
+    return [*story.about_last(lambda sent: sent.destination == device), about.call(device, "value")]
+
+
 def all_show(story, value, within=MOMENT):
+    def subjects(devices):
+        wrong = min(devices, key=lambda device: values_of([device]) == [value]).index
+        return [*about_value(story, wrong), about.missing(None, "State")]
+
     story.until(
         lambda devices: values_of(devices) == [value] * len(devices),
         within=within,
         expected=f"all replicas show {snapshot(value)}",
         otherwise=all_values,
+        about=subjects,
     )
 
 
@@ -113,7 +124,8 @@ def two_write_at_once(story):
             lambda devices: values_of(devices)[0] == values_of(devices)[1],
             "both replicas show the same",
             otherwise=all_values,
-            hint="two writes can have the same time: do both replicas choose the same winner?",
+            hint="of two concurrent writes, both replicas have to choose the same",
+            about=[about.call(0, "merge"), about.call(1, "merge"), about.call(0, "write")],
         )
 
 
@@ -278,7 +290,10 @@ def finish(story, client, *call):
         within=ANSWER_WITHIN,
         expected=f"client {client} finishes",
         otherwise=f"client {client} does not finish",
-        hint="does it ask again, and the stand-ins too? Do they answer a get as well as a put?",
+        about=lambda _: [
+            about.device(client),
+            *story.about_last(lambda sent: sent.source == client),
+        ],
     )
 
 
@@ -286,17 +301,27 @@ def held_by(story, nodes):
     return values_of(map(story.device, nodes))
 
 
-def only_at_home(story, values, hint):
+def only_at_home(story, values, client):
+    """Expect that the home nodes alone hold some values, the last of which a client has put."""
     nodes = HOME + STAND_INS
+    right = [values] * len(HOME) + [[]] * len(STAND_INS)
+
+    def subjects(_):
+        held = held_by(story, nodes)
+        wrong = min(nodes, key=lambda node: held[node] == right[node])
+        if not any(isinstance(some, list) and values[-1] in some for some in held):
+            return about_value(story, STAND_INS[0])
+        return [about.call(client, "put"), *about_value(story, wrong)]
+
     story.until(
-        lambda _: held_by(story, nodes) == [values] * len(HOME) + [[]] * len(STAND_INS),
+        lambda _: held_by(story, nodes) == right,
         within=CATCH_UP,
         expected=f"the home nodes hold {snapshot(values)}, and the stand-ins nothing",
         otherwise=lambda _: ", ".join(
             f"{story.name(node)} holds {held}"
             for node, held in zip(nodes, held_by(story, nodes), strict=True)
         ),
-        hint=hint,
+        about=subjects,
     )
 
 
@@ -315,22 +340,20 @@ def a_put_overtakes_a_confirmation(story):
     late.end()
     story.wait(1)
     story.heal()
-    hint = "a2 came while the confirmation of a1 was on its way: what does that one confirm?"
-    only_at_home(story, ["a2"], hint)
+    only_at_home(story, ["a2"], client)
 
 
 def a_get_finds_less_than_the_one_before(story):
     client, other = go_shopping(story)
     finish(story, client, "user_puts", "a1")
     finish(story, other, "user_puts", "b1")
-    only_at_home(story, ["a1", "b1"], "is a version kept that is concurrent with another?")
+    only_at_home(story, ["a1", "b1"], other)
     finish(story, client, "user_gets")
     story.cut([client], HOME)
     finish(story, client, "user_gets")
     finish(story, client, "user_puts", "a2")
     story.heal()
-    hint = "a2 replaces all that its client has ever read or written: can a get shrink the context?"
-    only_at_home(story, ["a2"], hint)
+    only_at_home(story, ["a2"], client)
 
 
 @case("Dynamo", bonus=True, task="6")

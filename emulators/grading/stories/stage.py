@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
+from itertools import islice
 from random import Random
 from typing import Any, NoReturn, TypeVar
 
 from emulators.base.errors import listed
+from emulators.check.subjects import Subject, Subjects, as_subjects, ignored
 from emulators.check.violation import Violation
 from emulators.Device import Device
 from emulators.grading.stories.story_runner import STORY, StoryRunner
@@ -24,6 +26,8 @@ Which = Callable[[Any], object]
 """Says of a message whether it is meant."""
 Otherwise = str | Callable[[Devices], str]
 """What is the case in place of what was expected, or a function of the devices that says it."""
+About = Subjects | Callable[[Devices], Subjects]
+"""What a failure is about, or a function of the devices that returns it when the case fails."""
 _Found = TypeVar("_Found")
 
 
@@ -63,6 +67,15 @@ class Stage:
         recent = (event for event in self._runner.sent if event.time >= first)
         return [event for event in recent if which is None or which(event.message)]
 
+    def about_last(self, which: Which) -> list[Subject]:
+        """Return the last such message that is no longer in transit, as `about.ignored` has it.
+
+        The list is empty if there is none.
+        """
+        now = self._runner.run.scheduler.now
+        over = (event for event in reversed(self._runner.sent) if event.envelope.arrives < now)
+        return [*islice((ignored(event) for event in over if which(event.message)), 1)]
+
     # -- waiting and expecting
 
     def wait(
@@ -91,13 +104,15 @@ class Stage:
         expected: str,
         otherwise: Otherwise = "",
         hint: str = "",
+        about: About = (),
     ) -> _Found:
         """Wait until something is found, and return it. The case fails if that takes too long."""
         expected = _clause(expected)
         found = self.wait(within, find)
         if found is None:
             instead = self._said(otherwise) or f"it is still not true that {expected}"
-            self.fail(f"after {within:g} s, {instead}", f"within {within:g} s, {expected}", hint)
+            reason, subjects = f"after {within:g} s, {instead}", about or _read_by(find)
+            self.fail(reason, f"within {within:g} s, {expected}", hint, subjects)
         is_device = isinstance(found, Device)
         self.tell(f"{expected}: {self.name(found)}" if is_device else expected)  # type: ignore[arg-type]
         return found
@@ -109,31 +124,39 @@ class Stage:
         expected: str,
         otherwise: Otherwise = "",
         hint: str = "",
+        about: About = (),
     ) -> None:
         """Let time pass. The case fails as soon as something does not hold."""
         expected, began = _clause(expected), self.now
         if self.wait(seconds, lambda devices: not _is_found(holds(devices))):
             instead = self._said(otherwise) or f"it is not true that {expected}"
             reason = f"after {self.now - began:.2f} s, {instead}"
-            self.fail(reason, f"for {seconds:g} s, {expected}", hint)
+            self.fail(reason, f"for {seconds:g} s, {expected}", hint, about or _read_by(holds))
         self.tell(f"for {seconds:g} s, {expected}")
 
     def expect(
-        self, holds: object, expected: str, otherwise: Otherwise = "", hint: str = ""
+        self,
+        holds: object,
+        expected: str,
+        otherwise: Otherwise = "",
+        hint: str = "",
+        about: About = (),
     ) -> None:
         """Let the case fail unless a value is true, or a function of the devices says so now."""
         expected = _clause(expected)
         if not (_is_found(holds(self.devices)) if callable(holds) else holds):
-            self.fail(self._said(otherwise) or f"it is not true that {expected}", expected, hint)
+            reason = self._said(otherwise) or f"it is not true that {expected}"
+            self.fail(reason, expected, hint, about or _read_by(holds))
         self.tell(expected)
 
-    def fail(self, reason: str, expected: str, hint: str = "") -> NoReturn:
-        """End the story: the case has failed."""
+    def fail(self, reason: str, expected: str, hint: str = "", about: About = ()) -> NoReturn:
+        """End the story: the case has failed. Its report follows back what that is `about`."""
         expected = _clause(expected)
+        subjects = as_subjects(about(self.devices) if callable(about) else about)
         self._runner.is_silent = False
         self.tell(f"but {_clause(reason).splitlines()[0]}")
         sentence = f"{expected[0].upper()}{expected[1:]}."
-        self._runner.stop(Violation(STORY, sentence, reason, hint=hint))
+        self._runner.stop(Violation(STORY, sentence, reason, hint=hint, about=subjects))
 
     def nothing_to_judge(self, reason: str) -> NoReturn:
         """End the story: this run has not got into the situation that it is about."""
@@ -281,6 +304,11 @@ class Rule:
 
 def _index(device: Who) -> int:
     return device._id if isinstance(device, Device) else device
+
+
+def _read_by(condition: object) -> About:
+    """Return what a failure is about if its story does not say: what the condition reads."""
+    return ()
 
 
 def _is_found(value: object) -> bool:

@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Any, NoReturn
 
 from emulators.check.mistakes import RAISED, codes_of, mistake_in, mistake_of
+from emulators.check.subjects import message
 from emulators.check.violation import Violation
 from emulators.Device import Device
 from emulators.kernel.coroutines import GreenletBackend, Killed
@@ -167,7 +168,7 @@ class StoryRunner(Adversary):
                 STORY,
                 f"The devices get by with {self.run.limits.messages:,} messages.",
                 f"they have sent as many after {seconds(self.run.scheduler.now):.2f} s",
-                hint="does each answer cause another message at once, or even several?",
+                about=tuple(map(message, self.sent[-1:])),
             )
         elif limit in ("time", "rounds"):
             raise mistake_in("the story is not over when its run reaches the limit of time", story)
