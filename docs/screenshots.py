@@ -125,7 +125,7 @@ def with_mistake(file: Path, right: str, wrong: str, folder: Path) -> None:
     (folder / file.name).write_text(source.replace(right, wrong), encoding="utf-8")
 
 
-def write_failure(run: RunConfig, name: str) -> None:
+def write_failure(run: RunConfig, name: str, has_chain: bool = True) -> None:
     """Show the step at which a run fails."""
     with window_at(sys.maxsize, "light", run) as window:
         snapshot = window.session.snapshot
@@ -133,6 +133,8 @@ def write_failure(run: RunConfig, name: str) -> None:
             sys.exit(f"the run for {name}.png does not fail")
         window.session.request("go_to", snapshot.step.failure.step)
         settle(window.session)
+        if not has_chain:
+            window.questions.close()
         write(window, name)
 
 
@@ -164,7 +166,7 @@ def raft(folder: Path) -> None:
         checks=("state_machine_safety",),
         network=Network.parse({"partition": partitions}),
     )
-    write_failure(run, "window-raft")
+    write_failure(run, "window-raft", has_chain=False)
 
 
 def why() -> None:

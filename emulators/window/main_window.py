@@ -165,6 +165,7 @@ class MainWindow(QMainWindow):
         session.device_selected.connect(self._on_device)
         session.busy.connect(self._on_busy)
         session.compared.connect(lambda found: self._make_room())
+        self.why.more.toggled.connect(self.pictures.setHidden)
         self.questions.changed.connect(self._on_answer)
         self.why.laid_out.connect(self._fitting.start)
 
@@ -375,11 +376,13 @@ class MainWindow(QMainWindow):
 
     def _fit_answer(self) -> None:
         """Make the pane of an answer as high as that needs."""
-        if self.answer.isHidden():
+        if self.answer.isHidden() or self.pictures.isHidden():
             return
         pictures, answer, lists = self._whole.sizes()
         most = round(_MOST_FOR_ANSWER * (pictures + answer))
-        height = min(most, self.why.needed_height + self.answer.height() - self.why.height())
+        needed = self.why.needed_height + self.answer.height() - self.why.height()
+        height = min(most, needed)
+        self.why.more.setVisible(needed > most)
         self._whole.setSizes([pictures + answer - height, height, lists])
 
     def _on_device(self, index: int) -> None:

@@ -100,7 +100,8 @@ class Questions(QObject):
         why, snapshot = answer.why, self._session.snapshot
         steps = {answer.position, why.step, *(step.step for step in why.steps)}
         steps.update(line.step for line in why.lines)
-        return snapshot is not None and snapshot.position in steps
+        is_at_failure = answer.subject is None and snapshot is not None and snapshot.step.is_focused
+        return is_at_failure or (snapshot is not None and snapshot.position in steps)
 
     def _on_answered(self, answer: Answer) -> None:
         session, subject = self._session, answer.subject

@@ -15,6 +15,7 @@ from PyQt6.QtGui import (
     QPainter,
     QPaintEvent,
     QResizeEvent,
+    QTextCursor,
     QTextOption,
 )
 from PyQt6.QtWidgets import QTextBrowser, QToolTip
@@ -77,6 +78,7 @@ class Lines(QTextBrowser):
         if html != self._html:
             before, self._html = bar.value(), html
             self.setHtml(html)
+            self.moveCursor(QTextCursor.MoveOperation.Start)  # or Qt scrolls to the end
             self.area_of(-1)  # lays it out, so that the bar has its range
             bar.setValue(before)
         self.marked, self.headings = marked, headings

@@ -22,7 +22,7 @@ from emulators.window.widgets.basic import FlatButton, changes_room, describe_wi
 from emulators.window.widgets.theme import Theme
 
 _SMALLER = 0.875
-"""Size of the type of the buttons and the code."""
+"""Size of the type of all but the question."""
 _TIPS = {"step": "Go to this step", "message": "Ask why this message was sent"}
 
 
@@ -48,8 +48,12 @@ class WhyPane(QWidget):
         self.again.is_strong = True
         self.other = FlatButton("Why was it sent?", "Ask about the other end of this message")
         self.back = FlatButton("Back", actions["why-back"].toolTip())
+        self.more = FlatButton("Enlarge", "Give the answer the room of the diagrams, or return it")
+        self.more.setCheckable(True)
         self.away = FlatButton("✕", "Put this away (Esc)")
         self.away.setAccessibleName("Put the answer away")
+        self._buttons = self.again, self.other, self.back, self.more, self.away
+        self.more.toggled.connect(self._enlarge)
         self.again.clicked.connect(self._follow)
         self.other.clicked.connect(lambda: questions.ask(_other_end(questions.answer)))
         self.back.clicked.connect(questions.back)
@@ -67,7 +71,7 @@ class WhyPane(QWidget):
         self._top.setSpacing(6)
         self._columns.setSpacing(12)
         self._top.addWidget(self.question, 1)
-        for button in (self.again, self.other, self.back, self.away):
+        for button in self._buttons:
             self._top.addWidget(button)
         for view, share in ((self.steps, 2), (self.code, 3)):
             view.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
@@ -94,6 +98,8 @@ class WhyPane(QWidget):
 
     def _show_anew(self) -> None:
         self._room = ()
+        if self._questions.answer is None:
+            self.more.setChecked(False)
         for view in (self.steps, self.code):
             view.show_html("")
         self.refresh()
@@ -113,14 +119,18 @@ class WhyPane(QWidget):
         self.again.setVisible(bool(why.message))
         self.other.setVisible(other is not None)
         self.other.setText(_OTHER_END[other.kind if other else subjects.MESSAGE])
-        self.back.setVisible(subject is not None or snapshot.position != answer.position)
+        self.back.setVisible(subject is not None or not snapshot.step.is_focused)
         self.back.setText(f"Back to {_place(answer.position, snapshot.end)}")
-        em, letter = self.fontInfo().pixelSize(), self.code.fontMetrics().horizontalAdvance("0")
+        em, letter = (
+            self.steps.fontInfo().pixelSize(),
+            self.code.fontMetrics().horizontalAdvance("0"),
+        )
         self.code.setVisible(bool(why.lines))
         self.steps.show_html("".join(_account(why, snapshot.position, snapshot.end, theme, em)))
         rows = [*_listing(why, theme, letter)]
-        marked = [number for number, (_, is_marked) in enumerate(rows) if is_marked]
-        self.code.show_html("".join(html for html, _ in rows), marked)
+        marked = [number for number, (_, line) in enumerate(rows) if line and line.is_marked]
+        headings = [f"in {line.function}" if line else "" for _, line in rows]
+        self.code.show_html("".join(html for html, _ in rows), marked[:1], headings)
         room = answer.number, self.width(), em
         if room != self._room:
             self._room = room
@@ -131,9 +141,14 @@ class WhyPane(QWidget):
         bold.setBold(True)
         small.setPointSizeF(_SMALLER * small.pointSizeF())
         self.question.setFont(bold)
+        self.steps.setFont(small)
         self.code.setFont(monospaced(small))
-        for button in (self.again, self.other, self.back, self.away):
+        for button in self._buttons:
             button.setFont(small)
+
+    def _enlarge(self, on: bool) -> None:
+        self.more.setText("Shrink" if on else "Enlarge")
+        self.laid_out.emit()
 
     def _follow(self) -> None:
         if (answer := self._questions.answer) is not None:
@@ -187,10 +202,10 @@ def _step(step: WhyStep, end: int, theme: Theme) -> str:
     return "  ".join(parts) + effect
 
 
-def _listing(why: Why, theme: Theme, letter: int) -> Iterator[tuple[str, bool]]:
-    """Return the paragraphs of the code of an answer, each with whether it is marked."""
+def _listing(why: Why, theme: Theme, letter: int) -> Iterator[tuple[str, WhyLine | None]]:
+    """Return the paragraphs of the code of an answer, each with its line."""
     for heading, lines in why.functions():
-        yield paragraph(escape(heading), 0, 0, f"color:{theme.muted}"), False
+        yield paragraph(escape(heading), 0, 0, f"color:{theme.muted}"), None
         for line, gutter in zip(lines, _gutters(lines), strict=True):
             html = (
                 f"<span style='color:{theme.muted}'>{gutter}</span>{breakable(line.code.strip())}"
@@ -199,7 +214,7 @@ def _listing(why: Why, theme: Theme, letter: int) -> Iterator[tuple[str, bool]]:
             if line.values:
                 html += f"  <span style='color:{theme.inside}'>#&nbsp;{escape(line.values)}</span>"
             lit = f"background:{theme.lit}" if line.is_marked else ""
-            yield paragraph(html, 0, (len(gutter) + 2) * letter, lit), line.is_marked
+            yield paragraph(html, 0, (len(gutter) + 2) * letter, lit), line
 
 
 def _gutters(lines: Sequence[WhyLine]) -> Iterator[str]:
