@@ -10,6 +10,7 @@ import contextlib
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from itertools import takewhile
 from pathlib import Path
 
 from emulators.base.errors import UsageError, safe_str
@@ -18,6 +19,7 @@ from emulators.cli.stepping.step_teller import Teller
 from emulators.cli.stepping.step_why import Answers
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.kernel.time_units import seconds
+from emulators.picture.asking.questions import device_in, names_in
 from emulators.picture.description import NOBODY
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.run import RunConfig, save_recording
@@ -456,6 +458,22 @@ def do(walk: Walk, line: str) -> None:
         raise UsageError(f"{word} takes a number, as in: {command.as_in}") from None
 
 
+def completed(walk: Walk, line: str) -> str:
+    """Return what certainly follows a typed line: the rest of a command, or of a name after why."""
+    *words, start = line.split(" ")
+    known: list[str] = [] if words else [f"{word} " for word in COMMANDS]
+    if words == ["why"]:
+        known = ["message ", "not "]
+    elif words[:1] == ["why"] and (device := device_in(" ".join(words[1:]))) is not None:
+        views = walk.teller.step().devices[device : device + 1]
+        known, start = (
+            [name for view in views for name in names_in(view)],
+            start.removeprefix("self."),
+        )
+    letters = zip(*(name[len(start) :] for name in known if name.startswith(start)), strict=False)
+    return "".join(same[0] for same in takewhile(lambda same: len({*same}) == 1, letters))
+
+
 KEYS = (
     ("space", "one step (also: right, page down)"),
     ("n", "next change: on to the next step that changes what a device shows"),
@@ -470,7 +488,7 @@ KEYS = (
     ("b", "one step back (also: left, page up)"),
     ("p", "state of a device, and the line at which it stands"),
     ("w", "why: the step and the lines behind a value, a message or a failure"),
-    (":", "type a command; :help shows all"),
+    (":", "type a command; tab completes a word, :help shows all"),
     ("?", "this list"),
 )
 

@@ -11,7 +11,7 @@ from typing import Protocol, TextIO
 
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import ARGUMENT_CHARACTERS
-from emulators.cli.stepping.step_commands import Walk, do, print_keys, say
+from emulators.cli.stepping.step_commands import Walk, completed, do, print_keys, say
 from emulators.start.status_line import hidden
 from emulators.window.presenter_remote import DuplicateKeys
 
@@ -182,17 +182,20 @@ class ByKeys:
             do(self._walk, f"only {answer}")
 
     def _why(self) -> None:
-        answer = self._ask("Why what? (such as 1 table[5], or not; enter: this) ")
+        answer = self._ask("Why what? (such as 1 table[5], or not; enter: this) ", after="why ")
         if answer is not None:
             do(self._walk, f"why {answer}")
 
     def _command(self) -> None:
-        answer = self._ask(":")
+        answer = self._ask(":", after="")
         if answer:
             do(self._walk, answer)
 
-    def _ask(self, question: str, most: int = 1000) -> str | None:
-        """Print a question, and return the text that the user types; None after escape."""
+    def _ask(self, question: str, most: int = 1000, after: str | None = None) -> str | None:
+        """Print a question, and return the text that the user types; None after escape.
+
+        Tab completes a text that is the rest of a command, `after` its first words.
+        """
         print(question, end="", flush=True)
         answer = ""
         while len(answer) < most:
@@ -203,6 +206,10 @@ class ByKeys:
                 if answer:
                     answer = answer[:-1]
                     print("\b \b", end="", flush=True)
+            elif key == "tab" and after is not None:
+                rest = completed(self._walk, after + answer)
+                answer += rest
+                print(rest, end="", flush=True)
             elif key == "space" or len(key) == 1:
                 answer += " " if key == "space" else key
                 print(answer[-1], end="", flush=True)

@@ -7,6 +7,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from msgspec import structs
+
 from emulators.base.usage_error import UsageError
 from emulators.check import subjects
 from emulators.check.subjects import Subject
@@ -90,7 +92,12 @@ class Inquiry:
 def answer_about(
     config: RunConfig, subject: Subject, step: int | None, program: Program | None = None
 ) -> Why:
-    """Return why a subject is as it is at a step of a run. A mark is watched as a value is."""
+    """Return why a subject is as it is at a step of a run. A mark is watched as a value is.
+
+    Where a device waits is an answer about this step, and leads to no other.
+    """
+    if subject.kind == subjects.DEVICE:
+        return structs.replace(questions.ask(config, subject, step, program=program), step=None)
     if subject.kind != subjects.CALL or subject.path[0] != APPEARANCE:
         return questions.ask(config, subject, step, program=program)
     name = subject.path[1]

@@ -96,10 +96,15 @@ def _of_device(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subject
     has_crashed = any((row.kind, row.device) == ("crash", view.index) for row in rows)
     if has_crashed and not meant:  # it may have had that before
         return Subject(subjects.VALUE, view.index, (name, *keys))
-    names = [*dict.fromkeys([*places, *marks])]
+    names = names_in(view)
     there = ", ".join(names[:_MOST_LISTED] + ["…"] * (len(names) > _MOST_LISTED))
     advice = f"did you mean {meant}?" if meant else f"it has {there or 'no variables'}"
     raise UsageError(f"device {view.index} has no {short(name)} at this step; {advice}")
+
+
+def names_in(view: DeviceView) -> list[str]:
+    """Return what can be asked of a device by name: attributes, local variables and marks."""
+    return [*dict.fromkeys([*_places(view), *(mark.name for mark in view.marks)])]
 
 
 def _places(view: DeviceView) -> dict[str, Path]:

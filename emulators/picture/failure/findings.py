@@ -87,10 +87,11 @@ def _ways(
 ) -> list[_Way]:
     """Return the violations of a run, its first error, and its deadlock."""
     ways = []
+    deadlock = Violation(DEADLOCK, "", errors.DEADLOCK)
     is_deadlocked = is_stuck(result) or any(map(_is_deadlock, result.failures))
     for judgement, step in zip(judgements, steps, strict=True):
         if judgement.violation is not None and judgement.name == DEADLOCK:
-            is_deadlocked = True
+            is_deadlocked, deadlock = True, judgement.violation
         elif judgement.violation is not None:
             is_of_error = any(event[0] == "fail" for event in judgement.violation.events)
             rank = _FOLLOWS if judgement.violation.at_end or is_of_error else _IN_THE_RUN
@@ -101,9 +102,7 @@ def _ways(
         raised = Violation(_NO_FAILURE, "", error.problem)
         ways.append(_Way(step, _ERROR, raised, partial(failures.of_error, error, step)))
     if verdict and verdict.tone == BAD and is_deadlocked:
-        ways.append(
-            _Way(failures.last, _STUCK, Violation(DEADLOCK, "", DEADLOCK), failures.of_deadlock)
-        )
+        ways.append(_Way(failures.last, _STUCK, deadlock, failures.of_deadlock))
     return ways
 
 

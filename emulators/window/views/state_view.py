@@ -84,6 +84,11 @@ class Lines(QTextBrowser):
         self.marked, self.headings = marked, headings
         self._bring_into_view()
 
+    def scroll_to_top(self) -> None:
+        """Show the beginning of the text."""
+        if (bar := self.verticalScrollBar()) is not None:
+            bar.setValue(0)
+
     def area_of(self, number: int) -> QRectF:
         """Return where a paragraph is in the whole text; -1 is the last."""
         document = self.document()

@@ -23,6 +23,7 @@ from emulators.window.widgets.theme import Theme
 
 _SMALLER = 0.875
 """Size of the type of all but the question."""
+_FOR_CODE = 0.6
 _TIPS = {"step": "Go to this step", "message": "Ask why this message was sent"}
 
 
@@ -73,9 +74,9 @@ class WhyPane(QWidget):
         self._top.addWidget(self.question, 1)
         for button in self._buttons:
             self._top.addWidget(button)
-        for view, share in ((self.steps, 2), (self.code, 3)):
+        for view, share in ((self.steps, 1 - _FOR_CODE), (self.code, _FOR_CODE)):
             view.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
-            self._columns.addWidget(view, share)
+            self._columns.addWidget(view, round(100 * share))
         self.question.setIndent(4)
         layout = QVBoxLayout(self)
         layout.setContentsMargins(4, 0, 0, 0)
@@ -93,6 +94,8 @@ class WhyPane(QWidget):
         """Adapt the texts to another size of the pane or of its type."""
         result = super().event(event)
         if changes_room(event):
+            for view in (self.steps, self.code):
+                view.scroll_to_top()
             self.refresh()
         return result
 
@@ -127,7 +130,8 @@ class WhyPane(QWidget):
         )
         self.code.setVisible(bool(why.lines))
         self.steps.show_html("".join(_account(why, snapshot.position, snapshot.end, theme, em)))
-        rows = [*_listing(why, theme, letter)]
+        columns = round(_FOR_CODE * self.width() / letter) - 6
+        rows = [*_listing(why, theme, letter, columns)]
         marked = [number for number, (_, line) in enumerate(rows) if line and line.is_marked]
         headings = [f"in {line.function}" if line else "" for _, line in rows]
         self.code.show_html("".join(html for html, _ in rows), marked[:1], headings)
@@ -202,8 +206,13 @@ def _step(step: WhyStep, end: int, theme: Theme) -> str:
     return "  ".join(parts) + effect
 
 
-def _listing(why: Why, theme: Theme, letter: int) -> Iterator[tuple[str, WhyLine | None]]:
-    """Return the paragraphs of the code of an answer, each with its line."""
+def _listing(
+    why: Why, theme: Theme, letter: int, columns: int
+) -> Iterator[tuple[str, WhyLine | None]]:
+    """Return the paragraphs of the code of an answer, each with its line.
+
+    Values stand beside a line if both fit into so many `columns`, and else below it.
+    """
     for heading, lines in why.functions():
         yield paragraph(escape(heading), 0, 0, f"color:{theme.muted}"), None
         for line, gutter in zip(lines, _gutters(lines), strict=True):
@@ -212,7 +221,9 @@ def _listing(why: Why, theme: Theme, letter: int) -> Iterator[tuple[str, WhyLine
             )
             html = link(f"step/{line.step}", html, theme.text)
             if line.values:
-                html += f"  <span style='color:{theme.inside}'>#&nbsp;{escape(line.values)}</span>"
+                fits = len(f"{gutter}{line.code.strip()}  # {line.values}") <= columns
+                html += "  " if fits else "<br>"
+                html += f"<span style='color:{theme.inside}'>#&nbsp;{escape(line.values)}</span>"
             lit = f"background:{theme.lit}" if line.is_marked else ""
             yield paragraph(html, 0, (len(gutter) + 2) * letter, lit), line
 

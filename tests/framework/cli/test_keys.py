@@ -73,6 +73,9 @@ def position(*keys, **options):
         ("space p 1 2 enter", 1, "Device 12 has not begun"),
         (": c r a s h enter", 0, "crash needs more"),
         ("space : g o t o space 5 enter", 5, ""),
+        (": g tab 5 enter", 5, ":goto 5"),
+        ("space w 1 9 9 space tab enter", 1, "there is no device 199"),
+        ("space w 0 space r e c _ p i tab enter", 0, "rec_ping"),
         ("z other escape", 0, "z does nothing; ? shows the keys"),
     ],
 )

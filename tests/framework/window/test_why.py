@@ -7,6 +7,7 @@ from PyQt6.QtCore import QPoint, QPointF, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication, QInputDialog
 
+from emulators.api.scripts import run
 from emulators.picture.asking.inquiry import Inquiry
 from tests.framework.offers import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TESTS, WAITS
 from tests.framework.window.walking import Heard, go_to, press, settled, wait
@@ -154,6 +155,17 @@ def test_a_failure_is_explained_until_one_puts_that_away(at, source, code):
     assert shows(shown, shown.session.snapshot.step.failure.step, code)
 
 
+def test_the_chain_of_a_violation_has_the_lines_of_the_report(opened, tmp_path):
+    file = tmp_path / "safety.py"
+    file.write_text("def cheap(devices):\n    return devices[2]._best['apples'] < 6\n", "utf-8")
+    shown = opened(OFFERS, checks=(f"{file}:cheap",))
+    press(shown, Key.Key_Return)
+    options = {"lecture": 1, "devices": 3, "seed": 1, "checks": [f"{file}:cheap"], "type": "sync"}
+    report = run(algorithm="Talker", exercises=tmp_path, **options)
+    assert shows(shown, 7, STORES)
+    assert shown.questions.answer.why.lines == report.why.lines
+
+
 def test_a_step_of_an_answer_can_be_clicked(at):
     shown = at(7, FAILS)
     click_text(shown, shown.why.steps, "Step 6")
@@ -197,6 +209,14 @@ def test_an_answer_goes_with_its_branch(at):
     shown.session.request("act", "drop", 1)
     settled(shown.session)
     assert not shown.why.isVisible()
+
+
+def test_an_enlarged_answer_returns_the_room_of_the_diagrams_when_it_is_closed(at):
+    shown = at(7, FAILS)
+    shown.why.more.setChecked(True)
+    assert not shown.network.isVisible()
+    QTest.keyClick(shown.why.code, Key.Key_Escape)
+    assert (shown.network.isVisible(), shown.why.isVisible()) == (True, False)
 
 
 def test_the_text_of_a_program_stays_text(at):
