@@ -104,17 +104,13 @@ def _result(request: RunRequest, result: Result, record: Path | None) -> RunResu
 
 
 def _explained(
-    request: RunRequest,
-    config: RunConfig,
-    violation: Violation,
-    recording: Path | None = None,
-    program: Program | None = None,
+    request: RunRequest, config: RunConfig, violation: Violation, program: Program | None = None
 ) -> Why:
     """Repeat a run, and return the chain of one of its violations."""
     from emulators.why.questions import explain
 
     with request.in_course(), Progress("Tracing the run"):
-        return explain(config, violation, recording=recording, program=program)
+        return explain(config, violation, program=program)
 
 
 def _again(request: RunRequest, seed: int) -> str:
@@ -163,9 +159,8 @@ def _simulated(
             check_damage(config, recorded)
         result = _result(request, ended, record)
         if result.failed:
-            kept = _kept_replay(request)
-            same = following(ended.config, recorded) if recorded and not kept else ended.config
-            result.explain = partial(_explained, request, same, recording=kept, program=program)
+            same = following(ended.config, recorded) if recorded else ended.config
+            result.explain = partial(_explained, request, same, program=program)
             result.again = _again(request, ended.seed)
         listener.end(result)
     return result

@@ -238,7 +238,8 @@ def _run(example: Counterexample, in_full: bool) -> Iterator[str]:
     if in_full or example.violation.property == "livelock" or not has_chain(example.why):
         yield "The run:"
     else:
-        yield f"The run has {len(events):,} event{'s' * (len(events) > 1)} (--show-all prints them)."
+        length = f"{len(events):,} event{'s' * (len(events) > 1)}"
+        yield f"The run has {length} (--show-all prints them)."
         faults = [(number, line) for number, line in events if line.is_fault]
         events = faults if lacks_faults(example.why, len(faults)) else []
         yield from ["  Its faults:"] * bool(events)

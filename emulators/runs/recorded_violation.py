@@ -14,17 +14,19 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from emulators.base.errors import legible, safe_str
+from emulators.base.errors import legible
 from emulators.check.property import Property
 from emulators.check.subjects import KINDS, Subject
 from emulators.check.violation import Violation
-from emulators.trace.events import MESSAGE_KINDS, RawEvent
+from emulators.runs.stepping.value_text import format_value
+from emulators.trace.events import CALL, MESSAGE_KINDS, RawEvent
 from emulators.trace.header_shape import EventKey, Finding
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
 _NAMELESS = "case"
+_MOST_OF_VALUE = 100
 
 
 def identity(event: RawEvent) -> EventKey:
@@ -42,12 +44,21 @@ def finding_of(violation: Violation, program: str) -> Finding:
     about = tuple(
         (kind, device, tuple(map(_written, path))) for kind, device, path in violation.about
     )
-    return msgspec.structs.replace(found, about=about, changed=violation.changed)
+    calls = tuple(_called(event) for event in violation.events if event[0] == CALL)
+    return msgspec.structs.replace(found, about=about, changed=violation.changed, calls=calls)
+
+
+def _called(event: RawEvent) -> tuple[str, str]:
+    """Return the method and the value of a call: a device may make several at one time."""
+    name, value = event[3]
+    return legible(name), legible(format_value(value, _MOST_OF_VALUE))
 
 
 def _written(key: Hashable) -> str:
-    """Return a key of a subject as text; a member of an enum by its name."""
-    return legible(key.name if isinstance(key, Enum) else safe_str(f"{key!r}"))
+    """Return a key of a subject as text: an enum by its name, and a named tuple as a plain one."""
+    if isinstance(key, tuple):
+        return f"({''.join(f'{_written(part)},' for part in key)})"
+    return legible(key.name if isinstance(key, Enum) else format_value(key))
 
 
 def _read(text: str) -> Hashable:
@@ -68,13 +79,19 @@ class RecordedViolation(Property):
         self.name, self.sentence = legible(finding.name), legible(finding.sentence)
         self.prefix_closed = not finding.at_end
         self._finding = finding
-        self._events: dict[EventKey, RawEvent | None] = dict.fromkeys(finding.events)
+        calls = iter(finding.calls)
+        keys = ((key, next(calls, None) if key[0] == CALL else None) for key in finding.events)
+        self._events: dict[tuple[EventKey, object], RawEvent | None] = dict.fromkeys(keys)
         self._why_not = "" if program == finding.program else "the program has changed"
+        self.calls = () if self._why_not else tuple({name: None for name, _ in finding.calls})
 
     def on_event(self, event: RawEvent) -> None:
         """Keep the events that show the violation."""
-        if (key := identity(event)) in self._events:
+        key = identity(event), _called(event) if event[0] == CALL else None
+        if key in self._events:
             self._events[key] = event
+
+    on_call = on_event
 
     def end(self, run: RunView) -> None:
         """Report the violation, if nobody has changed the run."""

@@ -55,7 +55,10 @@ KeptSubject = tuple[str, int | None, tuple[str, ...]]
 
 
 class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A violation as a recording keeps it, with the digest of the `program` that has it."""
+    """A violation as a recording keeps it, with the digest of the `program` that has it.
+
+    `calls` has the method and the value, as text, of each call among the `events`.
+    """
 
     name: str
     sentence: str
@@ -66,6 +69,7 @@ class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
     program: str
     about: tuple[KeptSubject, ...] = ()
     changed: int | None = None
+    calls: tuple[tuple[str, str], ...] = ()
 
 
 class _Options(msgspec.Struct):
