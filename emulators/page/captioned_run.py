@@ -38,6 +38,7 @@ _STORED = {
     Step: (
         *("number", "rows", "event", "actor", "sentence", "detail", "above", "devices", "network"),
         *("lights", "changes_mark", "is_inner", "broadcast", "blocks", "tone", "is_end", "score"),
+        "batch",
     ),
     DeviceView: (
         *("index", "label", "name", "flags", "condition", "marks", "related", "text", "color"),
@@ -87,6 +88,7 @@ def recording_of(config: RunConfig, watched: WatchFile, path: Path) -> bytes:
 
 def _right_run(config: RunConfig) -> Story:
     recorder = RunRecorder()
+    recorder.name_no_attributes()
     with without_output(), prepared(config, observers=[recorder], quiet=True) as run:
         recorder.watch(run.emulator, config.declaration.picture)
         result = run.go()

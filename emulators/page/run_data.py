@@ -71,6 +71,10 @@ class RunRecorder(Observer):
             lambda file: Path(file).resolve() in shown or Path(file).parent.resolve() in shown
         )
 
+    def name_no_attributes(self) -> None:
+        """Keep the names of the program's attributes out of the sentences."""
+        self._narrator.names_attributes = False
+
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the story."""
         self._narrator.on_event(event)

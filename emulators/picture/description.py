@@ -3,7 +3,8 @@
 A step is a message that is sent or received; step 0 is the beginning of a run, and its end is one
 more. A step shows the acting device as it is when it next stops: at its next step, when it waits,
 or when it enters the critical section. Only what changes between two sends belongs to the second.
- player/src/description.ts has the same types.
+Of messages that are received in a row, each shows the device as it is when it has handled that one.
+player/src/description.ts has the same types.
 """
 
 from __future__ import annotations
@@ -203,11 +204,11 @@ class Step(Struct, frozen=True):
 
     `sentence` is the headline, with `detail` beside it, in the `tone` of a verdict. The line
     `above` it is a reason or what has led to it, or else `is_rule`: what the algorithm does.
-    `changes_mark` and `is_inner`, which holds within a broadcast, tell where a story stops.
+    `changes_mark` and `is_inner`, which holds within a broadcast or batch, tell where to stop.
     The `failure` is there from its step on; at that step and at the end the picture `is_focused`.
     The headline of the end does not repeat it; the `verdict` is the whole sentence, for reports.
     Where nobody has looked at the devices, a sentence says what is `left_out`.
-    A game has its `score` so far.
+    A game has its `score` so far. Messages that are shown as one have their rows so far in `batch`.
     """
 
     number: int
@@ -232,3 +233,8 @@ class Step(Struct, frozen=True):
     left_out: str = ""
     verdict: str = ""
     score: Score | None = None
+    batch: tuple[int, ...] = ()
+
+    def rows_at_hand(self, together: bool) -> tuple[int, ...]:
+        """Return the row of its message or those of its batch; `together`, of its broadcast."""
+        return self.broadcast.rows if together and self.broadcast else self.batch or (self.event,)

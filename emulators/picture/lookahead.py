@@ -9,13 +9,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import groupby, islice, takewhile
+from operator import not_
 from types import ModuleType
 
 from msgspec import structs
 
-from emulators.picture.description import NOBODY, EventRow, Step
+from emulators.picture.description import NOBODY, STEPS, EventRow, Step
 from emulators.picture.failure.findings import Findings, findings_of, judged
 from emulators.picture.step_filter import StepFilter
+from emulators.picture.telling.batch import LONGEST
 from emulators.picture.telling.narrator import Narrator
 from emulators.picture.telling.scene import MOST_INSPECTED
 from emulators.picture.telling.student_calls import StudentCalls
@@ -44,7 +47,7 @@ class Lookahead:
         self._narrator: Narrator | None = None
         self._emulator: SteppingEmulator | None = None
         self._way: tuple[object, ...] = ()
-        self._first = 0
+        self._first = self._first_seen = 0
         self._selected = NOBODY
         self._is_over = False
         self.rows: Sequence[EventRow] = ()
@@ -130,12 +133,12 @@ class Lookahead:
         if self._is_over and narrator is not None and number > narrator.count:
             return
         if narrator is not None and number - before > narrator.count:
-            self._first = number - before
+            self._begin_at(stepper, number - before)
         if narrator is None or emulator is None or number <= max(self._first, narrator.settled):
             self._end_copy()
-            self._first = number - before
+            self._begin_at(stepper, number - before)
             narrator = Narrator(self.student_calls)
-            narrator.wanted = lambda step: step >= self._first
+            narrator.wanted = lambda step: step >= self._first_seen
             emulator = stepper.copy(narrator)
             self._narrator, self._emulator = narrator, emulator
             narrator.watch(emulator, config.declaration.picture)
@@ -145,6 +148,10 @@ class Lookahead:
                 emulator.advance(max(number, emulator.steps) + 1)
         with emulator.watchdog:
             self._keep(replace(config, actions=tuple(stepper.branch.actions)), narrator, emulator)
+
+    def _begin_at(self, stepper: Stepper, first: int) -> None:
+        """Describe the steps after the `first`, which needs all of the batch that they begin in."""
+        self._first, self._first_seen = first, _before_batch(stepper, first + 1)
 
     def _keep(self, config: RunConfig, narrator: Narrator, emulator: SteppingEmulator) -> None:
         """Keep the steps that are settled, and what is found of the run so far."""
@@ -160,7 +167,7 @@ class Lookahead:
         for number in [*narrator.steps]:
             if self._is_over or number <= narrator.settled:
                 step = narrator.steps.pop(number)
-                if number != self._first or number == 0 or step.is_end:  # it is only compared with
+                if number > self._first or number == 0 or step.is_end:  # others are compared with
                     self._known[number] = step
 
     def close(self) -> None:
@@ -174,6 +181,20 @@ class Lookahead:
         if emulator is not None:
             with without_output():
                 emulator.close()
+
+
+def _before_batch(stepper: Stepper, number: int) -> int:
+    """Return a step before the receipts that may be in a row with a step, or lead to its send."""
+    step, trace = stepper.emulator.steps, stepper.trace
+    if number > step + LONGEST:
+        return number - LONGEST
+    events = (trace[place] for place in range(len(trace) - 1, -1, -1))
+    steps = islice((event for event in events if event.kind in STEPS), max(0, step - number), None)
+    own = next(groupby(steps, key=lambda event: (event.device, event.time)), (None, ()))[1]
+    are_sends = [event.kind != "receive" for event in own]
+    sends = len([*takewhile(bool, are_sends)])
+    receipts = len([*takewhile(not_, are_sends[sends:])])
+    return min(number, step + 1) - 1 - (sends + receipts if receipts and sends <= LONGEST else 0)
 
 
 def result_so_far(config: RunConfig, emulator: SteppingEmulator) -> Result:

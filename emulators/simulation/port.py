@@ -262,10 +262,12 @@ class Port:
                 hear(event)
         except Exception as error:
             self.simulation.observers.failed(hear, event, error)
+        message: MessageStub  # the picture finds it in this variable
         if not envelope[6] and envelope[4] not in self.known_types:
-            return open_envelope(envelope)
-        message: MessageStub = new(envelope[4])  # the same for the usual message, without calls
-        message.__dict__ = envelope[5].copy() if envelope[6] else copy_fields(envelope[5])
+            message = open_envelope(envelope)
+        else:
+            message = new(envelope[4])  # the same for the usual message, without calls
+            message.__dict__ = envelope[5].copy() if envelope[6] else copy_fields(envelope[5])
         return message
 
     def wait_for_next_round(self) -> None:

@@ -55,7 +55,7 @@ export interface Step {
   number: number; rows: number; event: number; actor: number; sentence: Sentence; detail: string; above: Sentence;
   devices: DeviceView[]; network: Network; lights: Light[]; is_rule: boolean; changes_mark: boolean;
   is_inner: boolean; broadcast: Broadcast | null; blocks: Block[]; failure: Failure | null; is_focused: boolean;
-  tone: "" | "good" | "bad" | "open"; is_end: boolean; left_out: string; verdict: string; score: Score | null;
+  tone: "" | "good" | "bad" | "open"; is_end: boolean; left_out: string; verdict: string; score: Score | null; batch?: number[];
 }
 
 export interface Excerpt { file: string; first: number; lines: string[] }

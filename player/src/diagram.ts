@@ -68,7 +68,7 @@ export class Diagram {
 
   private lines(arrows: Arrow[]): Line[] {
     const { grid, step, focus } = this;
-    const atHand = this.choices.together && step.broadcast ? step.broadcast.rows : [step.event];
+    const atHand = this.choices.together && step.broadcast ? step.broadcast.rows : step.batch?.length ? step.batch : [step.event];
     const weights = new Map([focus.guilty, grid.isFitted ? [] : atHand, [focus.decisive]].flatMap((rows, place) =>
       rows.filter((row) => row >= 0 && row < grid.count).map((row) => [this.story.rows[row]!.message, place + 1])));
     return arrows.filter(({ start, end }) => !grid.isFitted || grid.has(start) || grid.has(end))

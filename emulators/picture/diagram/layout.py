@@ -157,7 +157,7 @@ class Diagram:
 
     def _arrows(self, arrows: Sequence[Arrow], step: Step) -> None:
         grid, rows, focus = self.grid, self._history.rows, self._focus
-        at_hand = step.broadcast.rows if self._choices.together and step.broadcast else [step.event]
+        at_hand = step.rows_at_hand(self._choices.together)
         kinds = focus.guilty, [] if grid.is_fitted else at_hand, [focus.decisive]
         weights = {
             rows[row].message: weight

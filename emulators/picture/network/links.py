@@ -142,7 +142,7 @@ def waits_of(step: Step) -> tuple[Link, ...]:
 
 def messages_of(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[Link, ...]:
     """Return the messages at hand: that of a step or its broadcast, lost ones, the decisive one."""
-    own = step.broadcast.rows[::-1] if together and step.broadcast else (step.event,)
+    own = step.rows_at_hand(together)[::-1]
     last = range(min(step.rows, len(rows)) - 1, -1, -1)
     of_step = itertools.takewhile(lambda at: rows[at].step >= step.number, last)
     lost = [at for at in of_step if rows[at].kind == "lose"][:_MOST_LOST]

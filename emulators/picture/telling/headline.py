@@ -16,8 +16,10 @@ from emulators.picture.telling.reasons import NO_ANSWER
 _MOST_TOLD = 3
 _BETWEEN = Part("   ·   ")
 _ASKS = "{device} asks {to} to let it enter: {message}"
+_HANDLES = "while it handles {message} from {from}"
+_RESUMES = "it takes {message} from {from} out of its queue"
 _FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
-_OUTCOMES = (*_FAULTS, "enter", "respond", "cut", "todo", "swap")
+OUTCOMES = (*_FAULTS, "enter", "respond", "cut", "todo", "swap")
 """Events that make the headline of a step, if they follow its message."""
 _STATE = re.compile(r"\bits state is \w+")
 _WISHES = {"inside": "it is inside", "waiting": "it wants to enter itself"}
@@ -28,7 +30,9 @@ class Draft(NamedTuple):
     """What is known of a step: its events, its acting device, and what a lecture says of marks.
 
     `reason` is why the device sends, `silence` what it does instead of answering. `batch` has the
-    messages that it has taken at once, up to this one. A worker enters critical sections.
+    messages that are shown as one, also those of later steps. A send is made while its `cause` is
+    handled. `resumed` are earlier messages that leave a queue. What the device does `afterwards` is
+    not the work on this step's message. A worker enters critical sections.
     """
 
     events: Sequence[EventRow]
@@ -39,6 +43,10 @@ class Draft(NamedTuple):
     reason: str = ""
     silence: str = ""
     batch: Sequence[EventRow] = ()
+    cause: EventRow | None = None
+    resumed: Sequence[EventRow] = ()
+    afterwards: Draft | None = None
+    names_attributes: bool = True
 
 
 def headline(draft: Draft) -> tuple[Sentence, Sentence]:
@@ -49,20 +57,27 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
     events = [event for event in draft.events if event.kind not in ("round", "pick")]
     if not events:
         return (), ()
-    main = max(events, key=lambda event: (event.kind in (*STEPS, *_OUTCOMES), event.row))
-    names, actor = draft.names, draft.actor
-    outcome = _outcome(draft, actor) if actor is not None and main.kind in STEPS else ()
-    others = [event for event in events if outcome or event is not main]
+    main = max(events, key=lambda event: (event.kind in (*STEPS, *OUTCOMES), event.row))
+    names, batch = draft.names, draft.batch
+    outcome = outcome_of(draft) if main.kind in STEPS else ()
+    others = [event for event in events if (outcome or event is not main) and event not in batch]
     others = sorted(others, key=lambda event: event.kind in (*STEPS, *_FAULTS))[-_MOST_TOLD:]
     above = [_told(event, draft) for event in sorted(others, key=lambda event: event.row)]
-    has_changed = actor is not None and (actor.changes or any(mark.changed for mark in actor.marks))
-    if len(draft.batch) > 1 and (has_changed or main.kind not in STEPS) and not draft.silence:
-        above = [_batch(draft.batch, names)]
+    sentence = outcome or _told(main, draft)
+    if main in batch[:-1]:
+        above.append(
+            (Part(f"Message {batch.index(main) + 1} of {len(batch)} that it gets at once"),)
+        )
+    elif main in batch and not outcome:
+        sentence, above = _batch(batch, names), [*above, _senders("From", batch, names)]
+    elif batch:
+        above = [*above[-1:], (*_batch(batch, names), *_senders(", from", batch, names))]
     elif draft.reason and not outcome and main.kind == "send":
         above = [*above[-1:], with_devices(f"because {_in_words(draft.reason, draft)}:", names)]
-    return outcome or _told(main, draft), tuple(
-        part for sentence in above for part in (_BETWEEN, *sentence)
-    )[1:]
+    if draft.cause is not None:
+        above.insert(0, sentence_of(draft.cause, names, _HANDLES))
+    above += filter(None, (_resumed(draft.resumed, names), _afterwards(draft)))
+    return sentence, tuple(part for told in above for part in (_BETWEEN, *told))[1:]
 
 
 def _told(event: EventRow, draft: Draft) -> Sentence:
@@ -83,8 +98,48 @@ def _batch(events: Sequence[EventRow], names: Names) -> Sentence:
     return filled("{all}", {"all": (*parts[:-1], *rest)})
 
 
-def _outcome(draft: Draft, actor: DeviceView) -> Sentence:
+def _senders(word: str, events: Sequence[EventRow], names: Names) -> Sentence:
+    """Return a word and the devices that have sent some messages."""
+    sources = [*dict.fromkeys(event.source for event in events)]
+    if len(sources) > _MOST_TOLD:
+        return (Part(f"{word} {len(sources)} devices"),)
+    links = [f"{word} ", *[", "] * (len(sources) - 2), " and "]
+    pairs = zip(links, sources, strict=False)
+    return tuple(part for link, source in pairs for part in (Part(link), named(source, names)))
+
+
+def _resumed(events: Sequence[EventRow], names: Names) -> Sentence:
+    if len(events) > 1:
+        return (Part(f"It takes {len(events)} earlier messages out of its queue"),)
+    return sentence_of(events[0], names, _RESUMES) if events else ()
+
+
+def _afterwards(draft: Draft) -> Sentence:
+    """Return what a device does after its messages: its last event, and what it changes."""
+    rest = draft.afterwards
+    if rest is None or rest.actor is None:
+        return ()
+    changed = [mark.name or mark.kind for mark in rest.actor.marks if mark.changed]
+    changed = changed or (_attributes_changed(rest.actor) if draft.names_attributes else [])
+    told = [_told(event, rest) for event in rest.events[-1:]]
+    told += [(Part(f"it changes {listed(changed[:_MOST_TOLD])}"),)] if changed else []
+    parts = [part for sentence in told for part in (Part("; "), *sentence)]
+    return (Part("Afterwards: "), *parts[1:]) if parts else ()
+
+
+def _attributes_changed(view: DeviceView) -> list[str]:
+    """Return the names of the attributes in which a step has changed something."""
+    heads = (
+        next(line for line in view.state[change.line :: -1] if not line.depth)
+        for change in view.changed
+    )
+    return [*dict.fromkeys(head.name for head in heads if not head.is_function)]
+
+
+def outcome_of(draft: Draft) -> Sentence:
     """Return what a message has led to: the sentence for a changed mark, or a device's silence."""
+    if (actor := draft.actor) is None:
+        return ()
     says_more = draft.silence and not draft.silence.startswith(NO_ANSWER)  # than any mark
     for pattern, template in () if says_more else (draft.templates or {}).items():
         for mark in actor.marks:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from types import FrameType
 from typing import NamedTuple
 
@@ -27,6 +28,7 @@ from emulators.picture.description import (
     Sentence,
     Step,
 )
+from emulators.picture.telling.batches import Batches
 from emulators.picture.telling.headline import Draft, headline
 from emulators.picture.telling.looks import Look, Looks
 from emulators.picture.telling.program_text import forget_programs
@@ -35,7 +37,13 @@ from emulators.picture.telling.rows import EventRows
 from emulators.picture.telling.scene import Scene
 from emulators.picture.telling.sightings import Sightings
 from emulators.picture.telling.state import with_locals_of
-from emulators.picture.telling.student_calls import StudentCalls, beside_run, of_program, stack
+from emulators.picture.telling.student_calls import (
+    StudentCalls,
+    beside_run,
+    call_of,
+    of_program,
+    stack,
+)
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.start.file_locations import IN_BROWSER
@@ -68,7 +76,7 @@ class Narrator(Observer):
     Devices are looked at in the steps that are seen `closely`, and where a property is violated.
     If it `explains`, the program is traced there. Of the other steps, those seen `roughly` still
     have marks. The first `skipped` events are only counted, and so are all `left_out` after the
-    `most`.
+    `most`. Only if it `names_attributes` does a sentence say which of them have changed.
     """
 
     def __init__(
@@ -85,6 +93,7 @@ class Narrator(Observer):
         self.steps: dict[int, Step] = {}
         self.count = 0
         self.main_file = ""
+        self.names_attributes = True
         self._calls, self._layout = student_calls or StudentCalls(), Layout(Picture())
         self.looks = Looks(self._layout, self._calls)
         self._rows = EventRows(self._layout, self.looks, self._calls)
@@ -92,7 +101,6 @@ class Narrator(Observer):
         self.sightings = Sightings(self.rows, lambda: self.count + (self._open is None))
         self._explains, self._skipped, self._most = explains, skipped, most
         self.left_out = 0
-        self._batch: list[EventRow] = []
         self._drafts: dict[int, Draft] = {}
         self._early: list[RawEvent] = []
         self._run: Simulation | None = None
@@ -112,6 +120,7 @@ class Narrator(Observer):
         self.looks.main_folder = os.path.dirname(self.main_file)
         self._rule = (Part(rule),) if rule else ()
         forget_programs()
+        self._batches = Batches(run, self.scene, self._rows, self._layout, self._untraced)
         self.sightings.watch(run)
         run.scheduler.after_step.append(self._after_task)
         if not self._skipped:
@@ -123,7 +132,9 @@ class Narrator(Observer):
     @property
     def settled(self) -> int:
         """The number of steps that nothing later can add to."""
-        return min(self._drafts, default=self.count) - 1
+        batch = self._batches.present
+        first = self.count if batch is None else batch.step
+        return min([first, *self._drafts]) - 1
 
     def __enter__(self) -> None:
         if self._handling is not None:
@@ -136,6 +147,14 @@ class Narrator(Observer):
     def _untrace(self) -> None:
         if self._handling is not None:
             self._handling.stop()
+
+    @contextmanager
+    def _untraced(self) -> Iterator[None]:
+        tracer = sys.gettrace()
+        self._untrace()
+        yield
+        if self._handling is not None and sys.gettrace() is not tracer:
+            self._handling.start()
 
     def end(self) -> Step:
         """Describe the last step, and return the end of the run, without its verdict."""
@@ -173,6 +192,8 @@ class Narrator(Observer):
                 kind == "send" and self._open is not None and self._open.event.device == device
             )
             self.count += 1
+            if not (self._is_followed() and self._batches.goes_on(event)):
+                self._end_batch()
         if type(device) is int and kind not in FAULTS_OF_CHANNELS:
             self.scene.note(kind, device)
         if self._skipped:
@@ -193,6 +214,7 @@ class Narrator(Observer):
             self._last[row.device] = row
         if kind == "enter":
             self._close()
+            self._end_batch()
 
     def _after_task(self, item: Resumable | None) -> None:
         """End the step at hand when its device waits."""
@@ -203,12 +225,15 @@ class Narrator(Observer):
             scheduler = self._run.scheduler
             if scheduler.interrupted and item in scheduler.ready:  # it is stepped
                 return
-            if self._open and item.coroutine and _takes_all(item.coroutine.frames()):
+            if (
+                self._open
+                and item.coroutine
+                and call_of(Medium.receive_all, item.coroutine.frames())
+            ):
                 return
         self._untrace()
         self._close()
         self._end_handling()
-        self._batch = []
 
     def _opened(self, event: EventRow, frames: list[FrameType]) -> _Open:
         """Begin the step of a message, and follow what its device does with received ones."""
@@ -216,24 +241,35 @@ class Narrator(Observer):
         before = self._last.get(NOBODY if device is None else device)
         follows = before is not None and before.step == number - 1
         self._note_broadcast(event)
-        if not follows or len(self._drafts) >= _MOST_HANDLED:
+        batches = self._batches
+        if batches.present is None and (not follows or len(self._drafts) >= _MOST_HANDLED):
             self._end_handling()
-        batch, self._batch = self._batch if follows else [], []
         if run is None or device is None or not (self.wanted(number) and self.closely(number)):
             return _Open(event)
         place, reason = self.looks.place_of(frames), ""
         if event.kind == "receive":
-            calls = list(stack(sys._getframe()))
-            self._batch = [*batch, event] if _takes_all(calls) else []
-            giving = next((call for call in calls if call.f_code is Port.deliver.__code__), None)
-            if self._explains and giving is not None and frames:
-                self._handling = self._handling or Handling(run.ports[device].device)
-                self._handling.receives(number, giving, frames)
+            giving = call_of(Port.deliver, stack(sys._getframe()))
+            if giving is not None and frames:
+                if self._seen == number - 1:  # or there is nothing to compare with
+                    batches.receives(event, giving, frames)
+                if self._explains:
+                    own = run.ports[device].device
+                    self._handling = self._handling or Handling(own, batches.on_line)
+                    self._handling.receives(number, giving, frames)
             return _Open(event, place)
+        look, batch = self.scene.look(device, frames), batches.present
+        batches.sends(event, frames, look)
         if self._handling is not None and before is not None:
-            self._handling.sends(frames, event.destination, event.time > before.time)
-            reason = self._handling.reason() if before.kind == "receive" else ""
-        return _Open(event, place, reason, self.scene.look(device, frames))
+            is_known = batch is not None and bool(batch.in_hand)
+            self._handling.sends(frames, event.destination, is_known or event.time > before.time)
+            is_first = before.kind == "receive" or (batch is not None and batch.begins_turn)
+            reason = self._handling.reason() if is_first else ""
+        return _Open(event, place, reason, look)
+
+    def _is_followed(self) -> bool:
+        """Return whether the devices are looked at in the step that begins."""
+        is_told = self.wanted(self.count) and len(self.rows) < self._most
+        return is_told and self.closely(self.count)
 
     def _note_broadcast(self, event: EventRow) -> None:
         if not self._sends or not _goes_on(self._sends, event):
@@ -272,6 +308,8 @@ class Narrator(Observer):
             draft = self._with_actor(draft._replace(names=scene.names), actor, step)
         if self._handling is not None:
             self._drafts[number] = draft
+        if self._batches.present is not None:
+            self._batches.present.drafts[number] = draft
         sentence, above = headline(draft)
         self.steps[number] = Step(
             number,
@@ -288,7 +326,7 @@ class Narrator(Observer):
             broadcast=None if step is None else self._broadcast(),
             blocks=scene.blocks if is_seen else (),
             left_out="" if is_close else _MARKS_ONLY if is_seen else _LEFT_OUT,
-            score=self._layout.score(run.devices),
+            score=scene.score if is_seen else self._layout.score(run.devices),
         )
 
     def _with_actor(self, draft: Draft, actor: int, step: _Open | None) -> Draft:
@@ -299,7 +337,6 @@ class Narrator(Observer):
             templates=self._layout.picture.sentences if self.scene.changes_mark else None,
             is_worker=isinstance(self._run.ports[actor].device, WorkerDevice),
             reason=step.reason,
-            batch=self._batch,
         )
 
     def _broadcast(self) -> Broadcast | None:
@@ -332,8 +369,23 @@ class Narrator(Observer):
         rounds = self._run.number_of_rounds
         return f"round {rounds}" if self._run.in_rounds else f"{seconds(event.time):.3f} s"
 
+    def _end_batch(self) -> None:
+        """Tell the steps of a batch anew, now that it is known what each message has done."""
+        for step, draft in self._batches.end(self.steps, self.sightings.has_violation_at):
+            self._retell(step, draft)
+            if draft.batch:  # no silence is told of one among several
+                self._drafts.pop(step.number, None)
+            elif step.number in self._drafts:
+                self._drafts[step.number] = draft
+
+    def _retell(self, step: Step, draft: Draft) -> None:
+        sentence, above = headline(draft._replace(names_attributes=self.names_attributes))
+        step = replace(step, sentence=sentence, above=above or self._rule, is_rule=not above)
+        self.steps[step.number] = step
+
     def _end_handling(self) -> None:
         """Let the steps of messages that a device has not answered say why."""
+        self._end_batch()
         handling, drafts = self._handling, self._drafts
         self._handling, self._drafts = None, {}
         if handling is None:
@@ -341,14 +393,7 @@ class Narrator(Observer):
         handling.stop()
         for number, silence in handling.silences().items():
             if number in drafts and number in self.steps:
-                sentence, above = headline(drafts[number]._replace(silence=silence))
-                step = self.steps[number]
-                self.steps[number] = replace(step, sentence=sentence, above=above, is_rule=False)
-
-
-def _takes_all(frames: Iterable[FrameType]) -> bool:
-    """Return whether a device is in the middle of taking all its messages."""
-    return any(frame.f_code is Medium.receive_all.__code__ for frame in frames)
+                self._retell(self.steps[number], drafts[number]._replace(silence=silence))
 
 
 def _goes_on(sends: list[EventRow], event: EventRow) -> bool:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import ast
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from functools import lru_cache
 from types import FrameType
 from typing import Any
@@ -40,10 +40,12 @@ class Handling:
     """What a device does with messages: the last condition that has kept it from sending.
 
     It traces the program between `start` and `stop`. Messages are known by the numbers of the steps
-    in which they are received.
+    in which they are received. `on_line` hears of each traced frame and its event, and returns
+    whether the line is outside the work on any one message.
     """
 
-    def __init__(self, device: Any) -> None:
+    def __init__(self, device: Any, on_line: Callable[[FrameType, str], bool]) -> None:
+        self._tell_line = on_line
         kind: Any = type(device)
         self._device, self._senders = device, senders_of(kind)
         self._frames: list[FrameType] = []
@@ -123,6 +125,7 @@ class Handling:
 
     def _on_line(self, frame: FrameType, event: str, value: Any) -> Any:
         """Trace a line of student code: note if it queues a message or decides against a reply."""
+        is_outside = self._tell_line(frame, event)
         program, line = program_in(frame.f_code.co_filename), frame.f_lineno
         found = program.tests.get(line)
         known = found is not None or line in program.queues
@@ -138,7 +141,7 @@ class Handling:
             self._queued.add(message)
         elif message and found is not None and depth >= self._reasons.get(message, (0, ""))[0]:
             said = _refusal(found, self._outcomes[found.test], self._senders)
-            if said is not None:
+            if said is not None and not (is_outside and message in self._reasons):
                 self._reasons[message] = depth, said
         return self._on_line
 

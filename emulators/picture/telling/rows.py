@@ -12,10 +12,12 @@ from msgspec.structs import replace
 from emulators.base.errors import Unresponsive
 from emulators.check.describe_violations import message_label
 from emulators.course.layout import Layout
+from emulators.MessageStub import MessageStub
 from emulators.picture.description import EventRow, Mark
 from emulators.picture.sentences import event_text, shown
 from emulators.picture.telling.looks import Looks
 from emulators.picture.telling.student_calls import StudentCalls
+from emulators.trace.copies import copy_message_fields
 from emulators.trace.events import MESSAGE_KINDS, RawEnvelope, RawEvent, open_envelope
 
 
@@ -68,6 +70,13 @@ class EventRows:
             if self._layout.picture.chain is not None:
                 self._note_miners(envelope)
         return row
+
+    def of_kept(self, message: MessageStub) -> EventRow:
+        """Return a row that is none of the run, with the text and the sender of a message."""
+        fields = copy_message_fields(message)
+        source = fields.get("_source") if type(fields.get("_source")) is int else None
+        text, _ = self._content((0, 0, source or 0, None, type(message), fields, False, 0))
+        return EventRow(-1, "receive", 0, None, text=text, source=source)
 
     def _content(self, envelope: RawEnvelope) -> tuple[str, tuple[Mark, ...]]:
         """Return a message as one line of text, and its marks."""

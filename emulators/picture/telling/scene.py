@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import contextlib
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from types import FrameType
 
 from msgspec.structs import replace
 
 from emulators.base.errors import Unresponsive
+from emulators.course.declaration import Score
 from emulators.course.layout import MOST_DEVICES, Layout, column
 from emulators.network.topology import circle
 from emulators.picture.block_tree import Block, blocks
@@ -40,6 +41,7 @@ class Scene:
         self.names: Mapping[int, str] = {}
         self.network = Network()
         self.blocks: tuple[Block, ...] = ()
+        self.score: Score | None = None
         self.changes_mark = False
         self._run, self._layout, self._looks, self._student_calls = run, layout, looks, calls
         self._seen: dict[int, Look] = {}
@@ -88,11 +90,11 @@ class Scene:
         for index in calm - self.stirred:
             views[index] = _without_changes(views[index])
         self.devices = tuple(views)
-        self.changes_mark = bool(former) and not self._is_stale and self._has_changed(former)
+        is_compared = bool(former) and not self._is_stale
+        self.changes_mark = is_compared and has_changed(former, self.devices, self.stirred)
         self._is_stale = False
         self.names = names_of(views)
-        self.network = self._network()
-        self.blocks = self._blocks(miners)
+        self.network, self.blocks, self.score = self.surroundings(miners)
         self.stirred = later
 
     def forget(self) -> None:
@@ -162,24 +164,22 @@ class Scene:
         flags = self.flags[index] | ({"liar"} if index in self._run.liars else set())
         return flags if self._run.ports[index].ended else flags - {"failed"}  # a thread of it has
 
+    def seen(self, index: int) -> Look:
+        """Return the look at a device that was shown last."""
+        return self._seen.get(index, UNSEEN)
+
     def _view(self, index: int) -> DeviceView:
-        flags = self._flags(index)
         look = self._seen.get(index, UNSEEN)
-        before = self._before.get(index, look)
+        return self.view(index, look, self._before.get(index, look), self._flags(index))
+
+    def view(self, index: int, look: Look, before: Look, flags: Collection[str]) -> DeviceView:
+        """Return a device as it is shown, with what has changed since the look `before`."""
         role = "" if look.own.get("name") else self._roles.get(index, "")
         view = view_of(index, look, before, flags, role)
         if view.changes and any(look.marks for look in self._seen.values()):
             view = replace(view, changes=())
         says_nothing = view.text and any(view.text in (mark.text, "None") for mark in view.marks)
         return replace(view, text="") if says_nothing else view
-
-    def _has_changed(self, former: Sequence[DeviceView]) -> bool:
-        """Return whether a mark is different; without any marks, whether an attribute is."""
-        has_marks = any(view.marks for view in self.devices)
-        return any(
-            _shown(self.devices[index], has_marks) != _shown(former[index], has_marks)
-            for index in self.stirred & self._run.ports.keys()
-        )
 
     def _begins_with_logs(self) -> bool:
         """Return whether a few devices have cells of their own, and no lecture says more."""
@@ -188,6 +188,12 @@ class Scene:
             return False
         looks = (self._looks.at(device, (), None) for device in devices)
         return sum(any(mark.kind == "cells" for mark in look.marks) for look in looks) > 1
+
+    def surroundings(
+        self, miners: Mapping[str, int]
+    ) -> tuple[Network, tuple[Block, ...], Score | None]:
+        """Return the network, the tree of blocks and the score as they are now."""
+        return self._network(), self._blocks(miners), self._layout.score(self._run.devices)
 
     def _network(self) -> Network:
         run, layout = self._run, self._layout
@@ -217,6 +223,14 @@ class Scene:
                     type(devices[0]), "hash", lambda: blocks([*chains], miners)
                 )
         return ()
+
+
+def has_changed(
+    former: Sequence[DeviceView], views: Sequence[DeviceView], indices: Iterable[int]
+) -> bool:
+    """Return whether a mark of some devices is different; without any marks, an attribute."""
+    has_marks = any(view.marks for view in views)
+    return any(_shown(views[at], has_marks) != _shown(former[at], has_marks) for at in indices)
 
 
 def _without_changes(view: DeviceView) -> DeviceView:

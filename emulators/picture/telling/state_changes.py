@@ -8,7 +8,7 @@ from itertools import islice
 from typing import Any
 
 from emulators.picture.description import Change
-from emulators.picture.telling.state import DICT, FUNCTION, LIST, OBJECT, SET, Node
+from emulators.picture.telling.state import DICT, FUNCTION, LIST, OBJECT, SET, UNSEEN, Node
 
 _MOST_TOLD = 2
 _LONGEST = 48
@@ -20,6 +20,12 @@ Pair = tuple[Any, Node | None, Node | None]
 def changed_lines(before: Node, now: Node) -> tuple[Change, ...]:
     """Return the lines of a state that are different. Those of a function just called are not."""
     return tuple(_below(before, now, 0))
+
+
+def changed_attributes(before: Node, now: Node) -> list[tuple[Node, Node]]:
+    """Return the attributes that differ between two states, each as it was and as it is."""
+    pairs = () if before is now else _different(before, now)
+    return [(old or UNSEEN, new or UNSEEN) for name, old, new in pairs if isinstance(name, str)]
 
 
 def _below(before: Node, now: Node, line: int) -> Iterator[Change]:

@@ -89,6 +89,12 @@ def stack(frame: FrameType | None) -> Iterator[FrameType]:
         frame = frame.f_back
 
 
+def call_of(function: Callable[..., object], frames: Iterable[FrameType]) -> FrameType | None:
+    """Return the frame in which a function runs, if it is among some."""
+    code = function.__code__
+    return next((frame for frame in frames if frame.f_code is code), None)
+
+
 is_of_program = lru_cache(maxsize=1024)(is_program_file)
 """The same with a cache, because tracing asks at each call."""
 
