@@ -23,6 +23,7 @@ from emulators.picture.telling.in_hand import (
     taken_out,
 )
 from emulators.picture.telling.looks import Look
+from emulators.picture.telling.student_calls import stack
 
 LONGEST = 200
 """Steps up to which a batch is followed."""
@@ -208,6 +209,8 @@ class Batch:
         """Note which messages a traced function works on, unless one that has called it does."""
         if not self.moments or self._holder not in (None, frame) or event == "exception":
             return
+        if self._giving is not None and self._giving in stack(frame):  # it copies the message
+            return
         self._note_message()
         values = in_scope(frame, self._taken_at) if event == "line" else ()
         places = [self._places[id(value)] for value in values if id(value) in self._places]
@@ -221,8 +224,11 @@ class Batch:
         is_too_long = len(self.moments) >= _MOST_MOMENTS
         self.in_hand, self._holder = (NONE, self) if is_too_long else (in_hand, holder)
         self._handled |= self.in_hand
-        if not is_too_long or self.moments[-1].in_hand:
+        if holder is self and self._taking is not None:  # no line has run since the receipts
+            self.moments.append(self.moments[-1]._replace(in_hand=self.in_hand))
+        elif not is_too_long or self.moments[-1].in_hand:
             self._note(self._see())
+        self._taking = None
 
     def _note(self, sight: Sight, is_send: bool = False) -> None:
         kept = self._among(one.message for one in self._kept().values())

@@ -17,7 +17,7 @@ from emulators.picture.telling.headline import OUTCOMES, Draft, outcome_of
 from emulators.picture.telling.looks import UNSEEN, Look
 from emulators.picture.telling.scene import Scene, has_changed
 from emulators.picture.telling.state import MESSAGE, Node, with_locals_of
-from emulators.picture.telling.state_changes import changed_attributes
+from emulators.picture.telling.state_changes import changed_attributes, changed_variables
 
 Told = tuple[Step, Draft]
 """A step, and what its sentences are made from."""
@@ -69,7 +69,7 @@ class Retelling:
 
     def _plan(self, is_violated: bool) -> list[Shown]:
         batch, moments = self._batch, self._moments
-        stretches = [self._stretch(*pair) for pair in pairwise(moments)]
+        stretches = self._stretches()
         owners = attribution.owners_of(stretches, moments[-1].kept, batch.dropped)
         stop = next((at for at, one in enumerate(moments) if one.is_send), len(stretches))
         count = joined = len(batch.receipts)
@@ -87,6 +87,24 @@ class Retelling:
             messages = last.messages if is_own else range(count)
             last = Shown(max(last.moment, stop), max(last.heard, stop), messages)
         return [*plan, last, *attribution.sends_shown(stretches, last)]
+
+    def _stretches(self) -> list[Stretch]:
+        """Return what happens between the moments.
+
+        Local variables count only if no attribute changes and the messages do not come in turn.
+        """
+        pairs = [*pairwise(self._moments)]
+        found = [self._stretch(*pair) for pair in pairs]
+        turns = [min(one.in_hand) for one in found if one.in_hand]
+        if any(one.changes for one in found[1:]) or (turns and turns == sorted(turns)):
+            return found
+        trees = ([moment.sight.look.tree for moment in pair] for pair in pairs)
+        return [
+            one._replace(
+                changes=not all(map(_is_about_messages, changed_variables(*pair))), queues=False
+            )
+            for one, pair in zip(found, trees, strict=True)
+        ]
 
     def _stretch(self, moment: Moment, following: Moment) -> Stretch:
         before, after = moment.sight.look, following.sight.look
@@ -206,6 +224,10 @@ def _message_of(step: Step, draft: Draft) -> EventRow:
 def _with_view(step: Step, view: DeviceView) -> Step:
     views = step.devices
     return replace(step, devices=(*views[: view.index], view, *views[view.index + 1 :]))
+
+
+def _is_about_messages(change: tuple[Node, Node]) -> bool:
+    return any(node.form == MESSAGE or _has_message(node) for node in change)
 
 
 def _has_message(node: Node) -> bool:

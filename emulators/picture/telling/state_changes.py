@@ -28,6 +28,13 @@ def changed_attributes(before: Node, now: Node) -> list[tuple[Node, Node]]:
     return [(old or UNSEEN, new or UNSEEN) for name, old, new in pairs if isinstance(name, str)]
 
 
+def changed_variables(before: Node, now: Node) -> list[tuple[Node, Node]]:
+    """Return the same of the local variables in the functions that run in both states."""
+    functions = (key for key, part in now.parts.items() if part.form == FUNCTION)
+    pairs = ((before.parts[key], now.parts[key]) for key in functions if key in before.parts)
+    return [change for pair in pairs for change in changed_attributes(*pair)]
+
+
 def _below(before: Node, now: Node, line: int) -> Iterator[Change]:
     """Return the changes in the parts of a node that are shown, from a line on."""
     former = {name: old for name, old, new in _different(before, now) if new is not None}

@@ -3,6 +3,7 @@
 import sys
 import textwrap
 from contextlib import closing
+from dataclasses import replace
 
 import pytest
 
@@ -152,6 +153,44 @@ def test_messages_that_are_handled_as_they_are_received_need_no_tracing(program,
 def test_only_the_messages_that_are_handled_out_of_order_are_shown_as_one(program):
     steps, senders = of_host(program(f"a, b, c = {ALL}\nnotes = a, c, b\n{EACH}"))
     assert news(steps) == [(senders[0],), (), tuple(sorted(senders[1:]))]
+
+
+def test_a_change_of_a_local_variable_is_not_paired_with_one_of_several_messages(program):
+    run = f"total = sum(note.source for note in {ALL})\nself.medium.wait_for_message(1)"
+    steps, _ = of_host(program(run))
+    assert [len(step.batch) for step in steps] == [1, 2, 3]
+
+
+def test_a_message_whose_copy_runs_code_of_the_program_is_followed_too(program):
+    config = program(LOOP)
+    file = config.exercises / "exercise1.py"
+    load = """
+class Load:
+    def __reduce__(self):
+        return Load, ()
+    def __init__(self):
+        self.parts = []
+
+class Note(MessageStub):
+    def __init__(self, *ends):
+        super().__init__(*ends)
+        self.load = Load()"""
+    file.write_text(file.read_text("utf-8").replace("class Note(MessageStub):", load), "utf-8")
+    steps, senders = of_host(config)
+    assert news(steps) == [(sender,) for sender in senders]
+
+
+def test_a_violation_is_not_paired_with_the_last_message_alone(program):
+    config = program(LOOP)
+    rule = config.exercises / "rule.py"
+    text = "def few(devices):\n    return len(getattr(devices[0], 'heard', ())) < 2\n"
+    rule.write_text(text, encoding="utf-8")
+    steps, _ = of_host(replace(config, checks=(f"{rule}:few",)))
+    assert [(len(step.batch), step.is_focused) for step in steps] == [
+        (1, False),
+        (2, False),
+        (3, True),
+    ]
 
 
 def test_a_message_that_is_filtered_out_changes_nothing(program):
