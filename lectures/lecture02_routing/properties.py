@@ -243,7 +243,7 @@ class ShortestRoutes(Property):
         row, far = _row(start, to), distances(network, start)[to]
         found = _distance(tables[start].get(to))
         if isinstance(found, (int, float)) and found <= far:  # it has missed no offer
-            return _SHORT if found < far else _NEXT_HOP, [row]
+            return self._cause_at_next_hop(network[start], start, to, tables[start][to])
         for hop in network[start]:
             offers, told = self._offers.get((hop, start), {}), self._told.get((hop, start))
             if hop == to or _distance(offers.get(to)) == far - 1:
@@ -256,6 +256,19 @@ class ShortestRoutes(Property):
             if hop in tables and distances(network, hop).get(to) == far - 1:
                 return "", self._cause(network, tables, hop, to)[1]
         return "", [row]
+
+    def _cause_at_next_hop(
+        self, neighbors: Collection[int], start: int, to: int, row: Any
+    ) -> tuple[str, list[about.Subject]]:
+        """Return the same of a row that is not too long: does it rest on its next hop's offer?"""
+        hop = row[0] if isinstance(row, (list, tuple)) else None
+        if not isinstance(hop, int) or hop not in neighbors:
+            return _NEXT_HOP, [_row(start, to)]
+        if (hop, start) not in self._offers:
+            return "", [_row(start, to)]
+        if _distance(self._offers[hop, start].get(to)) == row[1] - 1:
+            return "", [_row(hop, to), _row(start, to)]
+        return _SHORT, [_row(start, to), about.ignored(self._told[hop, start])]
 
 
 def _row(device: int, to: Hashable) -> about.Subject:

@@ -39,6 +39,8 @@ _WORD_FIRST = re.compile(r"([^\W\d_][^\s(){}\[\]]*?)[^\w\n]+(\d+)")
 _HEADING = re.compile(r"[A-Z#=-](?i:.*(artition|educer|esults|otal\b.*[a-z]))")
 _MANY = 5
 """What so many lines have in common is no word of the books."""
+_MOST_EVENTS = 500
+"""So many messages to reducers are kept for a report."""
 _NUMBER_FIRST = re.compile(r"(\d+)[^\w\n]+([^\W\d_]\S*)")
 
 
@@ -148,7 +150,8 @@ class WordCounts(Property):
         self.reducing: set[int] = set()
         self.reducers: set[int] = set()  # those that have reported
         self._reports: list[Event] = []
-        self._answers: dict[tuple[int, int], Event] = {}  # the last from a device to a reducer
+        self._tasks: dict[int, Event] = {}  # of the mappers
+        self._to_reducers: list[Event] = []
         self._unjudged = "no job was started"
         self._looked_at = ""
 
@@ -162,13 +165,14 @@ class WordCounts(Property):
         elif envelope.is_a("MapTaskMessage"):
             self.dealt.update(envelope.required("filenames") or ())
             self.mapping.add(envelope.destination)
+            self._tasks[envelope.destination] = event
         elif envelope.is_a("ReduceTaskMessage"):
             self.reducing.add(envelope.destination)
         elif envelope.is_a("ReducingDoneMessage"):
             self.reducers.add(sender)
             self._reports.append(event)
-        elif type(envelope.destination) is int and envelope.destination in self.reducing:
-            self._answers[sender, envelope.destination] = event
+        elif envelope.destination in self.reducing and len(self._to_reducers) < _MOST_EVENTS:
+            self._to_reducers.append(event)
 
     def books(self) -> list[str]:
         """Return the books that have to be counted."""
@@ -205,18 +209,26 @@ class WordCounts(Property):
             self._report(
                 "the client has no results when the run is over",
                 self.what_is_open(),
-                self._awaited(),
+                *self._awaited(),
             )
 
-    def _awaited(self) -> about.Subject:
-        """Return the message that a job without results waits for."""
+    def _awaited(self) -> list[about.Subject]:
+        """Return the message that a job without results waits for, and what should lead to it."""
         if self.mapping:
-            return about.missing(min(self.mapping), "MappingDoneMessage")
+            mapper = min(self.mapping)
+            return [about.missing(mapper, "MappingDoneMessage"), about.ignored(self._tasks[mapper])]
         if late := self.reducing - self.reducers:
-            return about.missing(min(late), "ReducingDoneMessage")
-        return about.missing(
-            None, "ClientJobCompletedMessage" if self.reducing else "ReduceTaskMessage"
-        )
+            return [about.missing(min(late), "ReducingDoneMessage"), *self._in_vain(min(late))]
+        last = "ClientJobCompletedMessage" if self.reducing else "ReduceTaskMessage"
+        return [about.missing(None, last)]
+
+    def _in_vain(self, reducer: int) -> list[about.Subject]:
+        """Return the news of mappers that have sent a reducer nothing, or else the answers."""
+        told = [event for event in self._to_reducers if event.envelope.destination == reducer]
+        answers = {event.device: event for event in told if event.device in self._tasks}
+        silent = [mapper for mapper in self._tasks if mapper not in answers]
+        news = [event for event in told if event.envelope.field("mapper") in silent]
+        return [*map(about.ignored, news[:1] or answers.values())]
 
     def what_is_open(self) -> str:
         """Return in words where a job without results has stopped."""
@@ -231,11 +243,16 @@ class WordCounts(Property):
         return "look at the master: it has given no reducer a task"
 
     def _way_of(self, word: str) -> list[about.Subject]:
-        """Return the messages that bring a word to a reducer, and its report; else all reports."""
-        answers = [one for one in self._answers.values() if word in one.envelope.carried()]
+        """Return the report of a word's reducer, and the messages that bring the word there.
+
+        If a book goes to no mapper, the subject is a task.
+        """
+        if self._tasks and not self.dealt.issuperset(self.books()):
+            return [about.message([*self._tasks.values()][-1], "filenames")]
+        answers = [one for one in self._to_reducers if word in one.envelope.carried()]
         reducers = {one.envelope.destination for one in answers} or self.reducers
         reports = [about.message(one) for one in self._reports if one.device in reducers]
-        return [*map(about.ignored, answers[-2:]), *reports[:2]]
+        return [*reports[:2], *map(about.ignored, answers[-2:])]
 
     def _report(self, reason: str, hint: str, *subjects: about.Subject) -> None:
         self.violated(reason, *self._reports, hint=hint, about=subjects)

@@ -55,8 +55,25 @@ def announcements(run):
     ]
 
 
+def unheeded(run, device):
+    """Why a device gives way to no larger one: the first answer, or else its question."""
+    received = list(run.trace.of("receive"))
+    answers = [event for event in received if event.device == device < event.envelope.sender]
+    questions = [event for event in received if event.envelope.sender == device < event.device]
+    told = {event.envelope.serial for event, _ in announcements(run)}
+    for event in (*answers, *questions):
+        if event.envelope.serial not in told:
+            return about.ignored(event)
+    for event in run.trace.of("send"):
+        if event.device == device and event.envelope.serial not in told:
+            return about.message(event, "destination")
+    return about.missing(device, "Vote")
+
+
 def unknown_leader(run, device, wanted):
-    """Why a device does not follow a leader: it was told in vain, or it was not told."""
+    """Why a device does not follow a leader: it leads itself, is told in vain, or is not told."""
+    if leader(run, device) == device:
+        return [about.value(device, "leader"), unheeded(run, device)]
     told = [event for event, vote in announcements(run) if vote == wanted]
     to_it = [about.ignored(event) for event in told if event.envelope.destination == device]
     if to_it:
@@ -78,13 +95,7 @@ def all_follow(run, living, leaders):
         if vote in range(run.config.devices) and vote not in leaders:
             hint = f"which larger device was alive, and why has device {event.device} not waited?"
             reason = f"device {event.device} announces device {vote} as leader"
-            answers = [
-                about.ignored(answer)
-                for answer in run.trace.of("receive")
-                if answer.device == event.device < answer.envelope.sender
-                and answer.time <= event.time
-            ]
-            subjects = [about.message(event), *answers[-1:]]
+            subjects = about.message(event), unheeded(run, event.device)
             return run.wrong(reason, event, hint=hint * (vote == event.device), about=subjects)
     crashes = list(run.trace.of("crash"))
     for device in living:

@@ -76,12 +76,11 @@ def arrivals(run, record):
 
 
 def unanswered(run, record):
-    """The subjects of a record without an answer: who owes it, and where the record came last."""
+    """The subjects of a record without an answer: who owes it, and the request for it."""
     way = arrivals(run, record)
     if not way:
         return [about.ignored(request) for request in way_of(run, record)]
-    requests = [event for event in way if event.envelope.is_a("RecordAppendReqMessage")] or way
-    return [about.missing(requests[0].device, "RecordAppendRspMessage"), about.ignored(way[-1])]
+    return [about.missing(way[0].device, "RecordAppendRspMessage"), about.ignored(way[0])]
 
 
 def no_record(run):

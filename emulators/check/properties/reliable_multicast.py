@@ -135,8 +135,13 @@ class Multicast(Property):
         return [one for one in got if content in map(frozen, named_envelope(one[3]).carried())]
 
     def undelivered(self, device: int, content: Hashable) -> list[about.Subject]:
-        """Return the subjects of a content that a device has not delivered."""
-        received = map(about.ignored, self.arrivals(device, content)[:1])
+        """Return the subjects of a content that a device has not delivered.
+
+        If nobody has, it may wait for another device to give it a place.
+        """
+        everybody = () if content in self.given else range(self.number_of_devices)
+        holders = [*dict.fromkeys([device, *everybody])][:3]
+        received = [about.ignored(one) for at in holders for one in self.arrivals(at, content)[:1]]
         return [*received, about.missing(device, "deliver") if self.calls else about.device(device)]
 
     def where_it_is(self, device: int, content: Hashable) -> str:
