@@ -257,9 +257,7 @@ class MainWindow(QMainWindow):
             self._hidden = [part for part in parts if part is not None and not part.isHidden()]
         for part in self._hidden:
             part.setVisible(not on)
-        self.questions.is_quiet = on
-        if on:
-            self.questions.close()
+        self.questions.keep_quiet(on)
         self._make_room()
         self.session.set_presentation(on)
         screen = self.screen()

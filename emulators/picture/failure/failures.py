@@ -11,6 +11,7 @@ from itertools import pairwise, zip_longest
 
 from emulators.base import errors
 from emulators.base.errors import devices, listed, wait
+from emulators.check import subjects
 from emulators.check.describe_violations import DEVICES, mentioned
 from emulators.check.properties.invariant import IS_FALSE
 from emulators.check.setbacks import Setback
@@ -99,7 +100,7 @@ class Failures:
                 guilty = [Clue(lost, _NOTES["lose"])]
         blamed = self._among(_blamed(violation, mentioned(text)))
         named = self._among([*blamed, *mentioned(text)])
-        beside = self._sources(past, guilty) if guilty else self._last_events(past, blamed)
+        beside = self._sources(past, guilty) if guilty else self._about(past, violation, blamed)
         if violation.at_end:
             setbacks = setbacks_of(self._result, mentioned(line))
             text = self._after(text, setbacks)
@@ -111,6 +112,17 @@ class Failures:
                 text += f", after {_LOST.format(self._rows[focus.decisive])}"
             text = self._with_liars(text, (row.source for row in heard if row.kind == "receive"))
         return Failure(title, self._sentence(text), step, blamed, focus, (), f"“{title}” fails")
+
+    def _about(self, past: Past, violation: Violation, blamed: Sequence[int]) -> list[Clue]:
+        """Return the messages that a violation is about. The last events of devices are shown only
+        if it is about no more than those.
+        """
+        about = violation.about
+        if all(subject.kind == subjects.DEVICE for subject in about):
+            return self._last_events(past, blamed)
+        kinds = subjects.MESSAGE, subjects.IGNORED
+        serials = {subject.path[0] for subject in about if subject.kind in kinds}
+        return [Clue(row) for row in past.rows if row.kind == "send" and row.message in serials]
 
     def _clue(self, past: Past, event: RawEvent, note: str | None = None) -> Clue | None:
         """Return the row of an event; a call has that of an event beside it."""

@@ -35,4 +35,6 @@ def answer(walk: Walk, number: int, position: int, question: Question) -> None:
     elif isinstance(question, int):
         question = inquiry.of_message(question)
     why = inquiry.answer(question)
+    if question is None:
+        walk.maker.chains[walk.stepper.branch] = why
     walk.report("answered", Answer(number, walk.stepper.branch.number, position, question, why))

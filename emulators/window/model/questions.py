@@ -16,14 +16,14 @@ class Questions(QObject):
     """Passes the questions of a session to its run, and keeps the answers that one has followed.
 
     A newer question supersedes one that is still open. Where the run stops at a failure, that is
-    explained unasked, unless this `is_quiet`.
+    explained unasked.
     """
 
     changed = signal()
 
     def __init__(self, session: Session) -> None:
         super().__init__(session)
-        self.is_quiet = False
+        self._is_quiet = False
         self._session = session
         self._trail: list[Answer] = []
         self._count = 0
@@ -49,6 +49,21 @@ class Questions(QObject):
     def is_waiting(self) -> bool:
         """Whether an answer is awaited."""
         return bool(self._open)
+
+    @property
+    def can_go_back(self) -> bool:
+        """Whether there is an earlier answer, or another step at which the last one was asked."""
+        answer, snapshot = self.answer, self._session.snapshot
+        if answer is None or snapshot is None:
+            return False
+        is_there = answer.subject is None and snapshot.step.is_focused
+        return len(self._trail) > 1 or not (is_there or snapshot.position == answer.position)
+
+    def keep_quiet(self, on: bool) -> None:
+        """Choose whether a failure is explained only when one asks."""
+        self._is_quiet = on
+        if on and self.answer is not None and self.answer.subject is None:
+            self.close()
 
     def ask(self, question: Question) -> None:
         """Ask about the present step."""
@@ -136,7 +151,7 @@ class Questions(QObject):
 
     def _offer_failure(self) -> None:
         session, snapshot = self._session, self._session.snapshot
-        is_busy = self.is_quiet or session.is_running or self._trail or self._open
+        is_busy = self._is_quiet or session.is_running or self._trail or self._open
         if snapshot and snapshot.step.is_focused and not (is_busy or self._is_offered):
             self._is_offered = True
             self.ask(None)

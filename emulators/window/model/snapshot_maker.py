@@ -8,23 +8,27 @@ from itertools import takewhile
 from msgspec.structs import replace
 
 from emulators.picture.description import EventRow
+from emulators.picture.failure.chain_focus import with_chain
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.sentences import names_of
 from emulators.runs.config import OWN_CLOCKS
 from emulators.runs.run import RunConfig
-from emulators.runs.stepping.stepper import Stepper
+from emulators.runs.stepping.stepper import Branch, Stepper
+from emulators.why.answer import Why
 from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
 
 
 class SnapshotMaker:
     """Creates snapshots, each with the events that the one before has not had.
 
-    `ends` has the position of the end of each branch that has reached one.
+    `ends` has the position of the end of each branch that has reached one, and `chains` that of the
+    failure of each that has been explained.
     """
 
     def __init__(self) -> None:
         self.lookahead = Lookahead()
         self.ends: dict[int, int] = {}
+        self.chains: dict[Branch, Why] = {}
         self._rows: Sequence[EventRow] = ()
         self._count = 0
         self._texts: dict[int, str] = {}
@@ -34,6 +38,8 @@ class SnapshotMaker:
         """Return the snapshot of a run at its present position; a `slow` one may go back soon."""
         emulator = stepper.emulator
         step = self.lookahead.step(config, stepper, stepper.position, hurried=not slow)
+        if step.is_focused and (why := self.chains.get(stepper.branch)):
+            step = with_chain(step, self.lookahead.rows, why)
         kept, events = self._new_events(self.lookahead.rows, step.rows)
         failure = self.lookahead.findings.failure
         if stepper.ended:

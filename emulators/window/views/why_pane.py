@@ -122,7 +122,7 @@ class WhyPane(QWidget):
         self.again.setVisible(bool(why.message))
         self.other.setVisible(other is not None)
         self.other.setText(_OTHER_END[other.kind if other else subjects.MESSAGE])
-        self.back.setVisible(subject is not None or not snapshot.step.is_focused)
+        self.back.setVisible(self._questions.can_go_back)
         self.back.setText(f"Back to {_place(answer.position, snapshot.end)}")
         em, letter = (
             self.steps.fontInfo().pixelSize(),

@@ -14,6 +14,14 @@ from tests.framework.window.walking import Heard, go_to, press, settled, wait
 
 Key = Qt.Key
 LEFT, SHIFT = Qt.MouseButton.LeftButton, Qt.KeyboardModifier.ShiftModifier
+AT_THE_END = """
+from emulators.api.lectures import Property, about
+
+class Dear(Property):
+    "Apples are dear."
+    def end(self, run):
+        self.violated("they are cheap", about=about.value(1, "best"))
+"""
 
 
 @pytest.fixture
@@ -164,6 +172,16 @@ def test_the_chain_of_a_violation_has_the_lines_of_the_report(opened, tmp_path):
     report = run(algorithm="Talker", exercises=tmp_path, **options)
     assert shows(shown, 7, STORES)
     assert shown.questions.answer.why.lines == report.why.lines
+
+
+def test_a_failure_without_events_shows_the_messages_of_its_chain(opened, tmp_path):
+    file = tmp_path / "safety.py"
+    file.write_text(AT_THE_END, "utf-8")
+    shown = opened(OFFERS, checks=(f"{file}:Dear",))
+    press(shown, Key.Key_Return)
+    notes = dict(shown.session.snapshot.step.failure.focus.notes)
+    (receipt,) = (row.row for row in shown.session.events if row.step == 3 and row.message)
+    assert "best" in notes[receipt]
 
 
 def test_a_step_of_an_answer_can_be_clicked(at):

@@ -1,0 +1,35 @@
+"""Focus of a diagram on the chain of a failure, for one that names no events itself."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from emulators.picture.description import STEPS, EventRow, Step
+from emulators.picture.failure.failures import DEADLOCK
+from emulators.picture.failure.focus import Clue, Past, focus_on
+from emulators.picture.sentences import shown
+from emulators.why.answer import Why
+
+_LONGEST_NOTE = 48
+
+
+def with_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
+    """Return a step whose failure shows the messages of a chain, with what has come of each."""
+    failure = step.failure
+    if failure is None or failure.title == DEADLOCK or (failure.focus and failure.focus.guilty):
+        return step
+    past = Past(rows, failure.step, len(step.devices))
+    effects = {
+        (told.step, told.device): told.effect if len(told.effect) <= _LONGEST_NOTE else ""
+        for told in why.steps
+        if not told.is_fault
+    }
+    clues = [
+        Clue(row, shown(effects[row.step, row.device]))
+        for row in past.rows
+        if row.kind in STEPS and (row.step, row.device) in effects
+    ]
+    focus = focus_on(past, [], clues, failure.devices, is_missing=True)
+    return replace(step, failure=replace(failure, focus=focus or failure.focus))
