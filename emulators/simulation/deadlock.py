@@ -142,7 +142,7 @@ class DeadlockDetector:
         frames = [
             frame for task in scheduler.tasks if task.coroutine for frame in _frames(task.coroutine)
         ]
-        code = [(id(frame.f_code), frame.f_lasti, dict(frame.f_locals)) for frame in frames]
+        code = [(id(frame.f_code), frame.f_lasti, _variables(frame)) for frame in frames]
         homes = {id(frame.f_globals): frame.f_globals for frame in frames}
         classes = {
             base for device in run.devices for base in type(device).__mro__ if base is not object
@@ -161,6 +161,11 @@ def _frames(coroutine: Coroutine) -> Iterator[FrameType]:
     for frame in coroutine.frames():
         if not is_framework_file(frame.f_code.co_filename):
             yield frame
+
+
+def _variables(frame: FrameType) -> dict[str, Any]:
+    """Return the local variables of a frame, without those of a tracer."""
+    return {name: value for name, value in frame.f_locals.items() if name[:2] + name[-2:] != "____"}
 
 
 def _values(names: Mapping[str, Any]) -> list[Any]:

@@ -9,7 +9,8 @@ from typing import Any
 import msgspec
 
 MOST_LINES, MOST_FUNCTIONS, MOST_STEPS = 12, 3, 6
-_WIDTH = 100
+MOST_ROWS, _WIDTH = 27, 98
+"""The room of an answer in a report that fits one screen."""
 
 
 class WhyStep(msgspec.Struct, frozen=True):
@@ -80,16 +81,18 @@ class Why(msgspec.Struct, frozen=True):
         blocks = [
             [self.sentence] if self.sentence else [],
             [*self._steps()],
-            *([heading, *_code(lines)] for heading, lines in self.functions()),
+            [row for heading, lines in self.functions() for row in (heading, *_code(lines))],
             [*self.notes, *filter(None, [self.problem])],
         ]
         return [line for block in blocks if block for line in ("", *block)][1:]
 
     def _steps(self) -> Iterator[str]:
         for number, step in enumerate(self.steps, start=1):
-            yield f"{number}. {step.text}"
-            if step.effect:
-                yield f"     {step.effect}"
+            text = f"{number}. {step.text}"
+            if len(text) + len(step.effect) + 2 > _WIDTH and step.effect:
+                yield from (text, f"     {step.effect}")
+            else:
+                yield f"{text}  {step.effect}".rstrip()
 
 
 def _heading(lines: list[WhyLine]) -> str:

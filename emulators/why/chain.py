@@ -1,123 +1,197 @@
-"""The chain from some subjects back to the program: its lines and steps, and a sentence for it."""
+"""The chain from some subjects back to the program: its steps, and its lines with their values."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+import contextlib
+import io
+import tokenize
+from collections.abc import Iterator, Sequence
+
+from msgspec import structs
 
 from emulators.base.errors import legible, shown_path
 from emulators.check import subjects
 from emulators.check.subjects import Subject
-from emulators.why.answer import Why, WhyLine
+from emulators.why.answer import MOST_ROWS, Why, WhyLine
 from emulators.why.dependences import Graph, Link
-from emulators.why.executions import OUTSIDE, Execution
+from emulators.why.executions import OUTSIDE, Cause, Execution
 from emulators.why.leads import Lead, Leads
-from emulators.why.line_text import message_text, values_of
-from emulators.why.slicing import Reached, chosen, nearest
-from emulators.why.snapshots import ABSENT, text_of
+from emulators.why.line_text import values_of
+from emulators.why.sentence import sentence_on
+from emulators.why.slicing import IsGiven, Reached, Shown, chosen, nearest
 from emulators.why.statements import Function, Statement
-from emulators.why.step_text import (
-    Steps,
-    event_text,
-    fate_of,
-    has_had_effect,
-    notes_on,
-    where_it_waits,
-)
-from emulators.why.tracer import Happening, Tracer
-from emulators.why.watched_values import Change
+from emulators.why.step_text import Steps, notes_on
+from emulators.why.tracer import Tracer
 
 _MOST_FOLLOWED = 8
 """Subjects whose chains are followed."""
 _LONGEST_LINE = 160
+_OF_ONE_STEP = frozenset(
+    {Link.VARIABLE, Link.ARGUMENT, Link.RESULT, Link.CONTROL, Link.CALLER, Link.FILTER}
+)
+"""The links that the answer to a question follows. Whoever wants more asks again."""
+_NEAR = 4.0
 
 
-def chain(
-    tracer: Tracer,
-    about: Sequence[Subject],
-    is_given: Callable[[str, int], bool],
-    step: int | None = None,
-) -> Why:
-    """Return why some subjects are as they are at the `moment` of a traced run, or at a step."""
-    first = next((subject.path[1:] for subject in about if subject.kind == subjects.VALUE), ())
-    graph = Graph(tracer, [key for key in first if isinstance(key, int)])
-    finder = Leads(graph, about, tracer.moment, step)
-    leads = [
-        finder.of(subject) if rank < _MOST_FOLLOWED else Lead(subject)
-        for rank, subject in enumerate(about)
+def chain(tracer: Tracer, about: Sequence[Subject], is_given: IsGiven) -> Why:
+    """Return how some subjects have come about, up to the `moment` of a traced run."""
+    graph = _graph(tracer, about)
+    finder = Leads(graph, about, tracer.moment)
+    leads = [*map(finder.of, about[:_MOST_FOLLOWED]), *map(Lead, about[_MOST_FOLLOWED:])]
+    reached = nearest(graph, starts_of(leads), is_given)
+    decisive = (lead.decisive for lead in leads if lead.decisive)
+    first = next((execution for execution in decisive if not is_given(execution.statement)), None)
+    return _told(graph, leads, reached, chosen(reached, is_given, first), tracer.moment)
+
+
+def answer_to(tracer: Tracer, subject: Subject, step: int | None) -> Why:
+    """Return the step that has made a subject as it is at a step, or at the end, with its lines."""
+    graph = _graph(tracer, [subject])
+    lead = Leads(graph, [subject], tracer.moment, step).of(subject)
+    waiting = [edge.execution for edge in lead.starts if edge.link is Link.WAITS]
+    first = [*waiting, *filter(None, [lead.decisive])] or [
+        edge.execution for edge in lead.starts[:1]
     ]
-    reached = nearest(graph, starts_of(leads))
-    shown = chosen(reached, is_given)
-    marked = {lead.decisive.statement for lead in leads if lead.decisive}
-    executions = [execution for lines in shown.values() for execution in lines.values()]
-    decisive = leads[0].decisive if leads else None
-    is_in_run = decisive is not None and decisive.cause.kind != OUTSIDE
-    by_statement = {entry.execution.statement: entry for entry in reached}
-    executions.sort(key=lambda execution: by_statement[execution.statement].distance)
-    return Why(
-        sentence=legible(_sentence(graph, leads[0])) if leads else "",
-        steps=Steps(graph, tracer.moment).of(leads[:_MOST_FOLLOWED], executions),
-        lines=tuple(
-            line
-            for function, lines in shown.items()
-            for line in _lines(function, lines, reached, marked)
-        ),
-        notes=tuple(map(legible, notes_on(graph, leads))),
-        step=_step_of(tracer, leads[0]) if leads else None,
-        message=_message_behind(leads[0], decisive if is_in_run else None) if leads else 0,
+    starts = [Reached(0, execution) for execution in first]
+    reached = nearest(graph, starts, lambda statement: False, _OF_ONE_STEP)
+    causes = {execution.cause for execution in first}
+    reached = [
+        entry for entry in reached if entry.distance <= _NEAR and entry.execution.cause in causes
+    ]
+    shown = chosen(reached, lambda statement: False, first[0] if first else None)
+    clock = (
+        lead.changes[-1].clock
+        if lead.changes
+        else lead.happening.clock
+        if subject.kind == subjects.MESSAGE and lead.happening
+        else tracer.moment
     )
+    why = _told(graph, [lead], reached, shown, clock)
+    return structs.replace(why, sentence=legible(sentence_on(graph, lead)), notes=())
+
+
+def _graph(tracer: Tracer, about: Sequence[Subject]) -> Graph:
+    keys = next((subject.path[1:] for subject in about if subject.kind == subjects.VALUE), ())
+    return Graph(tracer, [key for key in keys if isinstance(key, int)])
 
 
 def starts_of(leads: Sequence[Lead]) -> Iterator[Reached]:
     """Return where the search begins; each further subject is a little farther away."""
     for place, lead in enumerate(lead for lead in leads if lead.starts):
         for execution, link, rank in lead.starts:
-            yield Reached(
-                place * Link.SUBJECT.further + link.length + rank * link.further, execution
-            )
+            yield Reached(Link.SUBJECT.length(place) + link.length(rank), execution)
+
+
+def _told(
+    graph: Graph, leads: list[Lead], reached: list[Reached], shown: list[Shown], clock: int
+) -> Why:
+    """Return the words for some leads and lines."""
+    steps = Steps(graph, clock).of(leads[:_MOST_FOLLOWED], [line.execution for line in shown])
+    places = {cause: place for place, cause in enumerate(steps, start=1)}
+    marked = {lead.decisive.statement for lead in leads[:2] if lead.decisive}
+    filters = [entry.execution for entry in reached if entry.execution.outer]
+    functions: dict[Function, list[Shown]] = {}
+    for line in shown:
+        functions.setdefault(line.execution.statement.function.shown, []).append(line)
+    lines = {
+        line: told
+        for function, own in functions.items()
+        for line, told in _lines(function, own, filters, marked, places)
+    }
+    why = Why(
+        steps=tuple(steps.values()),
+        notes=tuple(map(legible, notes_on(graph, leads))),
+        step=_step_of(graph.tracer, leads[0]) if leads else None,
+        message=_message_behind(leads[0]) if leads else 0,
+    )
+    return _on_one_screen(why, lines)
+
+
+def _on_one_screen(why: Why, lines: dict[Shown, WhyLine]) -> Why:
+    """Return an answer with its lines; the farthest lose values that need a row of their own."""
+    for shown in [*sorted(lines, key=lambda line: -line.distance), None]:
+        why = structs.replace(why, lines=tuple(lines.values()))
+        rows = len(why.text())
+        if rows <= MOST_ROWS or shown is None:
+            break
+        bare = {**lines, shown: structs.replace(lines[shown], values="")}
+        if (
+            not lines[shown].is_marked
+            and len(structs.replace(why, lines=tuple(bare.values())).text()) < rows
+        ):
+            lines = bare
+    return why
 
 
 def _lines(
     function: Function,
-    lines: dict[int, Execution],
-    reached: Sequence[Reached],
+    shown: list[Shown],
+    filters: list[Execution],
     marked: set[Statement],
-) -> Iterator[WhyLine]:
-    """Return the lines of a function; the values of a statement stand at its last line."""
-    file, own = (
-        shown_path(function.file),
-        [
-            entry.execution
-            for entry in reached
-            if entry.execution.statement.function.shown is function
-        ],
-    )
-    last = {execution: line for line, execution in sorted(lines.items())}
-    for line, execution in sorted(lines.items()):
-        filters = (
+    places: dict[object, int],
+) -> Iterator[tuple[Shown, WhyLine]]:
+    """Return the lines of a function in order; the values of a statement stand at its last line.
+
+    Where they are of several steps, each says of which.
+    """
+    last = {line.execution: line.line for line in sorted(shown, key=_number) if line.has_run}
+    anchor = shown[0].execution.cause
+    for line in sorted(shown, key=_number):
+        execution = line.execution
+        inner = (
             other
-            for other in own
-            if other.outer
-            and other.statement.lines[-1] == line
-            and other.outer.statement is execution.statement
+            for other in filters
+            if other.outer is execution and other.statement.lines[-1] == line.line
         )
-        told = next(filters, execution if last[execution] == line else None)
-        code = function.source[line - 1].rstrip().expandtabs(4)
-        is_marked = any(
-            other.statement in marked for other in filter(None, (told, execution))
-        ) and (told is not None)
-        yield WhyLine(
-            file,
+        told = (
+            next(inner, execution if last[execution] == line.line else None)
+            if line.has_run
+            else None
+        )
+        values = values_of(told) if told else "" if line.has_run else "skipped"
+        if values and execution.cause is not anchor and line.has_run:
+            values += f" ({_when(execution.cause, anchor, places)})"
+        is_marked = told is not None and (told.statement in marked or execution.statement in marked)
+        file, code = shown_path(function.file), _code_of(function.source[line.line - 1])
+        yield (
             line,
-            function.name,
-            legible(code if len(code) <= _LONGEST_LINE else f"{code[: _LONGEST_LINE - 1]}…"),
-            legible(values_of(told)) if told else "",
-            is_marked,
-            execution.cause.device,
-            execution.step,
+            WhyLine(
+                file,
+                line.line,
+                function.title,
+                code,
+                legible(values),
+                is_marked,
+                execution.cause.device,
+                execution.step,
+            ),
         )
+
+
+def _number(line: Shown) -> int:
+    return line.line
+
+
+def _when(cause: Cause, anchor: Cause, places: dict[object, int]) -> str:
+    if cause in places:
+        return f"step {places[cause]}"
+    if cause.device != anchor.device and cause.device is not None:
+        return f"device {cause.device}"
+    return "earlier" if cause.number < anchor.number else "later"
+
+
+def _code_of(line: str) -> str:
+    """Return a line of the source without its comment."""
+    with contextlib.suppress(tokenize.TokenError, SyntaxError):  # it goes on in the next line
+        for token in tokenize.generate_tokens(io.StringIO(line).readline) if "#" in line else ():
+            if token.type == tokenize.COMMENT:
+                line = line[: token.start[1]]
+    code = line.rstrip().expandtabs(4)
+    return legible(code if len(code) <= _LONGEST_LINE else f"{code[: _LONGEST_LINE - 1]}…")
 
 
 def _step_of(tracer: Tracer, lead: Lead) -> int | None:
+    """Return the step that has made a subject as it is."""
     if lead.changes:
         return min(lead.changes[-1].step, tracer.steps + 1)
     if lead.handled:
@@ -125,64 +199,13 @@ def _step_of(tracer: Tracer, lead: Lead) -> int | None:
     if lead.happening is not None:
         return lead.happening.step
     decisive = lead.decisive
-    return (
-        None
-        if decisive is None or decisive.cause.kind == OUTSIDE
-        else min(decisive.step, tracer.steps + 1)
-    )
+    is_in_run = decisive is not None and decisive.cause.kind != OUTSIDE
+    return min(decisive.step, tracer.steps + 1) if decisive and is_in_run else None
 
 
-def _message_behind(lead: Lead, decisive: Execution | None) -> int:
-    behind: list[Change | Happening | Execution] = [
-        *lead.changes[-1:],
-        *(fact for fact in (lead.happening, decisive) if fact),
-    ]
-    cause = next(filter(None, [*lead.handled, *(fact.cause for fact in behind)]), None)
+def _message_behind(lead: Lead) -> int:
+    """Return the number of the message for which that step was made, or 0."""
+    causes = [*(change.cause for change in lead.changes[-1:]), *lead.handled]
+    causes += [fact.cause for fact in (lead.happening, lead.decisive) if fact]
+    cause = next(filter(None, causes), None)
     return int(cause.event[3][1]) if cause and cause.event else 0
-
-
-def _sentence(graph: Graph, lead: Lead) -> str:
-    """Return the answer to the question about a subject in one sentence."""
-    subject, decisive, happening = lead.subject, lead.decisive, lead.happening
-    line = f"line {decisive.statement.lines[0]}" if decisive else "given code"
-    if (
-        subject.kind == subjects.VALUE
-        and lead.call is None
-        and not str(subject.path[0]).endswith("()")
-    ):
-        return _of_value(graph, lead)
-    if subject.kind == subjects.DEVICE:
-        return where_it_waits(graph, lead)
-    if subject.kind == subjects.IGNORED and happening is not None:
-        envelope = happening.event[3]
-        what = f"{message_text(envelope)} from device {envelope[2]}"
-        if not lead.handled:
-            return f"{what} {fate_of(graph, envelope[1])}."
-        if has_had_effect(graph, lead.handled[0]):
-            return f"Device {envelope[3]} acted on {what}."
-        because = f": {line} turned it away" if decisive else ""
-        return f"The program of device {envelope[3]} changed and sent nothing for {what}{because}."
-    if happening is not None:
-        where = line if happening.execution else "given code"
-        return f"Device {happening.event[2]} {event_text(happening)} in {where}."
-    if decisive is None:
-        return "No line of the program has made it so."
-    return f"{line.capitalize()}: {values_of(decisive) or 'the last that ran for it'}."
-
-
-def _of_value(graph: Graph, lead: Lead) -> str:
-    name = f"{graph.tracer.values[lead.subject].name} of device {lead.subject.device}"
-    if not lead.changes:
-        return f"Nothing has set {name}."
-    change = lead.changes[-1]
-    old, new = text_of(change.old), text_of(change.new)
-    if change.is_restart:
-        return f"{name} was lost in a restart: it was {old}, and is {new}."
-    if change.cause is None and change.execution is None:
-        return f"{name} has been {new} from the start."
-    who = f"Line {change.execution.statement.lines[0]}" if change.execution else "Given code"
-    if change.old is ABSENT:
-        return f"{who} set {name} to {new}."
-    if change.new is ABSENT:
-        return f"{who} removed {name}, which was {old}."
-    return f"{who} replaced {old} with {new} in {name}." if old != new else f"{who} changed {name}."

@@ -11,12 +11,12 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from enum import Enum
 from functools import cache
-from itertools import islice
+from itertools import islice, takewhile
 from operator import attrgetter
 from typing import Any, NamedTuple
 
 from emulators.why.executions import BATCH, MESSAGE, OUTSIDE, Call, Cause, Execution, Write
-from emulators.why.snapshots import scalars_in
+from emulators.why.snapshots import OPAQUE, scalars_in
 from emulators.why.statements import Kind, Statement
 from emulators.why.tracer import Happening, Tracer
 
@@ -24,6 +24,7 @@ _number = attrgetter("number")
 _FAR_BACK = 400
 """Executions that a search for the last one of some kind looks at."""
 _OF_FRAMEWORK = frozenset({"medium", "index", "number_of_devices", "id", "source", "destination"})
+_LATE = 40
 _MOST_OF_KIND = 4
 
 
@@ -34,10 +35,14 @@ class Link(Enum):
     """
 
     DECIDES = "decides", 0.0, 1.5
+    WRITES_KEY = "writes the key", 0.3, 1.0
     TURNS_AWAY = "turns away", 0.5, 0.7
+    LOOPS = "loops", 1.5, 0.7
     LEAVES = "leaves as it is", 2.0, 1.0
     HANDLES = "handles", 1.5, 0.1
     FOLLOWS = "follows", 2.0, 0.7
+    ANSWERED = "answered", 2.0, 0.0
+    RECEIVES = "receives", 3.0, 0.3
     LATELY = "lately", 3.0, 0.7
     WAITS = "waits", 1.5, 0.5
     SUBJECT = "further subject", 0.0, 0.7
@@ -52,13 +57,19 @@ class Link(Enum):
     CALLER = "caller", 1.0, 0.0
     SENDER = "sender", 2.0, 1.0
     TIMER = "timer", 2.0, 0.0
+    SKIPPED_HERE = "skipped in this call", 1.0, 0.7
     SKIPPED = "skipped", 2.0, 0.7
     FILTER = "filter", 0.2, 0.7
-    BESIDE = "beside", 1.5, 0.3
+    BEFORE = "before", 1.5, 0.3
+    AFTER = "after", 1.5, 0.3
     CALLEE = "callee", 2.0, 0.3
 
-    def __init__(self, word: str, length: float, further: float) -> None:
-        self.length, self.further = length, further
+    def __init__(self, word: str, first: float, further: float) -> None:
+        self._first, self._further = first, further
+
+    def length(self, rank: int) -> float:
+        """Return the length of a dependence that has so many nearer ones of its kind."""
+        return self._first + rank * self._further
 
 
 class Edge(NamedTuple):
@@ -93,6 +104,7 @@ class Graph:
             if not function.is_body:
                 self._effects[f"{function.name}()"] |= function.effects
         self._with_callees = cache(self._closure)
+        self._skipping = cache(self._conditions_that_skip)
         self._constants: dict[str, Execution] = {
             name: executions[-1]
             for (statement, _), executions in self._of_statement.items()
@@ -147,33 +159,27 @@ class Graph:
     ) -> list[Execution]:
         """Return the conditions that have skipped one of some effects, the latest first."""
         found = []
+        for statement, outcomes in self._skipping(frozenset(effects)):
+            lately = self.executions_of(statement, device, before)
+            late = islice(takewhile(lambda execution: execution.number > since, lately), _LATE)
+            fitting = (
+                execution
+                for execution in late
+                if execution.outcome is not None
+                and bool(execution.outcome) in outcomes
+                and not is_idle(execution)
+            )
+            found += self.preferred([*islice(fitting, _LATE if self._keys else 1)])[:1]
+        return sorted(found, key=lambda execution: (has_turns(execution), -execution.number))
+
+    def _conditions_that_skip(self, effects: frozenset[str]) -> list[tuple[Statement, set[bool]]]:
+        """Return the conditions that can skip one of some effects, with the outcomes that do."""
+        found = []
         for statement in self._conditions:
-            outcomes = {
-                outcome
-                for outcome, skipped in statement.skips.items()
-                if not self._with_callees(skipped).isdisjoint(effects)
-            }
-            if outcomes and not statement.is_dispatch:
-                late = (
-                    execution
-                    for execution in self.executions_of(statement, device, before)
-                    if execution.number > since and execution.outcome is not None
-                )
-                fitting = [
-                    execution
-                    for execution in islice(late, 60)
-                    if bool(execution.outcome) in outcomes
-                ]
-                found += self.preferred(
-                    [execution for execution in fitting if not is_idle(execution)]
-                )[:1]
-        return sorted(
-            found,
-            key=lambda execution: (
-                execution.statement.kind is Kind.LOOP and bool(execution.outcome),
-                -execution.number,
-            ),
-        )
+            skips = statement.skips.items() if not statement.is_dispatch else ()
+            if outcomes := {key for key, code in skips if self._with_callees(code) & effects}:
+                found.append((statement, outcomes))
+        return found
 
     def preferred(self, executions: Sequence[Execution]) -> list[Execution]:
         """Return those of some executions that have seen the keys, or else all."""
@@ -223,12 +229,12 @@ class Graph:
         yield from self._of_control(execution, earlier)
         yield from self._of_inner(execution)
         messages = (
-            self.behind(self.send_of(cause)) for cause in execution.messages[:_MOST_OF_KIND]
+            self.behind(self.send_of(cause)) for cause in execution.messages[:-_MOST_OF_KIND:-1]
         )
         yield from edges(filter(None, messages), Link.SENDER)
-        for side in (earlier, call.executions[place + 1 : place + 9]):
-            same = (other for other in side[:8] if other.cause is execution.cause)
-            yield from edges(same, Link.BESIDE) if not execution.statement.function.is_body else ()
+        sides = {Link.BEFORE: earlier[:8], Link.AFTER: call.executions[place + 1 : place + 9]}
+        for link, side in sides.items() if not execution.statement.function.is_body else ():
+            yield from edges((other for other in side if other.cause is execution.cause), link)
 
     def _of_variables(self, execution: Execution, earlier: list[Execution]) -> Iterator[Edge]:
         call, statement = execution.call, execution.statement
@@ -255,7 +261,7 @@ class Graph:
                 for other in reversed(since)
                 if f"={name}" in self.skips(other)
             }
-            yield from edges([*skipping.values()][:-_MOST_OF_KIND:-1], Link.SKIPPED)
+            yield from edges([*skipping.values()][:-_MOST_OF_KIND:-1], Link.SKIPPED_HERE)
 
     def _outer_binder(self, call: Call, name: str, before: int) -> Execution | None:
         outer = call.outer
@@ -328,15 +334,16 @@ def is_idle(execution: Execution) -> bool:
         return False
     names = {name.lstrip("_") for name, _ in execution.reads}
     if execution.statement.kind is Kind.TEST:
-        return (
-            not names
-            and all(
-                value is None or type(value) not in (int, float, str)
-                for _, value in execution.values
-            )
-            and not any(type(value) is bool for _, value in execution.values[:1])
+        values = [value for _, value in execution.values]
+        return not names and (
+            values[0] in (None, OPAQUE) if values else execution.statement.is_endless
         )
     return names == {"medium"} or (execution.cause.kind == BATCH and not names)
+
+
+def has_turns(execution: Execution) -> bool:
+    """Return whether an execution is a loop that has run its body."""
+    return execution.statement.kind is Kind.LOOP and bool(execution.outcome)
 
 
 def _binds(execution: Execution, name: str) -> bool:

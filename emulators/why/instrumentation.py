@@ -163,7 +163,7 @@ class _Rewriter:
         )
         parameters = tuple(parameter.arg for parameter in listed if parameter)
         self._function = Function(
-            name, outer.file, outer.source, node, outer.statements, parameters, within
+            name, outer.file, outer.source, node, outer.statements, parameters, within, self._class
         )
         self.functions.append(self._function)
         return len(self.functions) - 1
@@ -299,6 +299,7 @@ class _Rewriter:
         number = self._begin(Kind.TEST, [node.test], _lines(node, node.test), controls)
         head, is_loop = self._statement, isinstance(node, ast.While)
         test = self._condition(node.test, self._hook("at", node, number), "decided")
+        head.is_while = is_loop
         head.branches = {False: [*node.body], True: [*node.orelse]}
         if is_loop:
             head.branches[True] += later

@@ -9,7 +9,7 @@ from itertools import islice
 from emulators.check import subjects
 from emulators.check.subjects import Subject
 from emulators.trace.events import MESSAGE_KINDS
-from emulators.why.dependences import Edge, Graph, Link, edges, is_idle
+from emulators.why.dependences import Edge, Graph, Link, edges, has_turns, is_idle
 from emulators.why.executions import Call, Cause, Execution
 from emulators.why.snapshots import ABSENT, attribute_names_in, scalars_in, snapshot
 from emulators.why.statements import Kind
@@ -49,7 +49,7 @@ class Leads:
     """Finds the leads of subjects in a graph, as they are after `clock` executions and a `step`."""
 
     def __init__(
-        self, graph: Graph, about: Sequence[Subject], clock: int, step: int | None
+        self, graph: Graph, about: Sequence[Subject], clock: int, step: int | None = None
     ) -> None:
         self._graph, self._tracer, self._about = graph, graph.tracer, about
         self._clock, self._step = clock, step
@@ -82,11 +82,15 @@ class Leads:
         for rank, writer in enumerate(_distinct(writers)[:_MOST_CHANGES]):
             is_constructor = writer.statement.function.name == "__init__"
             yield Edge(writer, Link.FIRST_VALUE if is_constructor else Link.DECIDES, rank)
+        if changes and changes[-1].cause is not None and len(lead.subject.path) > 1:
+            done = reversed(graph.done_for(changes[-1].cause))
+            keyed = (other for other in done if _writes_key(other, lead.subject.path[-1]))
+            yield from edges(_distinct(keyed), Link.WRITES_KEY)
         if changes and changes[-1].execution is None and changes[-1].cause is not None:
             yield from self._handling(changes[-1].cause)
         effects, since = self._effects_on(lead.subject), changes[-1].clock if changes else -1
         conditions = graph.skipped(effects, device, since, self._clock)
-        yield from edges(conditions, Link.TURNS_AWAY)
+        yield from _turning_away(conditions)
         if conditions and (is_first or not writers):
             lead.refusal = conditions[0]
         lately = graph.last_executions(device, self._clock)
@@ -126,11 +130,14 @@ class Leads:
         lead.happening = sent = self._tracer.sends.get(serial)
         yield from self._behind(sent)
         if receipt := self._tracer.receipts.get(serial):
-            yield from edges(self._own_lines(receipt)[:1], Link.LATELY)
+            yield from self._handling(receipt, Link.RECEIVES)
 
     def _behind(self, happening: Happening | None) -> Iterator[Edge]:
         if happening is not None and (execution := self._graph.behind(happening)):
             yield Edge(execution, Link.DECIDES if happening.execution else Link.HANDLES)
+            if happening.cause is not None:
+                sender = self._graph.behind(self._graph.send_of(happening.cause))
+                yield from edges([sender] if sender else [], Link.ANSWERED)
             if happening.execution is None and happening.cause is not None:
                 yield from self._lately(happening.cause.device, happening.clock)
 
@@ -148,7 +155,7 @@ class Leads:
             effects = {effect for value in values for effect in self._effects_on(value)}
             refusals = self._refusals(receipt, effects) or self._refusals(receipt)
             lead.refusal = refusals[0] if refusals else None
-            yield from edges(refusals, Link.TURNS_AWAY)
+            yield from _turning_away(refusals)
             yield from self._handling(receipt)
             yield from self._followed(receipt, lead)
         if sender := self._graph.behind(lead.happening):
@@ -167,7 +174,7 @@ class Leads:
         own.sort(
             key=lambda execution: (
                 execution.statement.kind is not Kind.FILTER,
-                _has_turns(execution),
+                has_turns(execution),
                 not graph.has_keys(execution),
             )
         )
@@ -222,8 +229,9 @@ class Leads:
     def _call(self, lead: Lead) -> Iterator[Edge]:
         name, *keys = lead.subject.path
         lead.call = call = self._last_call(lead.subject.device, str(name), keys)
-        if call is None:
-            yield from self._missing(lead)
+        if call is None:  # it is given code, or was not called
+            callers = self._callers(lead.subject)
+            yield from edges(callers[:1], Link.DECIDES) if callers else self._missing(lead)
             return
         done = call.executions[::-1]
         named = [execution for execution in done if keys and keys[0] in _words_in(execution)]
@@ -260,22 +268,22 @@ class Leads:
             for found in graph.skipped([effect], device, -1, self._clock)
         ]
         conditions = _distinct(
-            sorted(conditions, key=lambda execution: (_has_turns(execution), -execution.number))
+            sorted(conditions, key=lambda execution: (has_turns(execution), -execution.number))
         )
         lead.refusal = conditions[0] if conditions else None
         lead.handled += [execution.cause for execution in conditions[:1]]
-        yield from edges(conditions, Link.TURNS_AWAY)
-        lately = [
-            execution
-            for device in devices[:8]
-            for execution in graph.last_executions(device, self._clock)
-        ]
-        doing = _distinct(
-            execution for execution in lately if effect in execution.statement.effects
-        )
-        yield from edges(doing[:_MOST_CHANGES], Link.LEAVES)
+        yield from _turning_away(conditions)
+        yield from edges(self._callers(lead.subject)[:_MOST_CHANGES], Link.LEAVES)
         for device in devices[:2]:
             yield from self._lately(device)
+
+    def _callers(self, subject: Subject) -> list[Execution]:
+        """Return the last executions that call a function or a class by its name."""
+        devices = self._tracer.devices[:8] if subject.device is None else [subject.device]
+        lately = (self._graph.last_executions(device, self._clock) for device in devices)
+        effect = f"{subject.path[0]}()"
+        found = [other for own in lately for other in own if effect in other.statement.effects]
+        return _distinct(sorted(found, key=lambda execution: -execution.number))
 
     # -- devices
 
@@ -306,7 +314,7 @@ class Leads:
             lead.handled.append(last.cause)
             refusals = self._refusals(last.cause)
             lead.refusal = refusals[0] if refusals else None
-            yield from edges(refusals, Link.TURNS_AWAY)
+            yield from _turning_away(refusals)
             yield from self._handling(last.cause)
         sends = (happening for happening in reversed(own) if happening.event[0] == "send")
         if (sent := next(sends, None)) and sent.cause is not None:
@@ -327,10 +335,6 @@ def _distinct(executions: Iterable[Execution]) -> list[Execution]:
     for execution in executions:
         found.setdefault(execution.statement, execution)
     return [*found.values()]
-
-
-def _has_turns(execution: Execution) -> bool:
-    return execution.statement.kind is Kind.LOOP and bool(execution.outcome)
 
 
 def _has_effect(effects: Collection[str]) -> bool:
@@ -360,3 +364,13 @@ def _numbers_given(call: Call) -> list[object]:
     """Return the numbers and texts in the arguments of a call."""
     given = call.arguments[call.function.parameters[:1] == ("self",) :]
     return [*scalars_in(tuple(snapshot(argument, 64) for argument in given))]
+
+
+def _turning_away(conditions: Sequence[Execution]) -> Iterator[Edge]:
+    """Return conditions that have skipped something; a loop only may have, by what it left out."""
+    yield from edges((other for other in conditions if not has_turns(other)), Link.TURNS_AWAY)
+    yield from edges(filter(has_turns, conditions), Link.LOOPS)
+
+
+def _writes_key(execution: Execution, key: Hashable) -> bool:
+    return any(write.key == key for write in execution.writes)

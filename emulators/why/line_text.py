@@ -29,7 +29,7 @@ _OPPOSITES |= {opposite: sign for sign, opposite in _OPPOSITES.items()}
 _UNKNOWN = object()
 
 
-def message_text(envelope: Any, most: int = 60) -> str:
+def message_text(envelope: Any, most: int = 48) -> str:
     """Return a message with its fields, but without sender and destination."""
     return text_of(of_message(envelope[4], envelope[5]), most)
 
@@ -78,7 +78,15 @@ class _Line:
     # -- conditions
 
     def _condition(self, test: ast.expr, outcome: bool) -> str:
-        if isinstance(test, ast.Compare) and (compared := self._compared(test, True)):
+        deciding = test
+        while isinstance(deciding, ast.BoolOp) and isinstance(deciding.op, ast.And) and not outcome:
+            done = [part for part in deciding.values if self._is_evaluated(part)]
+            deciding = done[-1] if done else deciding.values[0]
+        if (
+            isinstance(deciding, ast.Compare)
+            and self._values.get(deciding) is outcome
+            and (compared := self._compared(deciding, True))
+        ):
             return f"{compared} is {outcome}"
         facts = ", ".join(filter(None, self._reasons(test, outcome)))
         return (
@@ -86,6 +94,9 @@ class _Line:
             if facts and isinstance(test, (ast.BoolOp, ast.UnaryOp))
             else str(outcome)
         )
+
+    def _is_evaluated(self, node: ast.expr) -> bool:
+        return any(part in self._values for part in ast.walk(node))
 
     def _reasons(self, test: ast.expr, outcome: bool) -> Iterator[str]:
         """Return the true facts by which a condition has its outcome."""
@@ -142,7 +153,7 @@ class _Line:
             if pair[1] is not OPAQUE
         ]
         value = getattr(statement.nodes[0], "value", None) if statement.nodes else None
-        if not pairs or isinstance(value, ast.Constant) or _is_literal(value):
+        if not pairs or _is_literal(value):
             return
         text = ", ".join(f"{name} = {text_of(taken)}" for name, taken in pairs)
         if (
@@ -159,6 +170,7 @@ class _Line:
             self._statement.kind is Kind.RETURN
             and isinstance(result, ast.expr)
             and result in self._values
+            and self._values[result] is not None
             and (shown := self._shown(result))
         ):
             self._said.add(result)
@@ -172,7 +184,14 @@ class _Line:
         targets = [*_targets(self._statement.nodes)]
         writes = self._execution.writes
         for write in writes[:3] if len(writes) <= len(targets) else writes[-1:]:
-            if write.new is not OPAQUE and (name := self._name_of(write, targets)):
+            is_obvious = write.old is ABSENT and _is_literal(
+                getattr(self._statement.nodes[-1], "value", None)
+            )
+            if (
+                write.new is not OPAQUE
+                and not is_obvious
+                and (name := self._name_of(write, targets))
+            ):
                 yield change_text(name, write.old, write.new)
 
     def _name_of(self, write: Write, targets: list[ast.expr]) -> str:
@@ -278,6 +297,10 @@ def _is_literal(node: ast.AST | None) -> bool:
 
 def _is_informative(node: ast.expr, value: Any) -> bool:
     """Return whether a value says more than the expression does."""
+    if getattr(node, "attr", "") in ("index", "_id") or (
+        isinstance(node, ast.Name) and type(value) is str and node.id.lower() == value
+    ):
+        return False
     if isinstance(value, Word):
         return value is not OPAQUE and value.text != getattr(node, "attr", "")
     return not isinstance(value, Record) or bool(value.fields)

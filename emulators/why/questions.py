@@ -6,7 +6,7 @@ import contextlib
 import io
 import sys
 from collections.abc import Callable, Iterator, Sequence
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
@@ -20,14 +20,14 @@ from emulators.course.given_code import GivenCode
 from emulators.kernel.coroutines import Killed
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Run, prepared
-from emulators.runs.recorded_violation import identity
+from emulators.runs.recorded_violation import RecordedViolation, identity
 from emulators.runs.recording_reader import read_recording
-from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
+from emulators.simulation.watchdog import rare_garbage_collection
 from emulators.stdlib.loader import Program, compile_program_file
 from emulators.stdlib.output_capture import without_output
 from emulators.trace.events import RawEvent
 from emulators.why.answer import Why
-from emulators.why.chain import chain
+from emulators.why.chain import answer_to, chain
 from emulators.why.tracer import Happening, Tracer
 from emulators.why.watched_values import ComputedValue
 
@@ -36,6 +36,8 @@ Repetition = Callable[[Tracer], object]
 _ANOTHER_RUN = "the program does something else when the run is repeated"
 _OF_WAITING = ("deadlock", "termination")
 _MOST_EVENTS = 4
+_OBJECTS = 5_000_000
+"""New objects before a collection of garbage: all of the history is in use."""
 
 
 class Untraceable(Exception):
@@ -54,21 +56,21 @@ def explain(
 
     `program` is the code of the first run. `repeat` does the run, where `prepared` cannot.
     """
+    about = subjects_of(violation)
 
-    def answer() -> Why:
-        about = subjects_of(violation)
-        tracer = Tracer(about)
-        tracer.stops = all(subject.kind != subjects.CALL for subject in about)
+    def answer(tracer: Tracer) -> Why:
         tracer.is_enough = _completion(violation, tracer)
+        tracer.may_stop = partial(_has_seen, tracer, about)
         _trace(tracer, repeat or _repetition(config, recording, about), program)
-        about = _within_reach(tracer, violation, about)
-        why = chain(tracer, about, GivenCode(config.lecture).has_line)
-        cut = f"Only the first {tracer.steps:,} steps of this long run were traced."
-        return structs.replace(
-            why, sentence="", notes=(*why.notes, *[cut] * (tracer.is_cut and not tracer.is_stuck))
-        )
+        given = GivenCode(config.lecture)
+        is_given = cache(lambda line: given.has_line(line.function.file, line.lines[0]))
+        why = chain(tracer, _within_reach(tracer, violation, about), is_given)
+        if tracer.is_cut and not tracer.is_stuck:
+            cut = f"Only the first {tracer.steps:,} steps of this long run were traced."
+            return structs.replace(why, notes=(*why.notes, cut))
+        return why
 
-    return _or_problem(answer)
+    return _with_tracer(about, answer)
 
 
 def ask(
@@ -85,24 +87,18 @@ def ask(
     `read` computes the text of a value that is no attribute, such as a mark, from its device.
     """
 
-    def answer() -> Why:
-        tracer = Tracer([subject])
+    def answer(tracer: Tracer) -> Why:
         if read is not None:
             tracer.values[subject] = ComputedValue(subject, partial(tracer.untraced, read))
-        if step is not None and subject.kind != subjects.IGNORED:
-            tracer.is_enough = lambda happening: (
-                happening is None and tracer.steps >= step and tracer.is_settled
-            )
-        elif subject.kind == subjects.IGNORED:
-            tracer.is_enough = lambda happening: (
-                happening is None and tracer.is_settled and subject.path[0] in tracer.receipts
-            )
+        if step is not None:
+            tracer.is_enough = lambda happening: happening is None and tracer.steps >= step
+        tracer.may_stop = lambda: subject.kind != subjects.IGNORED or _has_seen(tracer, [subject])
         _trace(tracer, _repetition(config, recording, [subject]), program)
         if tracer.is_cut and not tracer.is_stuck:
-            raise Untraceable(f"only its first {tracer.steps:,} steps can be")
-        return chain(tracer, [subject], GivenCode(config.lecture).has_line, step)
+            raise Untraceable(f"it is too long, and only {tracer.steps:,} steps are kept")
+        return answer_to(tracer, subject, step)
 
-    return _or_problem(answer)
+    return _with_tracer([subject], answer)
 
 
 def subjects_of(violation: Violation) -> list[Subject]:
@@ -118,25 +114,34 @@ def _subject_of(event: RawEvent, is_missing: bool) -> Subject:
     return subjects.event(event)
 
 
-def _completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | None], bool]:
-    """Return what tells that a replay has come to a violation."""
-    if violation.at_end:
-        return lambda happening: False
-    if violation.events and violation.changed is None:
-        awaited = set(map(identity, violation.events))
-
-        def has_all_events(happening: Happening | None) -> bool:
-            if happening is not None:
-                awaited.discard(identity(happening.event))
-            return not awaited
-
-        return has_all_events
-    return lambda happening: (
-        tracer.run is not None
-        and any(
-            guard.violation and guard.name == violation.property for guard in tracer.run.properties
-        )
+def _has_seen(tracer: Tracer, about: Sequence[Subject]) -> bool:
+    """Return whether the rest of a run adds nothing: no call of a check, and no receipt."""
+    return all(
+        subject.kind != subjects.CALL
+        and (subject.kind != subjects.IGNORED or tracer.receipt_of(subject.path[0]) is not None)
+        for subject in about
     )
+
+
+def _completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | None], bool]:
+    """Return what tells that a replay has come to a violation: its property, or else its events."""
+    awaited = set(map(identity, violation.events))
+    is_of_events = bool(awaited) and all(
+        subject.kind != subjects.VALUE for subject in violation.about
+    )
+
+    def is_complete(happening: Happening | None) -> bool:
+        if happening is not None:
+            awaited.discard(identity(happening.event))
+        if awaited or violation.at_end or tracer.run is None:
+            return False
+        judges = (
+            guard.judge for guard in tracer.run.properties if guard.name == violation.property
+        )
+        own = [judge for judge in judges if not isinstance(judge, RecordedViolation)]
+        return any(judge.violation for judge in own) if own else is_of_events
+
+    return is_complete
 
 
 def _within_reach(tracer: Tracer, violation: Violation, about: list[Subject]) -> list[Subject]:
@@ -212,7 +217,7 @@ def _trace(tracer: Tracer, repeat: Repetition, program: Program | None) -> None:
             and compile_program_file(path) != code
         ):
             raise Untraceable(f"{path.name} has been edited since the run began")
-    with without_output(), _without_input(), rare_garbage_collection(OBJECTS_OF_MANY_RUNS):
+    with without_output(), _without_input():
         try:
             repeat(tracer)
         except (Untraceable, KeyboardInterrupt):
@@ -231,11 +236,16 @@ def _without_input() -> Iterator[None]:
         sys.stdin = before
 
 
-def _or_problem(answer: Callable[[], Why]) -> Why:
-    try:
-        return answer()
-    except Untraceable as error:
-        reason = str(error)
-    except (Exception, Killed, Unresponsive, SystemExit) as error:
-        reason = describe(error)
+def _with_tracer(about: Sequence[Subject], answer: Callable[[Tracer], Why]) -> Why:
+    """Return an answer that needs a new tracer, or else why there is none."""
+    tracer = Tracer(about)
+    with rare_garbage_collection(_OBJECTS):
+        try:
+            return answer(tracer)
+        except Untraceable as error:
+            reason = str(error)
+        except (Exception, Killed, Unresponsive, SystemExit) as error:
+            reason = describe(error)
+        finally:
+            tracer.forget()
     return Why(problem=f"The run could not be traced: {reason}.")

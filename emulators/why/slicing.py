@@ -9,25 +9,54 @@ from __future__ import annotations
 import ast
 import heapq
 from collections import defaultdict
-from collections.abc import Callable, Iterable
-from itertools import count
+from collections.abc import Callable, Collection, Iterable, Iterator
+from enum import Enum
+from itertools import combinations, count
 from typing import NamedTuple
 
 from emulators.why.answer import MOST_FUNCTIONS, MOST_LINES
-from emulators.why.dependences import Graph, is_idle
+from emulators.why.dependences import Graph, Link, is_idle
 from emulators.why.executions import Execution
 from emulators.why.statements import Function, Kind, Statement
 
-_FARTHEST = 7.0
-_MOST_VISITED = 400
+IsGiven = Callable[[Statement], bool]
+FARTHEST = 8.0
+_MOST_VISITED = 300
 _VISITS = 3
 """Executions of one statement whose dependences are followed."""
-_NOISE = 3.0
-"""What is added to the distance of a line that only passes something on."""
+_THROUGH_GIVEN = 0.5
+"""Factor for the length of a dependence of given code."""
 _HALVING = 1.5
 """Distance at which a line counts half in the choice of functions."""
-_WHOLE = 3
-"""Lines of a statement that is shown whole."""
+_NOT_RUN = 1.5
+"""Distance from a condition to the first line that it has skipped."""
+_CANDIDATES = 7
+_WHOLE = 4
+"""Lines of a statement that are shown at most."""
+
+
+class Role(Enum):
+    """What a line does, with the distance that this adds to it, and a factor for its dependences.
+
+    A line that only passes something on tells a reader little, and a chain goes through it fast.
+    """
+
+    DISPATCH = "dispatch", 3.0, 0.5
+    WAIT = "wait", 3.0, 0.5
+    COPY = "copy", 3.0, 0.5
+    OUTPUT = "output", 3.0, 1.0
+    CALL = "call", 0.5, 0.7
+    JUMP = "jump", 0.5, 1.0
+    CONSTANT = "constant", 0.5, 1.0
+    SETUP = "setup", 0.5, 1.0
+    LOOP = "loop", 0.0, 1.0
+    CONDITION = "condition", 0.0, 1.0
+    CHANGE = "change", 0.0, 1.0
+    SEND = "send", 0.0, 1.0
+    COMPUTATION = "computation", 0.0, 1.0
+
+    def __init__(self, word: str, added: float, factor: float) -> None:
+        self.added, self.factor = added, factor
 
 
 class Reached(NamedTuple):
@@ -37,91 +66,153 @@ class Reached(NamedTuple):
     execution: Execution
 
 
-def nearest(graph: Graph, starts: Iterable[Reached]) -> list[Reached]:
-    """Return the nearest execution of each statement within reach (Dijkstra)."""
+class Shown(NamedTuple):
+    """A line of an execution; or, unless it `has_run`, one that this execution has skipped."""
+
+    distance: float
+    line: int
+    execution: Execution
+    has_run: bool = True
+
+
+def role_of(execution: Execution) -> Role:
+    """Return what an execution does."""
+    statement, function = execution.statement, execution.statement.function
+    node = statement.nodes[0] if statement.nodes else None
+    if statement.is_dispatch or node is None:
+        return Role.DISPATCH
+    if function.is_body:
+        return Role.CONSTANT
+    if function.name == "__init__":
+        is_copy = getattr(getattr(node, "value", None), "id", "") in function.parameters
+        return Role.COPY if is_copy or isinstance(node, ast.Expr) else Role.SETUP
+    if is_idle(execution):
+        return Role.WAIT
+    return _ROLES.get(statement.kind) or _role_of_simple(execution, node)
+
+
+_ROLES = {
+    **dict.fromkeys((Kind.TEST, Kind.FILTER, Kind.ITEM), Role.CONDITION),
+    Kind.LOOP: Role.LOOP,
+}
+
+
+def _role_of_simple(execution: Execution, node: ast.AST) -> Role:
+    statement = execution.statement
+    if execution.writes:
+        return Role.CHANGE
+    if any(event[0] != "log" for event in execution.events):
+        return Role.SEND
+    if isinstance(node, ast.Expr) and not statement.effects.isdisjoint({"print()", "log()"}):
+        return Role.OUTPUT
+    if statement.computes:
+        return Role.COMPUTATION
+    return Role.CALL if execution.inner or isinstance(node, ast.Expr) else Role.JUMP
+
+
+def nearest(
+    graph: Graph, starts: Iterable[Reached], is_given: IsGiven, links: Collection[Link] = Link
+) -> list[Reached]:
+    """Return the executions within reach over some kinds of links, the nearest first (Dijkstra)."""
     order = count()
     waiting = [(distance, next(order), execution) for distance, execution in starts]
     heapq.heapify(waiting)
-    found: dict[Statement, Reached] = {}
+    found: dict[Execution, Reached] = {}
     visits: dict[Statement, int] = defaultdict(int)
-    seen: set[Execution] = set()
-    while waiting and len(seen) < _MOST_VISITED:
+    while waiting and len(found) < _MOST_VISITED:
         distance, _, execution = heapq.heappop(waiting)
-        statement = execution.statement
-        if execution in seen or visits[statement] == _VISITS:
+        if execution in found or visits[execution.statement] == _VISITS:
             continue
-        seen.add(execution)
-        visits[statement] += 1
-        found.setdefault(statement, Reached(distance, execution))
+        found[execution] = Reached(distance, execution)
+        visits[execution.statement] += 1
+        factor = role_of(execution).factor * (
+            _THROUGH_GIVEN if is_given(execution.statement) else 1
+        )
         for other, link, rank in graph.dependences(execution):
-            length = link.length + rank * link.further
-            further = distance + (length / 2 if passes_on(execution) else length)
-            if further <= _FARTHEST and other not in seen:
+            further = distance + factor * link.length(rank)
+            if further <= FARTHEST and other not in found and link in links:
                 heapq.heappush(waiting, (further, next(order), other))
     return [*found.values()]
 
 
-def passes_on(execution: Execution) -> bool:
-    """Return whether an execution only dispatches, waits, or copies an argument to an attribute."""
-    statement = execution.statement
-    if statement.is_dispatch or (statement.kind is Kind.ITEM and not statement.nodes):
-        return True
-    node = statement.nodes[0] if statement.nodes else None
-    if statement.function.name == "__init__":
-        copied = getattr(node, "value", None)
-        return (
-            isinstance(node, ast.Expr) or getattr(copied, "id", "") in statement.function.parameters
-        )
-    return is_idle(execution)
+def chosen(reached: list[Reached], is_given: IsGiven, first: Execution | None) -> list[Shown]:
+    """Return the lines to show, the nearest first. That of `first` is one, unless it is given.
 
-
-def chosen(
-    reached: list[Reached], is_given: Callable[[str, int], bool]
-) -> dict[Function, dict[int, Execution]]:
-    """Return the lines to show by function, the nearest function first, each with its execution."""
-    own = [
-        entry for entry in reached if not _is_given(entry.execution.statement, is_given)
-    ] or reached
-    ranked = sorted(
-        (
-            Reached(distance + _NOISE * (distance > 0 and passes_on(execution)), execution)
-            for distance, execution in own
-        ),
-        key=lambda entry: entry.distance,
+    Given lines are shown only where no function of the student's own is within reach.
+    """
+    own = [entry for entry in reached if not is_given(entry.execution.statement)]
+    if all(entry.execution.statement.function.is_body for entry in own):
+        own = reached
+    statements = sorted(_statements(own, first), key=lambda lines: lines[0].distance)
+    weights: dict[Function, float] = defaultdict(float)
+    for lines in statements:
+        weights[_function_of(lines)] += _weight(lines)
+    fixed = [_function_of(lines) for lines in statements[:1] if lines[0].execution is first]
+    others = sorted(
+        (known for known in weights if known not in fixed), key=lambda known: -weights[known]
     )
-    weights: dict[Function, dict[int, float]] = {}
-    for distance, execution in ranked:
-        statement = execution.statement
-        weights.setdefault(statement.function.shown, {}).setdefault(
-            statement.lines[0], 0.5 ** (distance / _HALVING)
+    free = min(MOST_FUNCTIONS - len(fixed), len(others))
+    choices = (
+        _filled(statements, {*fixed, *functions})
+        for functions in combinations(others[:_CANDIDATES], free)
+    )
+    best = max(choices, key=lambda choice: sum(map(_weight, choice)))
+    return [line for lines in best for line in lines]
+
+
+def _statements(reached: list[Reached], first: Execution | None) -> Iterator[list[Shown]]:
+    """Return the lines of each statement; of its executions, one in the function's nearest call."""
+    calls: dict[Function, Execution] = {}
+    executions: dict[Statement, list[Reached]] = defaultdict(list)
+    for entry in sorted(reached, key=lambda entry: entry.execution is not first):
+        calls.setdefault(entry.execution.statement.function.shown, entry.execution)
+        executions[entry.execution.statement].append(entry)
+    for statement, entries in executions.items():
+        if statement.function.is_enumeration:
+            continue
+        anchor, (distance, execution) = calls[statement.function.shown], entries[0]
+        same = (
+            other
+            for _, other in entries
+            if other.call is anchor.call and other.cause is anchor.cause
         )
-    first, others = [*weights][:1], [*weights][1:]
-    others.sort(key=lambda function: -sum([*weights[function].values()][:3]))
-    functions = {*first, *others[: MOST_FUNCTIONS - 1]}
-    shown: dict[Function, dict[int, Execution]] = {}
-    room = MOST_LINES
-    for distance, execution in ranked:
-        function = execution.statement.function.shown
-        if function in functions and distance <= _FARTHEST:
-            lines = [
-                line
-                for line in _lines_of(execution.statement)
-                if line not in shown.get(function, ())
-            ]
-            if lines and len(lines) <= room:
-                room -= len(lines)
-                shown.setdefault(function, {}).update(dict.fromkeys(lines, execution))
-    return shown
+        distance = -1 if execution is first else distance + role_of(execution).added
+        execution = next(same, execution)
+        if distance <= FARTHEST:
+            yield [Shown(distance, line, execution) for line in _lines_of(statement)]
+        skipped = statement.branches.get(False) if execution.outcome == 0 else None
+        if skipped and statement.kind is Kind.TEST and distance + _NOT_RUN <= FARTHEST:
+            yield [Shown(distance + _NOT_RUN, skipped[0].lineno, execution, has_run=False)]
 
 
-def _is_given(statement: Statement, is_given: Callable[[str, int], bool]) -> bool:
-    return is_given(statement.function.file, statement.lines[0])
+def _filled(statements: list[list[Shown]], functions: set[Function]) -> list[list[Shown]]:
+    """Return the nearest statements of some functions for which there is room."""
+    choice: list[list[Shown]] = []
+    taken: set[tuple[Function, int]] = set()
+    conditions: set[Execution] = set()
+    for lines in statements:
+        function, head = _function_of(lines), lines[0]
+        new = [line for line in lines if (function, line.line) not in taken]
+        is_wanted = function in functions and (head.has_run or head.execution in conditions)
+        if is_wanted and new and len(taken) + len(new) <= MOST_LINES:
+            taken.update((function, line.line) for line in new)
+            conditions.add(head.execution)
+            choice.append(new)
+    return choice
+
+
+def _function_of(lines: list[Shown]) -> Function:
+    return lines[0].execution.statement.function.shown
+
+
+def _weight(lines: list[Shown]) -> float:
+    return float(0.5 ** (lines[0].distance / _HALVING))
 
 
 def _lines_of(statement: Statement) -> list[int]:
     """Return the lines of a statement that have more than brackets; of a long one the first."""
     source = statement.function.source
-    code = [
+    code = (
         line for line in statement.lines if source[line - 1].partition("#")[0].strip(" \t()[]{}:,")
-    ]
-    return code[: _WHOLE + 1]
+    )
+    return [*code][:_WHOLE] or [statement.lines[0]]

@@ -21,6 +21,10 @@ MUTATING_FUNCTIONS = frozenset(
 )
 """Functions of the standard library that change their first argument."""
 _SCOPES = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
+_COMPUTING = (
+    *(ast.BinOp, ast.BoolOp, ast.Compare, ast.UnaryOp, ast.IfExp, ast.AugAssign),
+    *(ast.Subscript, ast.comprehension, ast.Lambda),
+)
 _WITHOUT_EFFECT = frozenset({"isinstance", "len", "max", "min", "range", "sorted", "sum", "type"})
 
 
@@ -50,6 +54,8 @@ class Function:
     """Those of the whole file, by their numbers."""
     parameters: tuple[str, ...] = ()
     within: Function | None = None
+    owner: str = ""
+    """The class in which it is written."""
 
     @property
     def shown(self) -> Function:
@@ -60,6 +66,17 @@ class Function:
     def is_body(self) -> bool:
         """Whether it is the body of a class or of a file."""
         return isinstance(self.node, (ast.Module, ast.ClassDef))
+
+    @property
+    def title(self) -> str:
+        """Its name as a report has it: with that of its class."""
+        return f"{self.owner}.{self.name}" if self.owner and not self.is_body else self.name
+
+    @property
+    def is_enumeration(self) -> bool:
+        """Whether it is the body of a class that only lists its members."""
+        bases = getattr(self.node, "bases", ())
+        return any(ast.unparse(base).endswith(("Enum", "Flag")) for base in bases)
 
     @cached_property
     def aliases(self) -> dict[str, set[str]]:
@@ -95,6 +112,7 @@ class Statement:
     lines: range
     controls: tuple[Statement, ...] = ()
     binds: tuple[str, ...] = ()
+    is_while: bool = False
     parts: list[ast.expr] = field(default_factory=list)
     branches: dict[bool, list[ast.stmt]] = field(default_factory=dict)
 
@@ -113,6 +131,16 @@ class Statement:
     def may_write(self) -> bool:
         """Whether it may change an object."""
         return any(map(_may_write, _walk(self.nodes)))
+
+    @property
+    def is_endless(self) -> bool:
+        """Whether it is a ``while True``."""
+        return isinstance(self.nodes[0], ast.Constant) and self.is_while
+
+    @cached_property
+    def computes(self) -> bool:
+        """Whether it has an operator, an index or a comprehension."""
+        return any(isinstance(node, _COMPUTING) for node in _walk(self.nodes))
 
     @cached_property
     def uses_result(self) -> bool:

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from emulators.base.errors import legible
 from emulators.check import subjects
+from emulators.kernel.time_units import seconds
 from emulators.network.fault_kinds import OF_EVENT
 from emulators.trace.console_and_log_files import DEVICE_EVENTS, groups_as_text
 from emulators.trace.events import MESSAGE_KINDS, RawEnvelope
 from emulators.why.answer import MOST_STEPS, WhyStep
 from emulators.why.dependences import Graph
-from emulators.why.executions import BATCH, MESSAGE, OUTSIDE, START, TIMER, Cause, Execution
+from emulators.why.executions import BATCH, MESSAGE, OUTSIDE, RESUME, START, TIMER, Cause, Execution
 from emulators.why.leads import Lead
 from emulators.why.line_text import change_text, message_text
 from emulators.why.snapshots import ABSENT, snapshot, text_of
@@ -37,7 +39,7 @@ def cause_text(cause: Cause) -> str:
     if cause.kind == BATCH:
         return f"{who} gets {len(cause.batch)} messages at once"
     return {START: f"{who} starts", TIMER: f"A timer of device {cause.device} runs out"}.get(
-        cause.kind, f"{who} goes on after a wait"
+        cause.kind, f"{who} goes on"
     )
 
 
@@ -86,22 +88,28 @@ class Steps:
         self._effects: dict[Cause, dict[str, int]] = {}
         self._events: dict[int, tuple[Happening, str]] = {}
 
-    def of(self, leads: Sequence[Lead], shown: Iterable[Execution]) -> tuple[WhyStep, ...]:
-        """Return the steps of some leads and of the lines that are shown, in their order."""
-        values = [
-            self._tracer.values[lead.subject]
-            for lead in leads
-            if lead.changes or lead.subject in self._tracer.values
-        ]
+    def of(self, leads: Sequence[Lead], shown: Iterable[Execution]) -> dict[object, WhyStep]:
+        """Return the steps of some leads and of the lines that are shown, in order, by cause."""
+        watched = self._tracer.values
+        values = [watched[lead.subject] for lead in leads if lead.subject in watched]
         for lead in leads:
             self._add_lead(lead, values)
         for execution in shown:
             self._add_execution(execution)
+        self._effects = {
+            cause: effects
+            for cause, effects in self._effects.items()
+            if effects or cause.kind in (MESSAGE, BATCH, TIMER)
+        }
         faults = self._faults()
-        causes = [*self._effects][: MOST_STEPS - len(faults)]
-        steps = [(cause.number, self._step(cause)) for cause in causes]
-        steps += [(fault.number, self._fault(fault, effect)) for fault, effect in faults]
-        return tuple(step for _, step in sorted(steps, key=lambda pair: pair[0]))
+        causes = [*self._effects][: MOST_STEPS - max(1, len(faults))]
+        steps: list[tuple[int, object, WhyStep]] = [
+            (cause.number, cause, self._step(cause)) for cause in causes
+        ]
+        steps += [
+            (fault.number, fault.number, self._fault(fault, effect)) for fault, effect in faults
+        ]
+        return {key: step for _, key, step in sorted(steps, key=lambda entry: entry[0])}
 
     def _add(self, cause: Cause | None, effect: str = "", clock: int = 0) -> None:
         if cause is not None and cause.kind != OUTSIDE and cause.number:
@@ -166,10 +174,27 @@ class Steps:
             ]
         serial = cause.event[3][1] if cause.event else 0
         step = min(cause.first_step, self._tracer.steps + 1)
-        return WhyStep(f"{cause_text(cause)}.", "; ".join(effects[-2:]), step, cause.device, serial)
+        text, effect = cause_text(cause), "; ".join(effects[-2:])
+        if cause.kind in (RESUME, TIMER):
+            text = f"{self._when(cause)}, {text[0].lower()}{text[1:]}"
+        return WhyStep(legible(f"{text}."), legible(effect), step, cause.device, serial)
+
+    def _when(self, cause: Cause) -> str:
+        earlier = (
+            known for known in reversed(self._tracer.happenings) if known.number < cause.number
+        )
+        if self._tracer.run is not None and self._tracer.run.in_rounds:
+            return f"In round {next((known.event[3] for known in earlier if known.event[0] == 'round'), 1)}"
+        return f"At {seconds(cause.time):.2f} s"
 
     def _fault(self, fault: Happening, effect: str) -> WhyStep:
-        return WhyStep(f"{fault_text(fault)}.", effect, fault.step, fault.event[2], is_fault=True)
+        return WhyStep(
+            legible(f"{fault_text(fault)}."),
+            legible(effect),
+            fault.step,
+            fault.event[2],
+            is_fault=True,
+        )
 
     def _faults(self) -> list[tuple[Happening, str]]:
         """Return the last faults that have hit the devices of the steps, one of each kind."""
@@ -203,20 +228,24 @@ class Steps:
 
 def notes_on(graph: Graph, leads: Sequence[Lead]) -> Iterator[str]:
     """Return where devices wait, what became of the last message to each, and of missed ones."""
-    devices = [lead for lead in leads if lead.subject.kind == subjects.DEVICE]
+    devices = [
+        lead
+        for lead in leads
+        if lead.subject.kind == subjects.DEVICE and lead.subject.device in graph.tracer.waiting
+    ]
     for lead in devices[:_MOST_WAITING]:
-        yield f"{where_it_waits(graph, lead)} {_last_message(graph, lead)}"
+        yield how_it_stands(graph, lead)
     if len(devices) > _MOST_WAITING:
         yield " ".join(_others_waiting(graph, devices[_MOST_WAITING:]))
-    for lead in leads:
+    for lead in leads[:2]:
         if lead.subject.kind == subjects.IGNORED and lead.happening and not lead.handled:
             envelope = lead.happening.event[3]
             yield f"{_with_route(envelope)} {fate_of(graph, envelope[1])}."
 
 
-def where_it_waits(graph: Graph, lead: Lead) -> str:
-    """Return a sentence on where a device waits, or that it has ended."""
-    return f"Device {lead.subject.device} {_place(graph, lead)}."
+def how_it_stands(graph: Graph, lead: Lead) -> str:
+    """Return where a device waits, or that it has ended, and what became of its last message."""
+    return f"Device {lead.subject.device} {_place(graph, lead)}. {_last_message(graph, lead)}"
 
 
 def _place(graph: Graph, lead: Lead) -> str:

@@ -41,6 +41,7 @@ from emulators.why.watched_values import Change, WatchedValue
 MOST_EXECUTIONS = 150_000
 """Statements that are traced in one run."""
 STEPS = ("send", "receive", "undeliverable")
+_MOST_MESSAGES = 40
 _RING = Timer._ring.__code__
 
 
@@ -62,7 +63,7 @@ class Tracer(Observer):
     """Traces one run, which is loaded with its `program`, and given to `watch` before it begins.
 
     It follows the values among some subjects. When `is_enough` says so, after an event or a task,
-    that is the `moment`, and the run ends with the task. `is_cut`: it has ended at the `limit`.
+    that is the `moment`, and the run ends as soon as it `may_stop`. It `is_cut` at the `limit`.
     """
 
     def __init__(self, about: Iterable[Subject]) -> None:
@@ -82,7 +83,8 @@ class Tracer(Observer):
         }
         self.limit, self.is_cut, self.steps = MOST_EXECUTIONS, False, 0
         self.is_enough: Callable[[Happening | None], bool] = lambda happening: False
-        self.stops, self.has_stopped, self.moment = True, False, sys.maxsize
+        self.may_stop: Callable[[], bool] = lambda: True
+        self._is_reached, self.has_stopped, self.moment = False, False, sys.maxsize
         self.is_settled = True
         self._turn = 0
         self.run: Simulation | None = None
@@ -143,6 +145,24 @@ class Tracer(Observer):
             return function(device)
         finally:
             self._aside = None
+
+    def forget(self) -> None:
+        """Free the history at once. It has cycles, for which a collection would take seconds."""
+        for execution in self.executions:
+            call = execution.call
+            call.executions, call.now, call.caller, call.thread.top = [], None, None, None
+            for write in execution.writes:
+                write.before = None
+            execution.inner, execution.writes, execution.cause.origin = None, (), None
+            execution.reads.clear()
+        for kept in (
+            self.executions,
+            self.happenings,
+            self.calls,
+            self.attributes,
+            self.collections,
+        ):
+            kept.clear()
 
     # -- looking things up
 
@@ -262,7 +282,7 @@ class Tracer(Observer):
     def _after_task(self, task: object) -> None:
         """Note that a task waits, so that what it does next has another cause."""
         assert self.run is not None
-        scheduler, thread = self.run.scheduler, self._threads.get(task)
+        scheduler, thread = self.run.scheduler, self._threads.get(task) if task else None
         self._turn = len(self.executions)
         self.is_settled = not (scheduler.interrupted and task in scheduler.ready)  # or is stepped
         if thread is not None and self.is_settled:
@@ -342,13 +362,17 @@ class Tracer(Observer):
         else:
             now.cause = cause
         now.step = self.steps
-        now.messages += (cause,)
+        now.messages = (*now.messages[-_MOST_MESSAGES:], cause)
 
     def _check(self, happening: Happening | None) -> None:
-        if self.moment == sys.maxsize and self.run is not None and self.is_enough(happening):
-            is_receipt = happening is None or happening.event[0] == "receive"
-            self.moment = sys.maxsize - 1 if is_receipt and self.stops else len(self.executions)
-            if self.stops:
+        """Note the moment, which lasts as long as a message is handled; then stop the run."""
+        if not self._is_reached and self.is_enough(happening):
+            self._is_reached = True
+            if happening is not None and happening.event[0] != "receive":
+                self.moment = len(self.executions)
+        if self._is_reached and happening is None and self.is_settled and self.run is not None:
+            self.moment = min(self.moment, len(self.executions))
+            if self.may_stop():
                 self.has_stopped = True
                 self.run.scheduler.stop("interrupted")
 
