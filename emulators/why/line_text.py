@@ -8,7 +8,7 @@ from typing import Any
 
 from emulators.why.executions import Execution, Write
 from emulators.why.snapshots import ABSENT, OPAQUE, Collection, Record, Word, of_message, text_of
-from emulators.why.statements import MUTATORS, Kind
+from emulators.why.statements import MUTATORS, Kind, called_name
 
 _LONGEST = 84
 _MOST_NAMED = 4
@@ -85,13 +85,14 @@ class _Line:
         if (
             isinstance(deciding, ast.Compare)
             and self._values.get(deciding) is outcome
+            and not isinstance(deciding.ops[0], (ast.Is, ast.IsNot, ast.In, ast.NotIn))
             and (compared := self._compared(deciding, True))
         ):
             return f"{compared} is {outcome}"
         facts = ", ".join(filter(None, self._reasons(test, outcome)))
         return (
             f"{outcome}: {facts}"
-            if facts and isinstance(test, (ast.BoolOp, ast.UnaryOp))
+            if facts and isinstance(test, (ast.BoolOp, ast.UnaryOp, ast.Compare))
             else str(outcome)
         )
 
@@ -103,11 +104,7 @@ class _Line:
         if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
             yield from self._reasons(test.operand, not outcome)
         elif isinstance(test, ast.BoolOp):
-            done = [
-                part
-                for part in test.values
-                if any(inner in self._values for inner in ast.walk(part))
-            ]
+            done = [*filter(self._is_evaluated, test.values)]
             by_last = isinstance(test.op, ast.And) != outcome
             if by_last and any(isinstance(part, ast.Constant) for part in test.values):
                 return
@@ -288,6 +285,8 @@ def _because(facts: Iterator[str]) -> str:
 
 def _short(node: ast.AST) -> str:
     text = ast.unparse(node).removeprefix("self.")
+    if len(text) > 30 and isinstance(node, ast.Call):
+        return f"{called_name(node)}(…)"
     return text if len(text) <= 40 else f"{text[:39]}…"
 
 
@@ -297,7 +296,7 @@ def _is_literal(node: ast.AST | None) -> bool:
 
 def _is_informative(node: ast.expr, value: Any) -> bool:
     """Return whether a value says more than the expression does."""
-    if getattr(node, "attr", "") in ("index", "_id") or (
+    if getattr(node, "attr", "") in ("index", "_id", "number_of_devices") or (
         isinstance(node, ast.Name) and type(value) is str and node.id.lower() == value
     ):
         return False

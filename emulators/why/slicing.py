@@ -111,7 +111,10 @@ def _role_of_simple(execution: Execution, node: ast.AST) -> Role:
 
 
 def nearest(
-    graph: Graph, starts: Iterable[Reached], is_given: IsGiven, links: Collection[Link] = Link
+    graph: Graph,
+    starts: Iterable[Reached],
+    is_given: IsGiven,
+    links: Collection[Link] = tuple(Link),
 ) -> list[Reached]:
     """Return the executions within reach over some kinds of links, the nearest first (Dijkstra)."""
     order = count()

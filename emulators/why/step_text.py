@@ -184,7 +184,8 @@ class Steps:
             known for known in reversed(self._tracer.happenings) if known.number < cause.number
         )
         if self._tracer.run is not None and self._tracer.run.in_rounds:
-            return f"In round {next((known.event[3] for known in earlier if known.event[0] == 'round'), 1)}"
+            rounds = (known.event[3] for known in earlier if known.event[0] == "round")
+            return f"In round {next(rounds, 1)}"
         return f"At {seconds(cause.time):.2f} s"
 
     def _fault(self, fault: Happening, effect: str) -> WhyStep:
