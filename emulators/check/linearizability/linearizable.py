@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.cannot_tell import CannotTell
+from emulators.check import subjects
 from emulators.check.guard import SafeProperty
 from emulators.check.linearizability.describe_conflicts import explain
 from emulators.check.linearizability.search import relevant, search_for, values_of_operations
@@ -200,9 +201,12 @@ _EARLY = 1.0
 """Seconds that these judgements may take together: the device waits for them."""
 _MOST_GUILTY = 8
 """Operations of a conflict whose events a violation has: those that have begun last."""
+_MOST_FOLLOWED = 3
+"""Those of them whose answers a report follows back: the last ones."""
 
 
 HINT = "find out, along the messages, who answered the last operation and what it did not know"
+"""Advice that a subclass can take as its `hint`."""
 
 
 class Linearizable(Property):
@@ -214,8 +218,8 @@ class Linearizable(Property):
     name = "linearizable"
     sentence = "The operations of the clients fit one order, each between its call and its answer."
     safety = prefix_closed = True
-    hint = HINT
-    """What every violation says to try."""
+    hint = ""
+    """What every violation says to try; for subclasses that know their program."""
     vacuous = ("_history", "no client has called anything")
 
     def __init__(self, specification: Specified = Register) -> None:
@@ -285,11 +289,13 @@ class Linearizable(Property):
         """Report a conflict with the events of its operations; the last one fits no order."""
         guilty = [*conflict[-_MOST_GUILTY:], max(conflict, key=lambda found: found.end or 0)]
         places = sorted({place for found in guilty for place in (found.start, found.end) if place})
+        answers = sorted({found.end for found in guilty if found.end}, reverse=True)
         self.violated(
             explain(conflict, self._specification, in_rounds=self._round > 0),
             *(self._events[place - 1] for place in places),
             hint=self.hint,
             notes=[*[""] * (len(places) - 1), "fits no order"],
+            about=[subjects.event(self._events[place - 1]) for place in answers[:_MOST_FOLLOWED]],
         )
 
     def not_judged(self) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from itertools import islice
 from random import Random
 from typing import Any, NoReturn, TypeVar
@@ -11,6 +12,7 @@ from typing import Any, NoReturn, TypeVar
 from emulators.base.errors import listed
 from emulators.check.subjects import Subject, Subjects, as_subjects, ignored
 from emulators.check.violation import Violation
+from emulators.check.what_was_read import subjects_read
 from emulators.Device import Device
 from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.kernel.time_units import seconds as in_seconds
@@ -308,7 +310,7 @@ def _index(device: Who) -> int:
 
 def _read_by(condition: object) -> About:
     """Return what a failure is about if its story does not say: what the condition reads."""
-    return ()
+    return partial(subjects_read, condition) if callable(condition) else ()
 
 
 def _is_found(value: object) -> bool:
