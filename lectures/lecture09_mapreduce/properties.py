@@ -152,6 +152,7 @@ class WordCounts(Property):
         self._reports: list[Event] = []
         self._tasks: dict[int, Event] = {}  # of the mappers
         self._to_reducers: list[Event] = []
+        self._paused: set[int] = set()
         self._unjudged = "no job was started"
         self._looked_at = ""
 
@@ -173,6 +174,10 @@ class WordCounts(Property):
             self._reports.append(event)
         elif envelope.destination in self.reducing and len(self._to_reducers) < _MOST_EVENTS:
             self._to_reducers.append(event)
+
+    def on_pause(self, event: Event) -> None:
+        """Note a device that is slow through no fault of its own."""
+        self._paused.add(event.device)
 
     def books(self) -> list[str]:
         """Return the books that have to be counted."""
@@ -216,6 +221,8 @@ class WordCounts(Property):
         """Return the message that a job without results waits for, and what should lead to it."""
         if self.mapping:
             mapper = min(self.mapping)
+            if mapper in self._paused:  # another one could have done its work
+                return [about.missing(self._tasks[mapper].device, "MapTaskMessage")]
             return [about.missing(mapper, "MappingDoneMessage"), about.ignored(self._tasks[mapper])]
         if late := self.reducing - self.reducers:
             return [about.missing(min(late), "ReducingDoneMessage"), *self._in_vain(min(late))]

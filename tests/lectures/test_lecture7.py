@@ -56,24 +56,24 @@ def announcements(run):
 
 
 def unheeded(run, device):
-    """Why a device gives way to no larger one: the first answer, or else its question."""
+    """Why a device gives way to no larger one: their last word to it, or else its question."""
     received = list(run.trace.of("receive"))
     answers = [event for event in received if event.device == device < event.envelope.sender]
     questions = [event for event in received if event.envelope.sender == device < event.device]
-    told = {event.envelope.serial for event, _ in announcements(run)}
-    for event in (*answers, *questions):
-        if event.envelope.serial not in told:
-            return about.ignored(event)
-    for event in run.trace.of("send"):
-        if event.device == device and event.envelope.serial not in told:
-            return about.message(event, "destination")
-    return about.missing(device, "Vote")
+    if answers or questions:
+        return about.ignored(answers[-1] if answers else questions[0])
+    failed = {event.device for event in run.trace.of("crash")}
+    sent = [event for event in run.trace.of("send") if event.device == device]
+    for event in sent:
+        if device < event.envelope.destination and event.envelope.destination not in failed:
+            return about.device(event.envelope.destination)  # it does not listen
+    return about.message(sent[0], "destination") if sent else about.missing(device, "Vote")
 
 
 def unknown_leader(run, device, wanted):
     """Why a device does not follow a leader: it leads itself, is told in vain, or is not told."""
     if leader(run, device) == device:
-        return [about.value(device, "leader"), unheeded(run, device)]
+        return [unheeded(run, device), about.value(device, "leader")]
     told = [event for event, vote in announcements(run) if vote == wanted]
     to_it = [about.ignored(event) for event in told if event.envelope.destination == device]
     if to_it:

@@ -561,7 +561,7 @@ def each_partition_has_a_reducer(run):
     if found == wanted:
         return None
     reason = f"NUMBER_OF_PARTITIONS is {wanted}, and {found} devices reduce"
-    return run.wrong(reason, about=field_of(run, "ReduceTaskMessage", "destination"))
+    return run.wrong(reason, about=field_of(run, "ReduceTaskMessage", "number_partitions"))
 
 
 @case(
