@@ -15,6 +15,13 @@ def _called(name: Name) -> str:
     return f"event {name[1]} of device {name[0]}"
 
 
+def stamping(event: Event) -> about.Subject:
+    """Return the stamp that a sending carries, or the call that has stamped a receipt."""
+    if event.kind == "send":
+        return about.message(event, "stamp")
+    return about.call(event.device, "stamp_receive", frozen(event.envelope.field("stamp")))
+
+
 class _OfStamps(Property):
     """Base class that knows which event happened before which, and the stamp of each."""
 
@@ -80,10 +87,8 @@ class _OfStamps(Property):
         return [*self.chain(first, min(leading, key=lambda cause: len(self.past[cause]))), last]
 
     def stamping(self, name: Name) -> about.Subject:
-        """Return the call that has made the stamp of an event."""
-        event = self._events[name]
-        received = [frozen(event.envelope.field("stamp"))] if event.kind == "receive" else []
-        return about.call(name[0], f"stamp_{event.kind}", *received)
+        """Return what has made the stamp of an event."""
+        return stamping(self._events[name])
 
     def blame(
         self, reason: str, first: Name, second: Name, hint: str, *subjects: about.Subject

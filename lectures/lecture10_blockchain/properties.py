@@ -33,6 +33,7 @@ _PATIENCE = 25
 """So many times the rounds that a block should take, a tie may last."""
 _MOST_EVENTS = 2_000
 """So many messages with chains are kept, to show them in a report."""
+_KEEPS = "who takes another chain keeps what that one lacks, from its pool and from dropped blocks"
 
 
 class Attacking(Liar):
@@ -548,8 +549,8 @@ class NoTransactionLost(OfMiners):
         shown = [about.ignored(event) for event, has in chains if has and event.kind == "receive"]
         return [*shown[:1], pool_at(sent.envelope.destination)]
 
-    def _dropping(self, sent: Event) -> list[about.Subject]:
-        """Return the chain that can have replaced the last one with a transaction, and the pool."""
+    def _rivals(self, sent: Event) -> list[about.Subject]:
+        """Return the chains without a transaction that can have replaced its miner's own."""
         length = 0
         rivals: list[about.Subject] = []
         for event, has in self._chains_after(sent):
@@ -557,7 +558,7 @@ class NoTransactionLost(OfMiners):
                 length, rivals = len(chain_in(event)), []
             elif not has and event.kind == "receive" and len(chain_in(event)) >= length:
                 rivals.append(about.ignored(event))
-        return [*rivals[:2], pool_at(sent.envelope.destination)]
+        return rivals
 
     def waiting(self, run: RunView) -> set[str]:
         """Return the transactions in the pools of the miners."""
@@ -588,11 +589,12 @@ class NoTransactionLost(OfMiners):
                     about=self._doubling(sent),
                 )
             elif not counts[text] and text not in elsewhere and self.on_links[text] <= 0:
+                rivals = self._rivals(sent)
                 self.violated(
                     f"the transaction {text!r} is neither in the chain nor in the pool of a miner",
                     sent,
-                    hint=f"miner {sent.envelope.destination} has received it",
-                    about=self._dropping(sent),
+                    hint=_KEEPS if rivals else "",
+                    about=[*rivals[:2], pool_at(sent.envelope.destination)],
                 )
         mined = sum(min(counts[text], self.sent[text]) for text in owed)
         self._looked_at = f"{mined} of {sum(self.sent[text] for text in owed)} in a chain"

@@ -102,9 +102,15 @@ def untold(run, index, owner, secret):
     arrivals = {event.device: event for event in reversed(carrying(run, "receive", secret))}
     arrivals.pop(owner, None)
     newest = sorted(arrivals.values(), key=lambda event: event.time)[-1:]
-    to_it = [event for event in run.trace.of("send") if event.envelope.destination == index]
+    known_since = {device: event.time for device, event in arrivals.items()} | {owner: -1}
+    withheld = [
+        about.message(event, "secrets")
+        for event in run.trace.of("send")
+        if event.envelope.destination == index
+        and known_since.get(event.device, event.time) < event.time
+    ]
     return [
-        *(about.message(event, "secrets") for event in to_it[-1:]),
+        *withheld[-1:],
         *map(about.ignored, newest),
         about.device(newest[0].device if newest else owner),
     ]

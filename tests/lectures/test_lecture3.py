@@ -5,6 +5,7 @@ from statistics import mean
 from emulators.api.lectures import about
 from emulators.api.suites import case
 from lectures.lecture03_time import DRIFT
+from lectures.lecture03_time.causality import stamping
 from lectures.lecture03_time.chat import written
 from lectures.lecture03_time.clock_error import FIRST_READING
 
@@ -46,7 +47,7 @@ def same_past_same_stamp():
                         f"sent and received just the same, and its stamp was {other}",
                         event,
                         hint="a logical clock reads no time, and no variable that devices share",
-                        about=about.call(index, f"stamp_{event.kind}"),
+                        about=stamping(event),
                     )
         return None
 
