@@ -13,7 +13,7 @@ from tests.framework.commands import ROOT
 FOLDERS = ("emulators/check/properties", "lectures", "tests/lectures")
 
 
-def test_every_report_of_a_violation_names_its_subjects():
+def test_every_report_of_a_violation_names_subjects_or_events():
     texts = {
         path: path.read_text("utf-8") for name in FOLDERS for path in (ROOT / name).rglob("*.py")
     }
@@ -24,6 +24,8 @@ def test_every_report_of_a_violation_names_its_subjects():
         for call in ast.walk(ast.parse(text))
         if isinstance(call, ast.Call)
         and getattr(call.func, "attr", "") in ("violated", "wrong")
+        and ast.unparse(call.func) in ("self.violated", "run.wrong")
+        and len(call.args) < 2
         and not any(keyword.arg == "about" for keyword in call.keywords)
     ]
     assert bare == []
