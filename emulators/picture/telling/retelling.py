@@ -140,6 +140,8 @@ class Retelling:
                 draft = draft._replace(cause=own[0])
             marked = marked if step.broadcast else last  # a broadcast keeps its changes marked
             last = self._look(step, shown, is_receipt)
+            if draft.cause is not None:  # its variables are not newer than those of the step before
+                marked = marked._replace(tree=with_locals_of(marked.tree, last.tree))
             yield self._at(step, shown, last, marked, draft.batch), draft
             before = shown
 

@@ -9,6 +9,7 @@ import pytest
 
 from emulators.page.run_data import RunRecorder
 from emulators.picture.lookahead import Lookahead
+from emulators.picture.telling import batch
 from emulators.runs.run import RunConfig, in_steps, prepared
 from tests.framework.commands import ROOT
 from tests.framework.page.told_runs import in_window, words
@@ -273,6 +274,23 @@ def test_the_run_is_the_same_with_a_narrator(program, run):
         return [event[:3] for event in own.trace], [*own.trace.of("log")], failures
 
     assert events(RunRecorder(explains=True)) == events()
+
+
+def test_a_batch_that_is_longer_than_is_followed_pairs_no_message_with_another_effect(
+    program, monkeypatch
+):
+    monkeypatch.setattr(batch, "LONGEST", 2)
+    steps, _ = of_host(program(LOOP))
+    assert (news(steps), len(steps[-1].batch)) == ([(), (), (1, 2, 3)], 3)
+
+
+def test_a_device_that_crashes_within_its_loop_shows_only_what_it_has_handled(program):
+    config, stepper = in_steps(program(LOOP.replace("handle", "answer")))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        stepper.go_to(8)
+        stepper.do("crash 0")
+        steps = [lookahead.step(config, stepper, number) for number in (4, 5, 6)]
+        assert news(steps) == [(lookahead.rows[steps[0].event].source,), (), ()]
 
 
 def test_a_step_of_a_long_batch_is_the_same_however_one_has_come_to_it(program):
