@@ -276,8 +276,6 @@ class Failure:
     """Whether grading overlooks it if it is not `fatal`, as it does a message to no device."""
     error: Exception | None = field(default=None, compare=False, repr=False)
     """The exception of an observer from outside the framework."""
-    chain: list[str] = field(default_factory=list, compare=False, repr=False)
-    """Steps and lines that lead to it; a report has them in place of its line and last message."""
 
     @property
     def headline(self) -> str:
@@ -293,15 +291,15 @@ class Failure:
         lines = []
         if self.place is not None:
             lines.append(f"  at {self.place}")
-            if self.place.source and not self.chain:
+            if self.place.source:
                 lines.append(f"      {self.place.source}")
-        return lines + [f"  {line}" for line in self.details]
+        return lines + [f"  {line}".rstrip() for line in self.details]
 
     @property
     def text(self) -> str:
         """The whole report, in several lines."""
-        lines = [self.headline, *self.whereabouts, *self.chain]
-        if self.last_message and not self.chain:
+        lines = [self.headline, *self.whereabouts]
+        if self.last_message:
             lines.append(f"  last message received: {self.last_message}")
         if self.hint:
             lines.append(f"  try: {self.hint}")

@@ -31,22 +31,25 @@ class Cause:
 
     def lines(self, run: Result) -> list[str]:
         """Return its report: what is wrong, the chain, and what else is violated in that way."""
-        chain = indented(self.why.text())
         if self.failure is not None:
-            lines = self._of_failure(self.failure, run.failures[1:], chain)
+            lines = group_reports([self._with_chain(self.failure, run), *run.failures[1:]])[:1]
         else:
             events = () if has_chain(self.why) else self.violation.events
-            shown = replace(self.violation, events=events)
+            shown, chain = replace(self.violation, events=events), indented(self.why.text())
             lines = [*violation_lines(shown, run.witness, run.emulator.liars, chain)]
         verb = "is" if len(self.alike) == 1 else "are"
         alike = [f"  {listed(self.alike)} {verb} violated in the same way."] * bool(self.alike)
         return "\n".join([*lines, *alike]).rstrip().split("\n")
 
-    def _of_failure(self, first: Failure, others: list[Failure], chain: list[str]) -> list[str]:
+    def _with_chain(self, failure: Failure, run: Result) -> Failure:
+        """Return a failure with the chain in place of its last message, or of where devices wait."""
+        text, details = self.why.text(), failure.details
         if not self.why.lines:
-            return [group_reports([first, *others])[0], *chain]
-        details = [] if first.problem == DEADLOCK else first.details  # the chain says who waits
-        return group_reports([replace(first, chain=chain, details=details), *others])[:1]
+            return replace(failure, details=[*details, *text])
+        if failure.problem == DEADLOCK and is_stuck(run):
+            requests = run.emulator.critical_section.requests
+            details = [*requests.lines()] if requests else []
+        return replace(failure, details=[*details, "", *text, ""], last_message="")
 
 
 def causes_of(run: Result, verdict: Verdict, explain: Callable[[Violation], Why]) -> list[Cause]:
