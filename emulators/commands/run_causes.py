@@ -42,7 +42,7 @@ class Cause:
         return "\n".join([*lines, *alike]).rstrip().split("\n")
 
     def _with_chain(self, failure: Failure, run: Result) -> Failure:
-        """Return a failure with the chain in place of its last message, or of where devices wait."""
+        """Return a failure with the chain in place of its last message, or of who waits where."""
         text, details = self.why.text(), failure.details
         if not self.why.lines:
             return replace(failure, details=[*details, *text])

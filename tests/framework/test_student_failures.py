@@ -86,9 +86,9 @@ def test_a_failure_is_said_at_once_and_explained_at_the_end_and_the_others_go_on
     report = report_of(answer)
     when = r"in round \d+ \(\S+ virtual seconds\)" if network == "sync" else r"at \S+ virtual secon"
     assert re.match(rf"Device 1 failed (in its thread \S+ )?{when}", report)
-    assert "\n  last message received: Hello 0 -> 1\n" in report
+    assert re.search(r"\n  > +\d+  ", report)
     assert answer.err.count(answer.err.splitlines()[0]) == 2
-    assert answer.err.endswith("Repeat this run with --seed 1\n")
+    assert re.search(r"Step through it: .* --seed 1 .*--gui\n\Z", answer.err)
     assert re.findall(r"Device (\d) was here", answer.out) == ["0", "1", "2"]
     assert re.search(r"Statistics\n\t\d+ of \d+ messages? received", answer.out)
 
@@ -124,12 +124,12 @@ def test_a_failure_elsewhere_is_explained_too(row):
 
 @pytest.mark.parametrize("network", NETWORKS)
 def test_devices_that_wait_for_ever_are_found_with_their_lines(network):
-    line = f"{line_of('AllWait', 'wait_for_message')}, in run"
+    line = line_of("AllWait", "wait_for_message")
     told = "AllWait | all 3 devices wait for a message, and none is on its way"
     all_wait = report_of(failing(told, "--type", network))
-    assert re.search(rf"devices 0, 1 and 2 wait for a message at .*demo\.py, line {line}", all_wait)
-    one_waits = failing("OneWaits | device 1 waits for a message at ", "--type", network)
-    assert "device 0 waits" not in report_of(one_waits)
+    assert f"in line {line}" in all_wait
+    one_waits = failing("OneWaits | Device 1 waits in line ", "--type", network)
+    assert "device 0 waits" not in report_of(one_waits).lower()
 
 
 # -- what is no failure
@@ -158,7 +158,7 @@ def test_a_run_that_ends_or_is_stopped_has_its_results(typed, words):
 
 def test_a_sync_round_that_the_clock_never_ends_is_found():
     told = "[time.sleep] | Device 1 failed in round 2 | the round does not end"
-    failing(f"NapsForEver | {told} | last message received: Hello 0 -> 1")
+    failing(f"NapsForEver | {told}")
 
 
 # -- files

@@ -7,6 +7,7 @@ import contextlib
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from queue import SimpleQueue
 from types import ModuleType
@@ -24,11 +25,13 @@ from emulators.picture.lookahead import result_so_far
 from emulators.runs.prepared_run import open_for_writing, report_unrecorded
 from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording, save_recording
 from emulators.runs.signal_handlers import interruptible
+from emulators.runs.stepping.run_in_steps import config_of_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.stuck_code import speaking
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
 from emulators.trace.recording import Recorded
+from emulators.why.questions import explain
 from emulators.window.presenter_remote import PresenterRemote
 
 
@@ -66,10 +69,11 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
         stepped = _Stepped(config, stepper)
         keyboard = stack.enter_context(_keyboard())
 
-        def finish(ended: Result) -> RunResult:
+        def finish(ended: Result, repetition: RunConfig | None = None) -> RunResult:
             if keyboard is not None:
                 keyboard.release()
             result = RunResult(ended, is_replay=bool(options.replay))
+            result.explain = None if repetition is None else partial(explain, repetition)
             if not options.json:
                 run_summary.print_report(result)
             with contextlib.redirect_stdout(stdout if options.json else sys.stdout):
@@ -80,8 +84,9 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
             interrupted = _interrupted(options, walk, keyboard)
         if options.record:
             _end_record(options.record, config, stepper)
+        repetition = config_of_branch(config, stepper)
         walk.close()
-        result = finish(stepped.result(interrupted))
+        result = finish(stepped.result(interrupted), repetition)
     raise_mistake(result.run.emulator.properties)
     return result.status
 

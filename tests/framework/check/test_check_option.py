@@ -1,6 +1,7 @@
 """`--check`: what is printed, how a run ends, and what is said about names that mean nothing."""
 
 import json
+import re
 
 import pytest
 
@@ -28,17 +29,12 @@ def test_a_violation_says_why_and_where_and_how_to_see_it_again(greedy, monkeypa
     monkeypatch.chdir(str(greedy[1]))
     status, out, err = command(*greedy, "--check", "mutual_exclusion", "--check", "deadlock")
     assert status == 1
-    assert out.partition("Properties\n")[2].splitlines() == [
-        "\tmutual_exclusion is violated: At most one device is in the critical section.",
-        "\t  device 1 enters the critical section while device 0 is inside",
-        "\t    round 1: device 0 enters the critical section  (demo.py, line 8)",
-        "\t    round 1: device 1 enters the critical section  (demo.py, line 8)",
-        "\t  try: see what allowed device 1 to enter before device 0 had left",
-        "\tdeadlock: not judged: a device has failed",
-        out.splitlines()[-1],
-    ]
+    assert "Properties\n\tdeadlock: not judged: a device has failed\n" in out
+    assert "devices 0 and 1 are in the critical section at the same time" in err
+    assert re.search(r"\n  > +8  ", err)
+    assert "\n  mutual_exclusion is violated in the same way.\n" in err
     assert out.endswith("; violated: mutual_exclusion\n")
-    assert err.endswith("Repeat this run with --seed 1\n")
+    assert re.search(r"Step through it: .* --seed 1 .*--gui\n\Z", err)
 
     out = command(*greedy, "--json", "--check", "mutual_exclusion,deadlock").out
     first, second = json.loads(out)["properties"]
@@ -59,8 +55,8 @@ def test_all_means_what_the_algorithm_promises():
 @pytest.mark.slow
 def test_a_violation_alone_gives_status_1_in_a_replay_too(tmp_path):
     file, check = tmp_path / "run.jsonl", ("--quiet", "--check", "message_budget=3")
-    status, _, err = command(*RICART, *check, "--record", file)
-    assert (status, err) == (1, "Repeat this run with --seed 1\n")
+    status, out, err = command(*RICART, *check, "--record", file)
+    assert (status, err, "Step through it: " in out) == (1, "", True)
     for more in ((), ("--type", "stepping", "--no-gui")):
         status, out, _ = command("--replay", file, *more, *check)
         assert status == 1

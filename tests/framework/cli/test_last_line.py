@@ -7,6 +7,7 @@ import json
 
 import pytest
 
+from emulators.why.answer import Why
 from tests.framework.commands import PING, ROOT, command, process
 from tests.framework.page.told_runs import story_in
 
@@ -94,7 +95,9 @@ def test_a_promise_that_takes_too_long_cannot_tell(monkeypatch):
     assert (status, "cannot tell: the run is too large" in line) == (0, True)
 
 
-def test_a_late_event_has_no_line_of_code_unless_somebody_asks(monkeypatch):
+def test_a_late_event_of_an_untraced_run_has_no_line_of_code_unless_somebody_asks(monkeypatch):
+    untraced = Why(problem="The run could not be traced.")
+    monkeypatch.setattr("emulators.why.questions.explain", lambda *given, **named: untraced)
     monkeypatch.setattr("emulators.runs.default_checks._MOST_PLACES", 1)
     run = ("--lecture", 5, "--algorithm", "BasicMulticast", "--seed", 1, "--duplicate", 1)
     advice = "--check integrity names the lines of code"

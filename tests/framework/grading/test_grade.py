@@ -30,7 +30,7 @@ def test_a_failure_is_told_with_the_command_that_shows_it(wrong, tmp_path):
     more = ("--seeds", 8, "--algorithm", "RicartAgrawala", "--out", tmp_path / "out")
     status, out, _ = command(*GRADE, *more, "--exercises", wrong)
     assert status == 1
-    assert "\n  device " in out.partition("\nFAILED  ")[2]
+    assert "\n  device " in out.partition("\nFAILED ")[2]
     assert "--replay" in out
     assert [path.suffix for path in (tmp_path / "out").iterdir()] == [".jsonl"]
 

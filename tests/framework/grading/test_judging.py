@@ -24,7 +24,7 @@ def test_a_wrong_one_fails_in_the_words_of_the_judgement_and_what_needs_it_is_no
     assert first.outcome is Outcome.FAILED
     assert first.expected == "All devices say the same."
     assert first.happened == "the devices say 0 and 1"
-    assert first.hint == "what do they know of each other?"
+    assert not first.hint  # that of the case is a guess, and the run has a chain
     assert second.outcome is Outcome.COULD_NOT_RUN
     assert second.happened == "“All devices say the same thing.” has to pass first"
     assert (first.points, second.points) == (0, 0)

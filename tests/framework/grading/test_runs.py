@@ -48,9 +48,8 @@ def test_the_shortest_run_is_reported(tmp_path):
     assert failing(tmp_path, more).run.startswith("PingPong, async, 2 devices")  # has no rounds
 
 
-def test_the_evidence_has_events_with_moment_and_line_and_are_played(tmp_path):
+def test_the_evidence_is_played(tmp_path):
     evidence = failing(tmp_path)
-    assert evidence.lines[0] == "        0 s  device 0 sends MessageStub 0 -> 1  (line 9)"
     assert evidence.played["end"]["text"]
     assert len(evidence.played["events"]) > 2
     assert (evidence.recording, evidence.replay, evidence.window) == (None, "", "")
@@ -81,10 +80,9 @@ def test_a_played_run_has_code_and_variables_of_the_submission_and_none_of_the_s
     assert not [word for word in ("of_the_suite", "test_runs", str(tmp_path)) if word in str(texts)]
 
 
-def test_a_device_that_fails_is_the_guilty_one(tmp_path):
-    last = failing(tmp_path, "{}[0]").lines[-1]
-    assert last.startswith("> ")
-    assert "KeyError" in last
+def test_the_line_at_which_a_device_fails_is_marked(tmp_path):
+    lines = failing(tmp_path, "{}[0]").trace().lines
+    assert [line.code.strip() for line in lines if line.is_marked] == ["{}[0]"]
 
 
 def test_the_command_replays_the_recording(tmp_path):

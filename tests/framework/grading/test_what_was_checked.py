@@ -6,7 +6,7 @@ from emulators.grading import case
 from emulators.grading.outcome import Outcome
 from emulators.grading.suites import cases_of
 from emulators.inspection.readers import required
-from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts
+from tests.framework.grading.submitting import CASES, handed_in, verdicts
 
 
 def verdict_of(submission, *judgements, each=False, **options):
@@ -63,18 +63,6 @@ def test_a_missing_attribute_is_named_and_is_no_failure(tmp_path):
 def test_the_hint_of_a_case_does_not_stand_beside_an_exception(tmp_path):
     verdict = verdict_of(handed_in(tmp_path, then="1 / 0"), content)
     assert (verdict.outcome, "hint of the case" in verdict.hint) == (Outcome.FAILED, False)
-
-
-def test_the_excerpt_marks_what_a_liar_sends(tmp_path):
-    lying = {"byzantine": [{"device": 0, "behaviour": "corrupt"}]}
-    submission = handed_in(tmp_path, then="self.medium.receive()")
-    lines = verdict_of(submission, lambda run: "wrong", network=lying).evidence.lines
-    sent = [line for line in lines if " -> " in line]
-    assert {("0 -> 1" in line, "liar]" in line) for line in sent} == {(True, True), (False, False)}
-
-
-def named(name, says):
-    return GREETER.format(then="pass", says=says).replace("PingPong", name)
 
 
 def test_an_own_class_stands_for_a_missing_one_by_what_it_does(tmp_path):

@@ -51,7 +51,7 @@ def test_a_replay_prints_what_the_run_printed(tmp_path):
     assert second[1] == f"{first[1].partition(' (')[0]}, replayed from {file}"
     different = [old for old, new in zip(first, second, strict=True) if old != new]
     assert [line.split()[0] for line in different[:1]] == ["Seed"]
-    assert all("took" in line for line in different[1:])
+    assert all("took" in line or "Step through it" in line for line in different[1:])
     assert json.loads(command("--replay", file, "--json").out)["ended"] == "limit: 7 messages"
     assert file.read_bytes() == again.read_bytes()
 
@@ -79,7 +79,8 @@ def test_a_failed_run_replays_to_the_same_failure(tmp_path, fails_in):
     second = command("--exercises", tmp_path, "--replay", tmp_path / "run")
     assert (first.status, second.status) == (1, 1)
     assert "does something else" not in second.err
-    assert "division by zero" in first.err.partition("Repeat this run")[0] == second.err
+    told, retold = (answer.err.partition("Step through it")[0] for answer in (first, second))
+    assert "division by zero" in told == retold
 
 
 # -- a changed program

@@ -184,7 +184,7 @@ def test_an_exception_is_one_group_in_whatever_case_and_line():
 
 def test_a_comment_has_no_hint_that_fits_only_some():
     verdicts = failed(FIRST, "silence", "is it sent?"), failed(FIRST, "silence", "is it read?")
-    assert "silence Look at: who begins?" in read(overview_of(*map(report_of, verdicts)).text())
+    assert "Look at:" not in read(overview_of(*map(report_of, verdicts)).text())
 
 
 def test_who_needs_a_look_is_named_and_is_in_no_figure():
