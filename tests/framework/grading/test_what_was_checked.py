@@ -6,7 +6,7 @@ from emulators.grading import case
 from emulators.grading.outcome import Outcome
 from emulators.grading.suites import cases_of
 from emulators.inspection.readers import required
-from tests.framework.grading.submitting import CASES, handed_in, verdicts
+from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts
 
 
 def verdict_of(submission, *judgements, each=False, **options):
@@ -63,6 +63,10 @@ def test_a_missing_attribute_is_named_and_is_no_failure(tmp_path):
 def test_the_hint_of_a_case_does_not_stand_beside_an_exception(tmp_path):
     verdict = verdict_of(handed_in(tmp_path, then="1 / 0"), content)
     assert (verdict.outcome, "hint of the case" in verdict.hint) == (Outcome.FAILED, False)
+
+
+def named(name, says):
+    return GREETER.format(then="pass", says=says).replace("PingPong", name)
 
 
 def test_an_own_class_stands_for_a_missing_one_by_what_it_does(tmp_path):
