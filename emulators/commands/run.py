@@ -109,8 +109,9 @@ def _explained(
     """Repeat a run, and return the chain of one of its violations."""
     from emulators.why.questions import explain
 
+    simulated = replace(config, type="async") if config.type in REAL else config
     with request.in_course(), Progress("Tracing the run"):
-        return explain(config, violation, program=program)
+        return explain(simulated, violation, program=program)
 
 
 def _again(request: RunRequest, seed: int) -> str:

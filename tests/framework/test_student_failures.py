@@ -86,7 +86,7 @@ def test_a_failure_is_said_at_once_and_explained_at_the_end_and_the_others_go_on
     report = report_of(answer)
     when = r"in round \d+ \(\S+ virtual seconds\)" if network == "sync" else r"at \S+ virtual secon"
     assert re.match(rf"Device 1 failed (in its thread \S+ )?{when}", report)
-    assert re.search(r"\n  > +\d+  ", report)
+    assert re.search(r"\n  demo\.py, in ", report)
     assert answer.err.count(answer.err.splitlines()[0]) == 2
     assert re.search(r"Step through it: .* --seed 1 .*--gui\n\Z", answer.err)
     assert re.findall(r"Device (\d) was here", answer.out) == ["0", "1", "2"]
