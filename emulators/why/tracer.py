@@ -310,6 +310,7 @@ class Tracer(Observer):
         if kind == "receive" and is_own:
             self._receive(event, thread, now)
         elif kind in STEPS and is_own:
+            self._move_changes_to_this_send(thread.cause)
             thread.cause.step = self.steps
         if now is not None and kind != "receive":
             now.step = now.cause.step if now.cause is thread.cause else now.step
@@ -407,6 +408,17 @@ class Tracer(Observer):
                     Change(len(self.executions), watched.value, new, cause, step, execution)
                 )
                 watched.value = new
+
+    def _move_changes_to_this_send(self, cause: Cause) -> None:
+        """Let what has changed between two sends belong to the second, as the picture has it."""
+        last = next(reversed(self.sends.values()), None) if cause.device in self._looks else None
+        if last is None or last.cause is not cause:
+            return
+        for watched in self.values.values():
+            changes, at = watched.changes, len(watched.changes)
+            while at and changes[at - 1].cause is cause and changes[at - 1].clock > last.clock:
+                at -= 1
+                changes[at] = changes[at]._replace(step=self.steps)
 
     def _look_at_new_device(self, index: int | None, restart: Cause | None) -> None:
         """Note the values with which a device begins, at first or after a `restart`."""

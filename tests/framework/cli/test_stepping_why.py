@@ -72,6 +72,12 @@ def test_a_mark_leads_to_its_own_last_change_and_not_to_that_of_its_attribute(wa
     assert typed(walked(source), "why 1 price")[0] == 3
 
 
+def test_a_value_that_changes_between_two_sends_leads_to_the_step_that_shows_it(walked, typed):
+    walk = walked(OFFERS.replace("Offer(0, 1, 5))", "Offer(0, 1, 5)); self.offered = 5"))
+    assert typed(walk, "why 0 offered")[0] == 2
+    assert "* offered = 5" in typed(walk, "state 0")[1]
+
+
 def test_a_chain_ends_at_a_message_that_nothing_has_caused(walked, typed):
     with pytest.raises(UsageError, match="no message has led to this"):
         typed(walked(), "why message 1", "why")
