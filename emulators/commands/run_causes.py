@@ -10,6 +10,7 @@ from emulators.check.describe_violations import violation_lines
 from emulators.check.violation import Violation
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import Verdict, is_stuck, untouched_parts
+from emulators.trace.events import Event
 from emulators.why.answer import Why
 from emulators.why.reporting import has_chain, indented, marked_lines
 
@@ -66,7 +67,7 @@ def causes_of(run: Result, verdict: Verdict, explain: Callable[[Violation], Why]
         return []
     if not is_recorded and (run.failures or is_stuck(run)):
         failure = next(iter(run.failures), None)
-        if (first := _violation_of(failure, violations)) is not None:
+        if (first := _violation_of(failure, violations, run)) is not None:
             causes.append(Cause(first, explain(first), failure))
         violations = [other for other in violations if not other.at_end and other is not first]
     for violation in violations[: _MOST_TRACED - len(causes)]:
@@ -80,7 +81,9 @@ def causes_of(run: Result, verdict: Verdict, explain: Callable[[Violation], Why]
     return causes
 
 
-def _violation_of(failure: Failure | None, violations: Sequence[Violation]) -> Violation | None:
+def _violation_of(
+    failure: Failure | None, violations: Sequence[Violation], run: Result
+) -> Violation | None:
     """Return the violation that a failure is, or a deadlock without one; None if no line of the
     program has caused it, or it would take seconds to meet it again.
     """
@@ -89,4 +92,7 @@ def _violation_of(failure: Failure | None, violations: Sequence[Violation]) -> V
         return next(named, Violation("deadlock", "", DEADLOCK))
     if failure.ours or failure.device is None or failure.problem.startswith(str(Unresponsive())):
         return None
+    if failure.when.startswith("in print_result"):  # a repetition of the run alone has no failure
+        event = Event("fail", run.statistics.time, failure.device, failure)
+        return Violation("no_failure", "", failure.problem, (event,))
     return Violation("no_failure", "", failure.problem)

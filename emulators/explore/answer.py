@@ -239,7 +239,7 @@ def _run(example: Counterexample, in_full: bool) -> Iterator[str]:
         yield "The run:"
     else:
         length = f"{len(events):,} event{'s' * (len(events) > 1)}"
-        yield f"The run has {length} (--show-all prints them)."
+        yield f"The run has {length} (see --show-all)."
         faults = [(number, line) for number, line in events if line.is_fault]
         events = faults if lacks_faults(example.why, len(faults)) else []
         yield from ["  Its faults:"] * bool(events)

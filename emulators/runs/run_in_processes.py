@@ -298,6 +298,7 @@ class RealRun:
                 result = made.go()
             if not result.departure and (result.violations or self.failures):
                 self.repetition = following(result.config, recorded)
+                self._order_failures([failure.device for failure in result.failures])
         self.properties = result.emulator.properties
         self.observers = [*result.emulator.observers]
         if result.departure and self.config.is_unasked:
@@ -308,6 +309,11 @@ class RealRun:
             self.supervisor.notes.append(
                 f"Judged is a run that is not the same: {result.departure}"
             )
+
+    def _order_failures(self, devices: list[int | None]) -> None:
+        """Put the failures in the order of a replay, and not in that in which they were heard."""
+        known = [*devices, *(failure.device for failure in self.failures)]
+        self.failures.sort(key=lambda failure: known.index(failure.device))
 
     def _give_up(self, reason: str) -> None:
         """Note that no promise can be judged."""

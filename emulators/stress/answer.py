@@ -100,7 +100,7 @@ def find_lines(
         sizes = listed([f"{config.devices} devices", *settings])
         is_told, faults = in_full or not has_chain(why), story.faults()
         steps = f"{len(story.lines):,} step{'s' * (len(story.lines) != 1)}"
-        length = ":" if is_told else f", has {steps} (--show-all prints them)."
+        length = ":" if is_told else f", has {steps} (see --show-all)."
         yield f"The run, with {sizes}{length}"
         if config.has_own_clocks:
             yield "  (each device has its own clock, and a message may take any time)"

@@ -145,15 +145,16 @@ def test_a_failed_case_has_one_chain(faulty_line):
 
 @pytest.mark.slow
 def test_pytest_and_a_class_show_the_chain_of_grade(faulty_line, course):  # noqa: F811
-    lines = shown(command("grade", "--lecture", 42, "--jobs", 1).out)
+    handed_in = shutil.copytree(course / "exercises", course / "class/ada")
+    lines = shown(command("grade", "--lecture", 42, "--jobs", 1, "--exercises", handed_in).out)
+    assert faulty_line in lines
     suite = course / "tests/lectures/test_lecture42.py"
-    options = (f"--course={course}", f"--grading-out={course}")
+    options = (f"--course={course}", f"--grading-out={course}", f"--exercises={handed_in}")
     assert (
         shown(process("-m", "pytest", "-p", "emulators.pytest_entry", suite, *options).stdout)
         == lines
     )
 
-    shutil.copytree(course / "exercises", course / "class/ada")
     command("grade", "--lecture", 42, "--submissions", "class")
     (page,) = (course / "grades.results").rglob("ada.html")
     (chain,) = re.findall(

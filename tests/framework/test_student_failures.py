@@ -164,6 +164,13 @@ def test_a_sync_round_that_the_clock_never_ends_is_found():
 # -- files
 
 
+def test_a_failure_in_print_result_has_the_chain_of_that_method(tmp_path):
+    exercise = "from emulators.Device import Device\nclass Late(Device):\n    def run(self): pass\n"
+    exercise += "    def print_result(self):\n        print(1 / 0)\n"
+    answer = command(*write_exercise(tmp_path, exercise), "--algorithm", "Late")
+    assert re.search(r"\n  > +5  ", answer.err)
+
+
 def test_a_function_may_make_the_devices():
     assert "Device 1 failed" in report_of(run("greeter"))
 
