@@ -83,7 +83,7 @@ def receipts_shown(
     count, sends = stretches[-1].received, _sends(stretches)
     effects = [(at, own) for at, own in enumerate(owners) if own]
     found: list[Shown] = []
-    before, unshown = Shown(0, 1), first
+    before, unshown = Shown(1, 1), first
     for place in range(first, count):
         done = max((at for at, own in effects if min(own) <= place), default=0)
         is_mixed = any(at <= done for at, own in effects if max(own) > place)

@@ -31,8 +31,9 @@ class Draft(NamedTuple):
 
     `reason` is why the device sends, `silence` what it does instead of answering. `batch` has the
     messages that are shown as one, also those of later steps. A send is made while its `cause` is
-    handled. `resumed` are earlier messages that leave a queue. What the device does `afterwards` is
-    not the work on this step's message. A worker enters critical sections.
+    handled. `resumed` are earlier messages that leave a queue. What the device does `beforehand`
+    and `afterwards` is not the work on this step's message; the latter `names_attributes` or only
+    marks. A worker enters critical sections.
     """
 
     events: Sequence[EventRow]
@@ -45,6 +46,7 @@ class Draft(NamedTuple):
     batch: Sequence[EventRow] = ()
     cause: EventRow | None = None
     resumed: Sequence[EventRow] = ()
+    beforehand: Draft | None = None
     afterwards: Draft | None = None
     names_attributes: bool = True
 
@@ -76,8 +78,13 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
         above = [*above[-1:], with_devices(f"because {_in_words(draft.reason, draft)}:", names)]
     if draft.cause is not None:
         above.insert(0, sentence_of(draft.cause, names, _HANDLES))
-    above += filter(None, (_resumed(draft.resumed, names), _afterwards(draft)))
-    return sentence, tuple(part for told in above for part in (_BETWEEN, *told))[1:]
+    notes = (
+        _beforehand(draft.beforehand),
+        *above,
+        _resumed(draft.resumed, names),
+        _afterwards(draft),
+    )
+    return sentence, tuple(part for told in notes if told for part in (_BETWEEN, *told))[1:]
 
 
 def _told(event: EventRow, draft: Draft) -> Sentence:
@@ -114,17 +121,30 @@ def _resumed(events: Sequence[EventRow], names: Names) -> Sentence:
     return sentence_of(events[0], names, _RESUMES) if events else ()
 
 
+def _beforehand(draft: Draft | None) -> Sentence:
+    """Return what the network shows of a device's changes before it has received its messages."""
+    if draft is None or draft.actor is None:
+        return ()
+    told = outcome_of(draft) or _changes(draft.actor, bool(draft.actor.changes))
+    return (Part("Before that: "), *told) if told else ()
+
+
 def _afterwards(draft: Draft) -> Sentence:
     """Return what a device does after its messages: its last event, and what it changes."""
     rest = draft.afterwards
     if rest is None or rest.actor is None:
         return ()
-    changed = [mark.name or mark.kind for mark in rest.actor.marks if mark.changed]
-    changed = changed or (_attributes_changed(rest.actor) if draft.names_attributes else [])
     told = [_told(event, rest) for event in rest.events[-1:]]
-    told += [(Part(f"it changes {listed(changed[:_MOST_TOLD])}"),)] if changed else []
-    parts = [part for sentence in told for part in (Part("; "), *sentence)]
+    told.append(_changes(rest.actor, draft.names_attributes))
+    parts = [part for sentence in told if sentence for part in (Part("; "), *sentence)]
     return (Part("Afterwards: "), *parts[1:]) if parts else ()
+
+
+def _changes(view: DeviceView, or_attributes: bool) -> Sentence:
+    """Return which marks of a device have changed, `or_attributes` if none has."""
+    names = [mark.name or mark.kind for mark in view.marks if mark.changed]
+    names = names or (_attributes_changed(view) if or_attributes else [])
+    return (Part(f"it changes {listed(names[:_MOST_TOLD])}"),) if names else ()
 
 
 def _attributes_changed(view: DeviceView) -> list[str]:

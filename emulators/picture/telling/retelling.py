@@ -127,12 +127,14 @@ class Retelling:
     # -- the steps
 
     def _attributed(self, plan: Sequence[Shown]) -> Iterator[Told]:
-        before, last, marked = Shown(0, 0), self._moments[0].sight.look, UNSEEN
+        before, last, marked = Shown(0, 0), self._moments[1].sight.look, UNSEEN
         for place, (step, told) in enumerate(self._told):
             shown, draft, is_receipt = plan[place], told, place <= self._last_receipt
             if place == len(plan) - 1:
                 shown, draft = self._with_the_rest(step, draft, shown)
             draft = self._with_events(draft, before, shown)
+            if place == 0:
+                draft = draft._replace(beforehand=self._changes(step, draft, 0, 1))
             own = [self._batch.receipts[at] for at in shown.messages]
             if is_receipt and len(own) > 1:
                 draft = draft._replace(batch=own)
@@ -161,17 +163,21 @@ class Retelling:
         end = len(self._moments) - 1
         if shown.heard == end:
             return shown, draft
-        after, before = (self._moments[at].sight.look for at in (end, shown.moment))
-        view = self._scene.view(self._actor, after, before, step.devices[self._actor].flags)
         start = max(step.event, self._moments[shown.heard].sight.rows)
         own = (event for event in draft.events if event.device == self._actor)
         events = [one for one in own if one.row >= start and one.kind in (*_DEEDS, *_STOPS, "end")]
-        rest = draft._replace(events=events, actor=view, templates=self._templates)
+        rest = self._changes(step, draft, shown.moment, end)._replace(events=events)
         if outcome_of(rest) or any(event.kind in (*OUTCOMES, *_STOPS) for event in events):
             return Shown(
                 end, end, () if self._batch.sends else range(len(self._batch.receipts))
             ), draft
         return shown._replace(moment=end, heard=end), draft._replace(afterwards=rest)
+
+    def _changes(self, step: Step, draft: Draft, moment: int, following: int) -> Draft:
+        """Return a draft of what the device changes between two moments."""
+        before, after = (self._moments[at].sight.look for at in (moment, following))
+        view = self._scene.view(self._actor, after, before, step.devices[self._actor].flags)
+        return Draft((), draft.names, view, self._templates)
 
     def _at(
         self, step: Step, shown: Shown, look: Look, before: Look, batch: Sequence[EventRow]

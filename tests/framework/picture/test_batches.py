@@ -224,6 +224,12 @@ def test_what_follows_the_loop_without_a_send_is_told_as_that(program, end):
     assert words(steps[-1].above) == "Afterwards: it changes closed"
 
 
+def test_what_changes_before_the_messages_is_not_marked_as_the_effect_of_the_first(program):
+    steps, _ = of_host(program(f"self.closed = True\n{LOOP}"))
+    assert (mark(steps[0], "closed").text, mark(steps[0], "closed").changed) == ("True", False)
+    assert words(steps[0].above) == "Before that: it changes closed"
+
+
 def test_a_line_of_the_log_is_told_with_its_message(program):
     steps, senders = of_host(program(f"{LOOP}    self.medium.log(note.source)"))
     for step, sender in zip(steps, senders, strict=True):
