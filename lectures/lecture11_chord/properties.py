@@ -7,6 +7,7 @@ addresses.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import (
@@ -108,24 +109,48 @@ def about_way(ring: list[Node], right: Node, hops: Sequence[Event]) -> list[abou
     end = ring.index(right)
     steps_left = {node[0]: (end - place) % len(ring) for place, node in enumerate(ring)}
     for hop in hops:
-        sender = hop.envelope.sender
+        sender, guid = hop.envelope.sender, hop.envelope.field("guid")
         left = steps_left.get(hop.device, len(ring)) if hop.kind == "receive" else len(ring)
         if sender == right[0]:
-            return [about.message(hop)]
+            return [about.call(sender, "is_request_for_me", guid), about.message(hop)]
         if left >= steps_left.get(sender, len(ring) + 1):
             return [about.message(hop, "destination")]
-    return [about.ignored(hop) for hop in hops[-1:]]
+    if not hops:
+        return []
+    last, guid = hops[-1], hops[-1].envelope.field("guid")
+    if last.device == right[0]:
+        return [about.ignored(last), about.value(right[0], "saved_data")]
+    return [about.ignored(last), about.call(last.device, "is_request_for_me", guid)]
+
+
+def about_neighbors(run: RunView | GradedRun) -> list[about.Subject]:
+    """Return the first id, prev or successor that is wrong; that of the new node comes first."""
+    ring, devices = ring_of(run), {index_of(device): device for device in members(run)}
+    for place, (index, chord_id) in sorted(enumerate(ring), key=lambda pair: pair[1]):
+        before, after = ring[place - 1], ring[(place + 1) % len(ring)]
+        fingers = _known(devices[index], "finger_table") or [None]
+        if chord_id in (before[1], after[1]):
+            return [about.value(index, "routing_data", "chord_id")]
+        if _as_node(_known(devices[index], "prev"))[1:] != before[1:]:
+            return [about.value(index, "routing_data", "prev")]
+        if _as_node(next(iter(fingers))) != after:
+            finger = about.value(index, "routing_data", "finger_table", 0)
+            return [finger, about.missing(None, _STABILIZE)]
+    return []
 
 
 def about_join(run: GradedRun) -> list[about.Subject]:
-    """Return the last message of a JOIN that does not go on: what its receiver did with it."""
+    """Return the last message of a JOIN that does not go on, and what is wrong in the ring."""
     others = "PutMessage", "GetReqMessage", "GetRspMessage", "QuitMessage"
     events = run.trace.of("receive", "undeliverable")
     of_join = [event for event in events if not event.envelope.is_a(*others)]
-    return [
+    subjects = [
         about.ignored(event) if event.kind == "receive" else about.message(event, "destination")
         for event in of_join[-1:]
     ]
+    with suppress(Missing, TypeError):  # the verdict does not rest on the state of the nodes
+        subjects += about_neighbors(run)[:1]
+    return subjects
 
 
 class Chord(Property):
@@ -294,7 +319,7 @@ class KeysAtOwners(Chord):
         if right[0] in places:
             return kept
         hops = [*self._ways.get(guid, ()), *[last] * (last.kind == "send")]
-        return [*about_way(ring, right, hops), *kept]
+        return about_way(ring, right, hops) or kept
 
     def _visited(self, guid: int) -> list[int]:
         return [event.device for event in self._ways.get(guid, ())]
@@ -552,9 +577,11 @@ def about_get(
     try:
         ring = ring_of(run)
         holders = [index_of(node) for node in run.devices if guid in [g for g, _ in saved(node)]]
-        right = owner(ring, guid, bits)
+        right, faults = owner(ring, guid, bits), about_neighbors(run)
     except (Missing, TypeError, ValueError):  # the verdict does not rest on the state of the nodes
         return [about.ignored(hop) for hop in hops[-1:]]
+    if faults:
+        return [*faults, *about_way(ring, right, hops)[:1]]
     if answer is None:
         return about_way(ring, right, hops)
     if answer.envelope.destination != client:

@@ -128,6 +128,8 @@ class DataArrives(Delivery):
         if first in self._asked:
             farthest = self._replies.get(first) or self._requests.get(first) or self._asked[first]
             subjects = [about.ignored(farthest), about.missing(first, "DataMessage")]
+            if self.crashed:  # then it has to ask again
+                subjects.insert(0, about.missing(first, "AodvRreqMessage"))
             self.violated(reason, self._asked[first], about=subjects)
         else:
             hint = f"device {first} sends no AodvRreqMessage with its own index as `first`"

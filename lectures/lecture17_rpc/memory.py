@@ -137,6 +137,7 @@ class AnswersForgotten(Property):
         self._answers: dict[str, Event] = {}
         self._last: dict[int, Event] = {}
         self._unheard: dict[int, Event] = {}  # what was sent and has not arrived, by serial
+        self._said: dict[int, Event] = {}  # what a client has sent since its last answer
         self._working: set[int] = set()
         self._is_over = False
 
@@ -148,12 +149,13 @@ class AnswersForgotten(Property):
     def on_respond(self, event: Event) -> None:
         """Note an answer that has arrived."""
         self._last[event.device] = event
+        self._said.pop(event.device, None)
         if isinstance(event.subject, str) and event.subject not in self._words:
             self._answers[event.subject] = event
 
     def on_send(self, event: Event) -> None:
         """Note a message on its way."""
-        self._unheard[event.envelope.serial] = event
+        self._unheard[event.envelope.serial] = self._said[event.device] = event
 
     def on_receive(self, event: Event) -> None:
         """Note that a message has arrived."""
@@ -185,18 +187,17 @@ class AnswersForgotten(Property):
 
     def _report(self, name: str, answer: Event) -> None:
         client, kept = answer.device, about.value(SERVER, name)
-        is_last = answer is self._last[client]
+        is_last, said = answer is self._last[client], self._said.get(client)
+        farewell = about.ignored(said) if said else about.call(client, "close")
         self.violated(
             f"self.{name} of device {SERVER} still has the answer {answer.subject!r:.30}\n"
             f"  device {client} has received it, and has ended",
             answer,
-            hint="no request follows the last answer: what tells the server that it has arrived?"
+            hint=("" if said else "the client has sent nothing after its last answer")
             if is_last
-            else "what does the next request of a client say of the answer before?",
+            else "the next request of a client says that the answer before it has arrived",
             notes=["has arrived"],
-            about=[kept, about.call(client, "close"), about.call(SERVER, "handle")]
-            if is_last
-            else kept,
+            about=[farewell, kept] if is_last else kept,
         )
 
     def not_judged(self) -> str:

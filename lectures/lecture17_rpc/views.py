@@ -102,7 +102,9 @@ class OnePrimary(Views, Calls):
         self.floors: dict[int, int] = {}  # client -> `newest` when its call began
         self.replies: dict[int, set[tuple[int, str]]] = {}  # client -> sources and results
         self._first: dict[int, Event] = {}  # view -> its first Reply
-        self._taken: dict[tuple[int, int], Event] = {}  # client and source -> the last Reply
+        self._heard: dict[int, Event] = {}  # device -> its last message but a ViewIs
+        self._behind: dict[tuple[int, int], tuple[Event, Event | None]] = {}
+        """By client and replica: the last Reply, and what the replica had received before it."""
 
     def announced(self, view: View, event: Event) -> None:
         """Note the primary."""
@@ -117,8 +119,11 @@ class OnePrimary(Views, Calls):
         """Note the first answer of a primary in a view."""
         super().on_send(event)
         number = self.knows.get(event.device, 0)
-        if event.envelope.is_a("Reply") and self.newest < number == self.led.get(event.device):
-            self.newest, self._first[number] = number, event
+        if event.envelope.is_a("Reply"):
+            heard = self._heard.get(event.device)
+            self._behind[event.envelope.destination, event.device] = event, heard
+            if self.newest < number == self.led.get(event.device):
+                self.newest, self._first[number] = number, event
 
     def on_receive(self, event: Event) -> None:
         """Note what a replica knows, and who answers a client."""
@@ -127,7 +132,14 @@ class OnePrimary(Views, Calls):
             self.knows[device] = max(view.number, self.knows.get(device, 0))
         elif device in self.open and envelope.is_a("Reply"):
             self.replies[device].add((envelope.sender, repr(envelope.field("result"))))
-            self._taken[device, envelope.sender] = event
+        else:
+            self._heard[device] = event
+
+    def _subjects(self, client: int, replica: int) -> list[about.Subject]:
+        """Return the answer of a former primary, after the word of a replica that has led to it."""
+        reply, heard = self._behind.get((client, replica), (None, None))
+        is_of_replica = heard is not None and heard.envelope.sender not in self._invoked
+        return [about.message(sent) for sent in (heard if is_of_replica else None, reply) if sent]
 
     def on_respond(self, event: Event) -> None:
         """Report a result that only former primaries have sent."""
@@ -143,10 +155,9 @@ class OnePrimary(Views, Calls):
                 first,
                 self._invoked[client],
                 event,
-                hint="a primary that is cut off does not know that it is replaced. Who does know, "
-                "and is that device asked before every answer?",
+                hint="a primary that is cut off does not know that it is replaced",
                 notes=["the new primary answers", "", "from the old primary"],
-                about=about.message(self._taken[client, min(sources)]),
+                about=self._subjects(client, min(sources)),
             )
         super().on_respond(event)
 

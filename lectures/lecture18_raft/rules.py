@@ -7,6 +7,7 @@ state of its sender only if that is still in the term of the message.
 from __future__ import annotations
 
 from collections import defaultdict
+from contextlib import suppress
 from typing import NamedTuple
 
 from emulators.api.lectures import Event, about
@@ -79,8 +80,8 @@ class VoteRules(ServerProperty):
                 (given, "votes"),
                 (event, "votes again"),
                 about=[
-                    about.message(event, "term" if candidate == voter else "granted"),
                     about.value(voter, "voted_for"),
+                    about.message(event, "term" if candidate == voter else "granted"),
                 ],
             )
         return given is event
@@ -220,6 +221,14 @@ def _agree(follower: ServerState, leader: ServerState, index: int) -> bool:
     return leader.holds(index, follower.term_at(index))
 
 
+def _believed(leader: ServerState, follower: int) -> int:
+    """Return the match_index of a follower; 0 if the leader keeps that in another way."""
+    try:
+        return int(leader.match_index[follower])
+    except (TypeError, LookupError):
+        return 0
+
+
 class CommitRule(ServerProperty):
     """An entry is committed only when a majority has confirmed it, or a later one, in its term."""
 
@@ -252,10 +261,7 @@ class CommitRule(ServerProperty):
     def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
         """Compare what a leader believes of a follower with what it has heard."""
         follower = event.envelope.destination
-        try:
-            believed = int(server.match_index[follower])
-        except (TypeError, LookupError):  # it keeps that in another way
-            return
+        believed = _believed(server, follower)
         heard = self.confirmed[server.device, sent.term].get(follower, 0)
         if server.leads and server.term == sent.term and believed > max(heard, server.start):
             self.accuse(
@@ -265,7 +271,10 @@ class CommitRule(ServerProperty):
                 (event, f"believes in {believed}"),
                 hint="match_index is what a follower has confirmed in this term",
                 at=believed,
-                about=[about.value(server.device, "match_index", follower)],
+                about=[
+                    about.value(server.device, "match_index", follower),
+                    about.value(server.device, "role"),
+                ],
             )
 
     def changed(self, before: ServerState, now: ServerState) -> None:
@@ -295,8 +304,21 @@ class CommitRule(ServerProperty):
             (self.cause(now), f"commits {entry or index}"),
             hint=hint,
             at=index,
-            about=[about.value(now.device, "commit_index"), *effects_of(self.cause(now))],
+            about=[
+                *self._overrated(now),
+                about.value(now.device, "commit_index"),
+                *effects_of(self.cause(now)),
+            ],
         )
+
+    def _overrated(self, server: ServerState) -> list[about.Subject]:
+        """Return the first match_index of a leader that its follower has not confirmed."""
+        heard = self.confirmed[server.device, server.term]
+        with suppress(ValueError):  # it is no number
+            for follower in self.servers.keys() - {server.device} if server.leads else ():
+                if _believed(server, follower) >= server.commit > heard.get(follower, 0):
+                    return [about.value(server.device, "match_index", follower)]
+        return []
 
     def looked_at(self) -> str:
         """Return how many entries were safe."""

@@ -153,6 +153,16 @@ class Validity(OfAccounts):
     def __init__(self) -> None:
         super().__init__()
         self.prepared: set[int] = set()
+        self._votes: dict[int, Event] = {}
+
+    def on_send(self, event: Event) -> None:
+        """Note a vote, for the report."""
+        if event.envelope.is_a("Vote"):
+            self._votes[event.device] = event
+
+    def hears(self, kind: str) -> bool:
+        """Return whether events of a kind can matter to the verdict."""
+        return kind != "send" and super().hears(kind)
 
     def judge(self, bank: int, entry: str, event: Event) -> None:
         """Report a commit before every account has prepared."""
@@ -164,7 +174,11 @@ class Validity(OfAccounts):
                 f"device {bank} commits, but the account of device {lacking[0]} has not prepared",
                 event,
                 notes=["commits"],
-                about=[about.value(COORDINATOR, "decision"), about_entry(bank, entry)],
+                about=[
+                    *map(about.ignored, filter(None, [self._votes.get(lacking[0])])),
+                    about.value(COORDINATOR, "decision"),
+                    about_entry(bank, entry),
+                ],
             )
 
 
@@ -202,7 +216,8 @@ class AfterFaults(OfAccounts):
     on_heal = on_partition
 
     def on_lose(self, event: Event) -> None:
-        """Note a loss, unless it is part of a crash."""
+        """Note a loss, which is no fault of its own if it is part of a crash."""
+        self._heard[event.envelope.sender, event.envelope.destination] = event
         if event.device not in self.down:
             self._of_messages.append(event)
 
@@ -310,11 +325,14 @@ class AllDecide(AfterFaults):
         return [COORDINATOR]
 
     def _subjects(self, bank: int) -> list[about.Subject]:
-        """Return where a bank waits, and its last exchange with one that could have told it."""
+        """Return the last message between a bank and one that could tell it, and what then."""
         other = [*self._knowing(), COORDINATOR][0]
         messages = filter(None, map(self._heard.get, [(bank, other), (other, bank)]))
         last = sorted(messages, key=lambda event: event.envelope.serial)[-1:]
-        return [*map(about.ignored, last), about.device(bank), about.device(other)]
+        if last and last[0].kind == "lose":
+            lost = last[0].envelope
+            return [about.message(lost), about.missing(lost.sender, lost.cls.__name__)]
+        return [*map(about.ignored, last), about.device(other), about.device(bank)]
 
     def hint(self, bank: int) -> str:
         """Return what the run shows of a participant that has voted yes and does not decide."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Envelope, Event, Property, about, seconds, ticks
@@ -41,9 +41,9 @@ class Observed(Property):
         self._disturbed = 0
 
     def about_value(self, device: int) -> list[about.Subject]:
-        """Return what a device shows, and what it has done with its last message."""
+        """Return what a device has done with its last message, and what it shows."""
         receipts = filter(None, [self._receipts.get(device)])
-        return [about.call(device, "value"), *map(about.ignored, receipts)]
+        return [*map(about.ignored, receipts), about.call(device, "value")]
 
     def on_invoke(self, event: Event) -> None:
         """Note an operation."""
@@ -210,23 +210,24 @@ class History(Observed):
         return [self.updates[number] for number in sorted(numbers)]
 
     def report(
-        self, who: str, objection: Objection, *last: Event, subjects: Iterable[about.Subject] = ()
+        self, who: str, objection: Objection, *last: Event, subjects: Sequence[about.Subject] = ()
     ) -> None:
-        """Report an objection with its updates, which follow the other `subjects`."""
+        """Report an objection with its updates, which follow the first of the `subjects`."""
         guilty: list[Event] = []
         notes: list[str] = []
         for update, note in sorted(objection.notes.items()):
             events = [event for event in self._events[update.number] if event not in last]
             guilty += events
             notes += [note, ""][: len(events)]
-        updates = {update.method: update for update in sorted(objection.notes)}.values()
+        updates = sorted(objection.notes, reverse=True)[:2]
+        calls = [about.call(update.device, update.method, update.argument) for update in updates]
         self.violated(
             f"{who} {objection.reason}",
             *guilty,
             *last,
             hint=objection.hint,
             notes=notes,
-            about=[*subjects, *(about.call(update.device, update.method) for update in updates)],
+            about=[*subjects[:1], *calls, *subjects[1:]],
         )
 
     def looked_at(self) -> str:

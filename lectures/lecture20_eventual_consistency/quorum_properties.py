@@ -48,8 +48,8 @@ class Puts(Observed):
                 self.context[event.device] |= {value, *self.replaced[value]}
 
     def about_put(self, value: str) -> about.Subject:
-        """Return the last put of the client that has written a value."""
-        return about.call(self._puts[value].device, "put")
+        """Return the call in which a client has written a value."""
+        return about.call(self._puts[value].device, "put", value)
 
     def written(self, result: object) -> list[str]:
         """Return the values in a result that some put has written."""

@@ -68,8 +68,7 @@ def about_put(run, guid, last):
         right = owner(ring, guid, getattr(run.module, "address_size", 6))
     except (Missing, TypeError, ValueError):  # the verdict does not rest on the ring
         return [about.message(last)]
-    way = way_of(run, "PutMessage", guid)
-    return [*about_way(ring, right, way), about.value(right[0], "saved_data")]
+    return about_way(ring, right, way_of(run, "PutMessage", guid))
 
 
 def everything_is_stored(run):

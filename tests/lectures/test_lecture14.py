@@ -404,7 +404,7 @@ def all_read_and_write(run):
                 return run.wrong(
                     f"device {device} logs “{words}” {said[device, words]} times, "
                     f"and not {ENTRIES} times",
-                    about=[about.device(device), about.call(device, "execute")],
+                    about=[about.device(device), about.value(device, "state")],
                 )
     return None
 

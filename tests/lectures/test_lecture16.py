@@ -69,7 +69,7 @@ def the_network_is_not_flooded(run):
 
 
 def about_flood(run):
-    """The message that is sent most often: what became of its last copy, and why it was sent."""
+    """Of the message that is sent most often: its first answer, and the next copy after that."""
     (name, _), *_ = Counter(map(name_of, run.trace.of("send"))).most_common(1)
     sender, destination, _, number = name
     copies = [event for event in run.trace.of("send", "receive") if name_of(event) == name]
@@ -81,7 +81,9 @@ def about_flood(run):
         == (destination, sender, number)
     ]
     heard = answers or [event for event in copies if event.kind == "receive"]
-    return [*map(about.ignored, heard[-1:]), about.message(copies[-1])]
+    since = heard[0].time if heard else copies[0].time
+    again = [event for event in copies if event.kind == "send" and event.time > since]
+    return [*map(about.ignored, heard[:1]), about.message((again or copies)[0])]
 
 
 def what_is_answered_stays_unsent(run):

@@ -18,6 +18,7 @@ from lectures.lecture18_raft.messages import (
     AppendEntries,
     AppendReply,
     InstallSnapshot,
+    Operation,
     Reply,
     Request,
     RequestVote,
@@ -232,7 +233,11 @@ class Cluster:
         asked = self.story.about_last(
             lambda sent: (sent.source, sent.destination) == (client, leader)
         )
-        return [*asked, about.missing(leader, "answer"), about.call(leader, "apply")]
+        name = client, self.story.device(client).done + 1
+        applied = (command for _, command in self.state(leader).applied)
+        if any(isinstance(command, Operation) and command[:2] == name for command in applied):
+            return [about.missing(leader, "answer"), about.call(leader, "apply"), *asked]
+        return [*asked, about.value(leader, "commit_index")]
 
     def do(self, client, *operation):
         self.begin(client, *operation)()
@@ -285,7 +290,8 @@ def about_new_term(story, cluster, leader):
     recent = max(0, story.now - bounds.ELECTION_TIMEOUT_RANGE[0])
     if story.sent(lambda sent: (sent.source, sent.destination) == (leader, rebel), since=recent):
         return [*cluster.last_among((leader, rebel), AppendEntries), term]
-    return [about.missing(leader, "AppendEntries"), term]
+    last = story.sent(lambda sent: isinstance(sent, AppendEntries) and sent.source == leader)[-1:]
+    return [*map(about.message, last), about.missing(leader, "AppendEntries"), term]
 
 
 @case("Election", points=2, task="1")
@@ -800,6 +806,12 @@ def test_the_store_survives_an_adversary(submission):
 # -- tasks 5 and 6: bonus
 
 
+def about_refusals(refusals, server):
+    """A refusal in the middle of those of a server: what it says, and what the leader does then."""
+    own = [event for event in refusals if event.device == server]
+    return [about.message(own[len(own) // 2], "match_index"), about.ignored(own[len(own) // 2])]
+
+
 def far_behind(story, cluster):
     """One server has many entries that must go; among five, another one has none at all."""
     entries = 2 * bounds.MOST_REFUSALS
@@ -821,7 +833,7 @@ def far_behind(story, cluster):
             f"server {server} has caught up after at most {bounds.MOST_REFUSALS} refusals",
             f"server {server} has refused {most} AppendEntries of one leader",
             "what can a refusal tell the leader, so that it skips more than one entry?",
-            about=[about.ignored(event) for event in refusals if event.device == server][-2:-1],
+            about=lambda devices, server=server: about_refusals(refusals, server),
         )
     story.heal()
     cluster.elect()

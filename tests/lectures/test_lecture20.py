@@ -301,17 +301,15 @@ def held_by(story, nodes):
     return values_of(map(story.device, nodes))
 
 
-def only_at_home(story, values, client):
-    """Expect that the home nodes alone hold some values, the last of which a client has put."""
+def only_at_home(story, values, *steps_before):
+    """Expect that the home nodes alone hold some values, after some steps, given as subjects."""
     nodes = HOME + STAND_INS
     right = [values] * len(HOME) + [[]] * len(STAND_INS)
 
     def subjects(_):
         held = held_by(story, nodes)
         wrong = min(nodes, key=lambda node: held[node] == right[node])
-        if not any(isinstance(some, list) and values[-1] in some for some in held):
-            return about_value(story, STAND_INS[0])
-        return [about.call(client, "put"), *about_value(story, wrong)]
+        return [*steps_before, *about_value(story, wrong)]
 
     story.until(
         lambda _: held_by(story, nodes) == right,
@@ -340,20 +338,20 @@ def a_put_overtakes_a_confirmation(story):
     late.end()
     story.wait(1)
     story.heal()
-    only_at_home(story, ["a2"], client)
+    only_at_home(story, ["a2"], *map(about.ignored, late.events[:1]))
 
 
 def a_get_finds_less_than_the_one_before(story):
     client, other = go_shopping(story)
     finish(story, client, "user_puts", "a1")
     finish(story, other, "user_puts", "b1")
-    only_at_home(story, ["a1", "b1"], other)
+    only_at_home(story, ["a1", "b1"], about.call(other, "put"))
     finish(story, client, "user_gets")
     story.cut([client], HOME)
     finish(story, client, "user_gets")
     finish(story, client, "user_puts", "a2")
     story.heal()
-    only_at_home(story, ["a2"], client)
+    only_at_home(story, ["a2"], about.call(client, "put"), about.call(client, "get"))
 
 
 @case("Dynamo", bonus=True, task="6")
