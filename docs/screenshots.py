@@ -170,10 +170,9 @@ def raft(folder: Path) -> None:
 
 
 def why() -> None:
-    """Show the answer to why a device has a route."""
-    run = RunConfig(2, "RipCommunication", "stepping", 7, seed=1, exercises=RUN.exercises)
-    with window_at(120, "light", run) as window:
-        window.session.ask("1 routing_table[5]")
+    """Show the answer to why a device has a value, in a program that is given."""
+    with window_at(60, "light") as window:
+        window.session.ask("1 rn[2]")
         settle(window.session)
         write(window, "window-why")
 

@@ -174,7 +174,7 @@ def _number(line: Shown) -> int:
 
 def _when(cause: Cause, anchor: Cause, places: dict[object, int]) -> str:
     if cause in places:
-        return f"step {places[cause]}"
+        return f"see {places[cause]}."  # not "step": the stepper has other numbers
     if cause.device != anchor.device and cause.device is not None:
         return f"device {cause.device}"
     return "earlier" if cause.number < anchor.number else "later"

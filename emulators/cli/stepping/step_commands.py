@@ -411,7 +411,7 @@ COMMANDS = {
             "to the step that made it so: why 1 table[5], why message 7, why not 7 (it had\n"
             "no effect), why 1 (it waits); alone: this step or failure, then its message",
             lambda walk, text: walk.why(text),
-            "why 1 table[5]",
+            "why 1 routing_table[5]",
         ),
         Command(
             "save",

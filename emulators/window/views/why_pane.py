@@ -187,9 +187,9 @@ def _account(why: Why, here: int, end: int, theme: Theme, em: int) -> Iterator[s
     """Return the paragraphs of an answer but its code."""
     if why.sentence:
         yield paragraph(escape(why.sentence), 0, 0)
-    for step in why.steps:
+    for number, step in enumerate(why.steps, start=1):
         lit = f"background:{theme.lit}" if step.step == here else ""
-        yield paragraph(_step(step, end, theme), 0, em, lit)
+        yield paragraph(f"{number}. {_step(step, end, theme)}", 0, em, lit)
     for note in why.notes:
         yield paragraph(escape(note), 0, em)
     if why.problem:
