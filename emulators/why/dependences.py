@@ -103,6 +103,8 @@ class Graph:
         for function in (function for file in tracer.functions.values() for function in file):
             if not function.is_body:
                 self._effects[f"{function.name}()"] |= function.effects
+            elif function.owner:  # to make an object is to make one of its bases
+                self._effects[f"{function.owner}()"].update(f"{base}()" for base in function.bases)
         self._with_callees = cache(self._closure)
         self._skipping = cache(self._conditions_that_skip)
         self._constants: dict[str, Execution] = {

@@ -30,7 +30,7 @@ class Cause(msgspec.Struct, eq=False):
     """Why a device runs: its start, a message, several, a timer, or the end of a wait.
 
     `OUTSIDE` is a call by a check. `number` orders causes and events. Its steps of the run are
-    those from `first_step` to `step` so far. `origin` has set the timer.
+    those from `first_step` to `step` so far. `origin` has set the timer, or started the thread.
     """
 
     kind: str

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from emulators.inspection.attributes import mangled
 from emulators.inspection.source import decoded, syntax_tree
+from emulators.inspection.syntax import called_name
 from emulators.stdlib.catch_all import compile_tree
 from emulators.why.statements import (
     MUTATING_FUNCTIONS,
@@ -23,7 +24,6 @@ from emulators.why.statements import (
     Function,
     Kind,
     Statement,
-    called_name,
     jumps_in,
     names_in,
 )
@@ -183,8 +183,8 @@ class _Rewriter:
 
     def _class_body(self, node: ast.ClassDef) -> ast.stmt:
         outer = self._function, self._class
-        self._scope(f"class {node.name}", node)
         self._class = node.name
+        self._scope(f"class {node.name}", node)
         body = self._block(node.body, (), [])
         self._function, self._class = outer
         return _like(node, body=body)

@@ -42,7 +42,7 @@ class Lead:
     def decisive(self) -> Execution | None:
         """The execution that has made it so, or has kept it from being otherwise."""
         made = (start.execution for start in self.starts if start.link is Link.DECIDES)
-        return next(made, self.refusal)
+        return next(made, None if self.refusal and has_turns(self.refusal) else self.refusal)
 
 
 class Leads:
@@ -167,8 +167,11 @@ class Leads:
         for execution in reversed(graph.done_for(cause)):
             skipped = graph.skips(execution)
             is_filter = execution.statement.kind is Kind.FILTER and execution.outcome == 0
-            matters = not skipped.isdisjoint(effects) if effects else _has_effect(skipped)
-            if (is_filter and graph.has_keys(execution)) or (matters and not is_idle(execution)):
+            matters = (
+                not skipped.isdisjoint(effects) if effects else _has_effect(skipped, execution)
+            )
+            is_keyed = (is_filter or bool(skipped)) and graph.has_keys(execution)
+            if is_keyed or (matters and not is_idle(execution)):
                 found.append(execution)
         own = [execution for execution in found if not execution.statement.is_dispatch]
         own.sort(
@@ -337,8 +340,10 @@ def _distinct(executions: Iterable[Execution]) -> list[Execution]:
     return [*found.values()]
 
 
-def _has_effect(effects: Collection[str]) -> bool:
-    return any(effect[0] != "=" and effect != "print()" for effect in effects)
+def _has_effect(effects: Collection[str], execution: Execution) -> bool:
+    """Return whether some effects last. Variables do, in a call that is older than the cause."""
+    is_older = execution.call.executions[0].cause is not execution.cause
+    return any((is_older or effect[0] != "=") and effect != "print()" for effect in effects)
 
 
 def _is_constructed(change: Change) -> bool:

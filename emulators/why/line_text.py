@@ -6,9 +6,10 @@ import ast
 from collections.abc import Iterator
 from typing import Any
 
+from emulators.inspection.syntax import called_name
 from emulators.why.executions import Execution, Write
 from emulators.why.snapshots import ABSENT, OPAQUE, Collection, Record, Word, of_message, text_of
-from emulators.why.statements import MUTATORS, Kind, called_name
+from emulators.why.statements import MUTATORS, Kind
 
 _LONGEST = 84
 _MOST_NAMED = 4

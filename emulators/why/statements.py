@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cached_property
 
+from emulators.inspection.syntax import called_name
+
 MUTATORS = frozenset(
     {
         *("add", "append", "appendleft", "clear", "difference_update", "discard", "extend"),
@@ -72,11 +74,15 @@ class Function:
         """Its name as a report has it: with that of its class."""
         return f"{self.owner}.{self.name}" if self.owner and not self.is_body else self.name
 
+    @cached_property
+    def bases(self) -> list[str]:
+        """The names of the bases of a class."""
+        return [ast.unparse(base).rpartition(".")[2] for base in getattr(self.node, "bases", ())]
+
     @property
     def is_enumeration(self) -> bool:
         """Whether it is the body of a class that only lists its members."""
-        bases = getattr(self.node, "bases", ())
-        return any(ast.unparse(base).endswith(("Enum", "Flag")) for base in bases)
+        return any(base.endswith(("Enum", "Flag")) for base in self.bases)
 
     @cached_property
     def aliases(self) -> dict[str, set[str]]:
@@ -190,12 +196,6 @@ def effects_of(code: Iterable[ast.AST], function: Function) -> frozenset[str]:
             )
             found.update(f"{function}()" for function in (name, *passed))
     return frozenset(found)
-
-
-def called_name(call: ast.Call) -> str:
-    """Return the last name in what a call calls, or an empty text."""
-    function = call.func
-    return function.attr if isinstance(function, ast.Attribute) else getattr(function, "id", "")
 
 
 def _changed_by(node: ast.AST) -> ast.expr | None:

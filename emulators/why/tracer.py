@@ -14,6 +14,7 @@ from emulators.check.subjects import Subject
 from emulators.Device import Device
 from emulators.inspection.source import source_of_file
 from emulators.kernel.coroutines import Killed
+from emulators.kernel.scheduler import Task
 from emulators.kernel.this_thread import in_this_thread
 from emulators.Medium import Timer
 from emulators.simulation.port import Port
@@ -92,7 +93,7 @@ class Tracer(Observer):
             subject.device: partial(self._look, subject.device) for subject in self.values
         }
         self._threads: dict[object, Thread] = {}
-        self._timers: dict[object, Execution | None] = {}
+        self._starters: dict[object, Execution | None] = {}  # of timers and threads
         self._sent: dict[Cause | None, list[int]] = {}
         self._originals: dict[Any, int] = {}
         self._late: list[Happening] = []
@@ -114,6 +115,9 @@ class Tracer(Observer):
             kind = type(port)
             port.__class__ = kinds.get(kind) or kinds.setdefault(kind, self._reporting(kind))
         run.set_timer = partial(self._set_timer, run.set_timer)  # type: ignore[method-assign]
+        run.scheduler.spawn = partial(self._spawn, run.scheduler.spawn)  # type: ignore[method-assign]
+        progress = run.scheduler.progress  # hooks take time: an endless loop ends at the limit
+        run.scheduler.progress = lambda: progress() + len(self.executions)  # type: ignore[method-assign]
         run.scheduler.after_step.append(self._after_task)
         run.before_close.insert(0, self._close)
         for index in self._looks:
@@ -134,8 +138,13 @@ class Tracer(Observer):
     def _set_timer(
         self, set_timer: Callable[..., None], index: int, delay: float, callback: Any
     ) -> None:
-        self._timers[id(getattr(callback, "__self__", None))] = self._thread().now
+        self._starters[id(getattr(callback, "__self__", None))] = self._thread().now
         set_timer(index, delay, callback)
+
+    def _spawn(self, spawn: Callable[..., Task], *arguments: Any, **named: Any) -> Task:
+        task = spawn(*arguments, **named)
+        self._starters[id(task)] = self._thread().now
+        return task
 
     def untraced(self, function: Callable[[Any], Any], device: Any) -> Any:
         """Call a function with a device; the program's code that it runs leaves no history."""
@@ -271,7 +280,7 @@ class Tracer(Observer):
         while frame is not None and frame.f_code is not _RING:
             frame = frame.f_back
         cause = self._cause(TIMER if frame else RESUME, owner.index, scheduler.now)
-        cause.origin = self._timers.get(id(frame.f_locals["self"])) if frame else None
+        cause.origin = self._starters.get(id(frame.f_locals["self"] if frame else task))
         return cause
 
     def _cause(self, kind: str, device: int | None, time: int) -> Cause:
