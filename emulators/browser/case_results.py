@@ -14,6 +14,7 @@ from emulators.browser.wording import sentence, sentences
 from emulators.grading.grader import Judging
 from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.verdict import Verdict
+from emulators.why.reporting import has_chain
 
 OF_COURSE = "This is a fault of the course, and not of your program: tell your instructor."
 _OF_FRAMEWORK = "This is a fault of the framework, and not of your program: tell your instructor."
@@ -44,13 +45,15 @@ def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
 
 
 def with_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
-    """Return a failed result with the run of its evidence, if that can be repeated."""
+    """Return a failed result with its run and the chain of its failure, where there are any."""
+    why = evidence.trace() if evidence.trace else evidence.why
     try:
-        run, guilty = failed_run(evidence, result.happened, file)
+        run = failed_run(evidence, result.happened, file, why)
     except Exception:  # a picture is not worth a verdict
-        return result
-    hint = result.hint or (_OF_RUN if run else "")
-    return replace(result, hint=hint, run=run, place=result.place or _place_of(guilty))
+        run = None
+    usual = _OF_RUN if run and not has_chain(why) else ""
+    hint = sentences(result.hint or usual, why.problem if why else "")
+    return replace(result, hint=hint, run=run)
 
 
 def _place_of(location: SourceLocation | None) -> Place | None:

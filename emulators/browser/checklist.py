@@ -78,7 +78,7 @@ class _Checklist:
     def __init__(self, lecture: int, folder: Path) -> None:
         self.cases = {case.name: case for case in suite(lecture)}
         prepare_data(lecture)
-        submission = Submission(lecture, folder, evidence_of=evidence_of)
+        submission = Submission(lecture, folder, evidence_of=evidence_of, traces=False)
         self._judging = Judging(self.cases.values(), submission, full=False)
         self._load_error = _load_error(lecture, folder)
         self._samples = SampleRuns()
@@ -134,7 +134,7 @@ class _Checklist:
         results[case.name] = self._report(self._judging.verdict(case), tell)
 
     def _report(self, verdict: CaseVerdict, tell: Tell) -> CaseResult:
-        """Report the result of a verdict, and return it. A failure does not wait for its page."""
+        """Report the result of a verdict, and return it. A failure waits for no replay."""
         name, result = verdict.case.name, result_of(verdict, self._judging)
         if self._load_error and not verdict.earns:
             result = CaseResult("could not run", happened="The program does not load.")

@@ -8,7 +8,6 @@ import tempfile
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
-from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import MOST_SHOWN, handle_of
 from emulators.browser.messages import Command, CommandNews, Options, Outcome, Row, Run, Table, Tell
 from emulators.browser.site_host import SiteHost
@@ -22,11 +21,12 @@ from emulators.commands.run_request import RunRequest
 from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
 from emulators.runs.advice import advice_on
-from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.config import RunConfig
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.verdict import verdict_of
 from emulators.start.file_locations import PROGRAM
 from emulators.start.progress import Progress
+from emulators.why.answer import Why
 
 _MOST_OF_PLAIN_RUN = 2_000
 """Events in the picture of a run that has neither a failure nor a score to explain."""
@@ -35,7 +35,7 @@ _MOST_OF_PLAIN_RUN = 2_000
 def do(request: Command | Options, tell: Tell = lambda news: None) -> Outcome:
     """Do a command, which prints what it always does; return its verdict, run and table."""
     with tempfile.TemporaryDirectory() as folder:
-        site = SiteHost(Path(folder))
+        site = SiteHost(Path(folder), tell)
         try:
             result = _result_of(request, site, tell)
         except UsageError as error:
@@ -103,13 +103,14 @@ def _with_run(result: CommandResult) -> tuple[Ending, Run | None]:
     try:
         with Progress("Drawing the run"):
             is_notable = ending.tone == BAD or result.score is not None
-            return _replayed(run, ending, MOST_SHOWN if is_notable else _MOST_OF_PLAIN_RUN)
+            most = MOST_SHOWN if is_notable else _MOST_OF_PLAIN_RUN
+            return _replayed(run, ending, most, result.why)
     except UsageError as error:
         warn(f"the run cannot be shown: {error}")
         return ending, None
 
 
-def _replayed(run: RecordedRun, ending: Ending, most: int) -> tuple[Ending, Run]:
+def _replayed(run: RecordedRun, ending: Ending, most: int, why: Why | None) -> tuple[Ending, Run]:
     """Return the page of a recording. Its replay tells what an `ending` leaves open."""
     recording, exercises, checks = run
     repeated = replayed(recording, exercises, tuple(checks), most=most, only_exercise=True)
@@ -121,9 +122,8 @@ def _replayed(run: RecordedRun, ending: Ending, most: int) -> tuple[Ending, Run]
         return ending, Run(page_of(story))
     if ending.tone != GOOD:
         hint, place = advice_on(result.emulator)
-        place = place or guilty_line(story, recorder, exercise_file(result.config))
         ending = ending._replace(hint=ending.hint or hint, place=ending.place or place)
-    return ending, Run(page_of(story), None, handle_of(recording, checks, exercises))
+    return ending, Run(page_of(story, why), None, handle_of(recording, checks, exercises))
 
 
 def _table(result: CommandResult) -> Table | None:

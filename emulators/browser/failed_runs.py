@@ -1,4 +1,4 @@
-"""The run of a failed case: its page, which opens at the failure, and the line to blame."""
+"""The run of a failed case: its page, which opens at the failure and says why."""
 
 from __future__ import annotations
 
@@ -6,8 +6,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from emulators.base.errors import SourceLocation
-from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import handle_of
 from emulators.browser.messages import Run
 from emulators.check.violation import Violation
@@ -18,6 +16,7 @@ from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
+from emulators.why.answer import Why
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -40,10 +39,8 @@ def evidence_of(run: GradedRun, context: str) -> Evidence:
     return _Repeatable(words, config=run.config, violation=violation, length=run.length)
 
 
-def failed_run(
-    evidence: Evidence, happened: str, file: Path
-) -> tuple[Run | None, SourceLocation | None]:
-    """Return the run that some evidence is about, and the line of its failure in a file.
+def failed_run(evidence: Evidence, happened: str, file: Path, why: Why | None = None) -> Run | None:
+    """Return the run of a file that some evidence is about, with `why` it fails.
 
     What has `happened` is its verdict where no single run shows that, but only a search.
     """
@@ -60,8 +57,8 @@ def failed_run(
                 story = recorder.story_with(Violation("", "", happened, at_end=True))
         handle = handle_of(evidence.recording, evidence.checks)
     else:
-        return None, None
-    return Run(page_of(story), story.start, handle), guilty_line(story, recorder, file)
+        return None
+    return Run(page_of(story, why), story.start, handle)
 
 
 def watched(config: RunConfig, recorder: RunRecorder) -> tuple[GradedRun, str]:

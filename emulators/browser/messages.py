@@ -7,6 +7,8 @@ from typing import Any, Literal
 
 from msgspec import Struct
 
+from emulators.why.answer import Why
+
 
 class Place(Struct):
     """A line of a program; `file` is a path in the course."""
@@ -27,7 +29,7 @@ class Verdict(Struct):
 class Run(Struct):
     """A run to show: the `page` of its player, which opens at `step`.
 
-    `handle` is all that is needed to act in it later, also in another process.
+    `handle` is all that is needed to act in it or ask about it later, also in another process.
     """
 
     page: str
@@ -103,6 +105,21 @@ class Act(Struct, tag_field="kind", tag="act"):
     action: Action
 
 
+class Ask(Struct, tag_field="kind", tag="ask"):
+    """Request for why something is as it is at a step of a run. The `question` is JSON."""
+
+    handle: str
+    step: int
+    question: str
+
+
+class Answer(Struct):
+    """The answer to why, with the question in words."""
+
+    question: str
+    why: Why
+
+
 class CaseNews(Struct, tag_field="kind", tag="case"):
     """News that a case is begun, or that it has a result."""
 
@@ -151,7 +168,8 @@ class Outcome(Struct):
     verdict: Verdict | None = None
     run: Run | None = None
     table: Table | None = None
+    answer: Answer | None = None
 
 
-Request = Command | Options | Check | Act
-Tell = Callable[[CaseNews | CommandNews], object]
+Request = Command | Options | Check | Act | Ask
+Tell = Callable[[CaseNews | CommandNews | IfStopped], object]

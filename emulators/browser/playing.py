@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 
 import msgspec
 
@@ -11,9 +12,8 @@ from emulators.base.errors import DEADLOCK
 from emulators.base.usage_error import UsageError
 from emulators.browser.assumptions import broken_assumptions, is_unforeseen
 from emulators.browser.continuation import Continuation
-from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import MOST_SHOWN, Deed, Handle
-from emulators.browser.messages import Act, Outcome, Run
+from emulators.browser.messages import Act, IfStopped, Outcome, Run, Tell
 from emulators.browser.verdicts import Ending, ending_of, refusal, verdict_from
 from emulators.check.judgement import BAD
 from emulators.cli.commands.run_summary import print_report
@@ -30,6 +30,7 @@ from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.stepper import check_message_class
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.start.progress import Progress
+from emulators.why.questions import explain
 
 _OVER = "the run is over; go back before you act"
 _TO_MESSAGE = {
@@ -43,14 +44,14 @@ _TO_MESSAGE = {
 """The actions whose first event is of their message, and how they are told."""
 
 
-def act(request: Act) -> Outcome:
+def act(request: Act, tell: Tell = lambda news: None) -> Outcome:
     """Repeat a run up to a step, do something there, and let it go on to its end.
 
     What is impossible gets a verdict that says why, and no run.
     """
     try:
         with Progress("Running"):
-            return _Turn(request).played()
+            return _Turn(request).played(tell)
     except UsageError as error:
         verdict = refusal(error)
         verdict.text = f"That cannot be done at step {request.step:,}: {verdict.text}"
@@ -79,7 +80,7 @@ class _Turn:
         is_scheduled = self._handle.original().plan is not None
         return replace(action, kind="deliver") if action.kind == "pick" and is_scheduled else action
 
-    def played(self) -> Outcome:
+    def played(self, tell: Tell) -> Outcome:
         """Do the run; return it with what was done, and how it ends now."""
         config = self._handle.config()
         prepare_data(config)
@@ -95,15 +96,16 @@ class _Turn:
             about = about_run(self._handle.original(), result.seed)
             verdict = self._continuation.verdict(result)
             story = self._recorder.story(result, verdict, about)
-            print_report(ended := RunResult(result, verdict))
-            print_last(ended.summary, ended.tone)
+            ended = RunResult(result, verdict)
         done, opening = self._effect(story.rows[self._first_row :])
         score = None if result.ended == "interrupted" else ended.score
-        place = ended.place or guilty_line(story, self._recorder, exercise_file(config))
-        ending = ending_of(ended)._replace(place=place)
-        told = verdict_from(_excused(ending, result, story.rows), score)
+        told = verdict_from(_excused(ending_of(ended), result, story.rows), score)
         told.text = f"{done}. At the end: {told.text}"
-        return Outcome(told, Run(page_of(story), opening, str(self._handle)))
+        tell(IfStopped(told))  # the report traces the run, which may take long
+        ended.explain = partial(explain, config)
+        print_report(ended)
+        print_last(ended.summary, ended.tone)
+        return Outcome(told, Run(page_of(story, ended.why), opening, str(self._handle)))
 
     def _before(self, action: Action, emulator: SteppingEmulator) -> None:
         """Note where the events of the new action begin, and watch what comes of it."""

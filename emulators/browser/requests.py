@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import msgspec
 
-from emulators.browser.messages import Act, Check, Outcome, Request, Tell
+from emulators.browser.messages import Act, Ask, Check, Outcome, Request, Tell
 
 
 def answer(request: str, tell: Callable[[str], object]) -> str:
@@ -29,7 +29,11 @@ def outcome_of(asked: str, tell: Tell) -> Outcome:
     if isinstance(request, Act):
         from emulators.browser.playing import act
 
-        return act(request)
+        return act(request, tell)
+    if isinstance(request, Ask):
+        from emulators.browser.questions import ask
+
+        return ask(request)
     from emulators.browser.commands import do
 
     return do(request, tell)

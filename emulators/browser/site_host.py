@@ -6,7 +6,10 @@ import argparse
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
+from emulators.browser.messages import IfStopped, Tell
+from emulators.browser.verdicts import ending_of, verdict_from
 from emulators.cli.host import Host
+from emulators.commands.result import CommandResult
 from emulators.runs.config import REAL
 from emulators.runs.schedule import SIMULATED
 
@@ -50,8 +53,9 @@ class SiteHost(Host):
     """Real seconds of a search for which none are given."""
     is_confined = True
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, tell: Tell = lambda news: None) -> None:
         super().__init__()
+        self._tell = tell
         self.scratch = folder / "run.jsonl"
         self.remarks: list[str] = []
         self.options = argparse.Namespace()
@@ -65,6 +69,11 @@ class SiteHost(Host):
         name = words.removeprefix("--").replace("-", "_") if words.startswith("--") else ""
         instead = _NO_FILES if name in _FILES else _INSTEAD_OF_OPTIONS.get(name)
         return None if instead is None else _needs_installation(words, instead)
+
+    def judged(self, result: CommandResult) -> None:
+        """Tell the page the verdict on a failed run, so that Stop loses only its chain."""
+        if result.failed:
+            self._tell(IfStopped(verdict_from(ending_of(result))))
 
     def adjust(self, command: str, options: argparse.Namespace) -> None:
         """Refuse options that need an installation, and keep a command short."""

@@ -10,6 +10,7 @@ if TYPE_CHECKING:
 
     from emulators.base.usage_error import UsageError
     from emulators.commands.job import Job
+    from emulators.commands.result import CommandResult
 
 
 class Host:
@@ -32,6 +33,9 @@ class Host:
         """Raise the `objection` to a command or an option, if there is one."""
         if (objection := self.objection(words)) is not None:
             raise objection
+
+    def judged(self, result: CommandResult) -> None:
+        """Take note of the verdict on a run, before that is traced for its report."""
 
     def adjust(self, command: str, options: argparse.Namespace) -> None:
         """Change the options of a command, which were just read, or raise `UsageError`."""

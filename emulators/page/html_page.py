@@ -10,14 +10,16 @@ import msgspec
 
 from emulators.picture.packing import packed
 from emulators.picture.story import Story, illustrated
+from emulators.why.answer import Why
 
 PLAYER = Path(__file__).with_name("player.html")
 """The page without a run, built from `player/`."""
 
 
-def page_of(story: Story) -> str:
-    """Return the HTML page of a story."""
-    return page({"title": story.title, "about": story.about, "story": packed(illustrated(story))})
+def page_of(story: Story, why: Why | None = None) -> str:
+    """Return the HTML page of a story, with `why` it fails."""
+    data = {"title": story.title, "about": story.about, "story": packed(illustrated(story))}
+    return page(data | {"why": why.as_dict()} if why else data)
 
 
 def page(data: dict[str, Any]) -> str:
@@ -32,8 +34,8 @@ def page(data: dict[str, Any]) -> str:
 
 
 def for_player(data: dict[str, Any]) -> str:
-    """Return what the player reads of the data of a run."""
-    return in_html({"story": data["story"]})
+    """Return what the player reads of the data of a run. Not every run has a ``why``."""
+    return in_html({name: data[name] for name in ("story", "why") if name in data})
 
 
 def in_html(value: Any) -> str:

@@ -19,7 +19,7 @@ from emulators.check.property import Property
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE
 from emulators.page.html_page import page
-from emulators.page.repeated_run import replayed
+from emulators.page.repeated_run import recorded_data
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import PATIENCE, promised_properties, undecided, with_promises
@@ -73,9 +73,8 @@ def result_html(
     frame = ""
     with contextlib.suppress(UsageError):  # the recording or its program is gone
         if recording is not None:
-            replay = replayed(recording, exercises, tuple(checks), most=_MOST_IN_NOTEBOOK)
-            with replay as (recorder, result):
-                frame = _frame(recorder.data(result))
+            data, _ = recorded_data(recording, exercises, tuple(checks), most=_MOST_IN_NOTEBOOK)
+            frame = _frame(data)
     return f"<pre>{html.escape(text)}</pre>{frame}"
 
 

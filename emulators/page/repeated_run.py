@@ -27,7 +27,21 @@ def run_again(
     Data that are not `for_page` serve all other formats.
     """
     with _repeated(config, recorded, for_page) as (recorder, result):
-        return recorder.data(result), result.departure
+        data = recorder.data(result)
+    if for_page and recorded is None:
+        data |= _why(recorder, result, replace(config, seed=result.seed))
+    return data, result.departure
+
+
+def _why(
+    recorder: RunRecorder, result: Result, config: RunConfig, recording: Path | None = None
+) -> dict[str, Any]:
+    """Return why a run fails as a part of its data, or nothing if it does not."""
+    if recorder.violation is None or result.departure or result.todos:
+        return {}
+    from emulators.why.questions import explain
+
+    return {"why": explain(config, recorder.violation, recording=recording).as_dict()}
 
 
 @contextlib.contextmanager
@@ -58,13 +72,17 @@ def recorded_data(
     checks: tuple[str, ...] = (),
     *,
     for_page: bool = True,
+    most: int = MOST_EVENTS,
 ) -> tuple[dict[str, Any], str]:
     """Return the data of a recorded run, and where the program diverges from the recording.
 
-    Without `checks` it is judged by its promises.
+    Without `checks` it is judged by its promises. The data have its first `most` events.
     """
-    with replayed(recording, exercises, checks, for_page=for_page) as (recorder, result):
-        return recorder.data(result), result.departure
+    with replayed(recording, exercises, checks, for_page=for_page, most=most) as (recorder, result):
+        data = recorder.data(result)
+    if for_page:
+        data |= _why(recorder, result, result.config, recording)
+    return data, result.departure
 
 
 @contextlib.contextmanager

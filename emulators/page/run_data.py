@@ -44,6 +44,8 @@ class RunRecorder(Observer):
         narrator.closely = lambda number: len(narrator.steps) <= MOST_SEEN
         self._result: Result | None = None
         self._is_playable = True
+        self.violation: Violation | None = None
+        """The failure at which the last story opens."""
 
     @property
     def rows(self) -> Sequence[EventRow]:
@@ -93,6 +95,7 @@ class RunRecorder(Observer):
             note = f"{narrator.left_out} later events are left out"
             verdict = replace(verdict, notes=[*verdict.notes, note])
         findings = findings_of(result, narrator, verdict)
+        self.violation = findings.violation
         about = about or about_run(result.config, result.seed)
         return story_of(result.config.algorithm, about, narrator, findings)
 
@@ -119,15 +122,6 @@ class RunRecorder(Observer):
         others = [other for other in own.judgements if other.name != wrong.property]
         headline, ending = reason[:1].upper() + reason[1:], own.ending or "The run is over"
         return self.story(self._result, Verdict(BAD, headline, notes, [judgement, *others], ending))
-
-    def name_of(self, file: Path) -> str:
-        """Return what the places of the story call a file, or an empty text if none is in it."""
-        names = self._narrator.looks.files.items()
-        return next((name for name, path in names if Path(path).resolve() == file.resolve()), "")
-
-    def line_of(self, row: EventRow, file: Path) -> int:
-        """Return the line of an event if it is known to be in a file, or else 0."""
-        return row.line if Path(self._narrator.main_file).resolve() == file.resolve() else 0
 
 
 def data_of(story: Story, is_playable: bool = True) -> dict[str, Any]:

@@ -51,6 +51,8 @@ function connectButtons(player: Player): void {
     "change-back": () => player.move(-1, { changes: true }),
     play: () => player.play(),
     unfold: () => player.toggleDetails(),
+    "show-why": () => player.toggleWhy(),
+    "why-back": () => player.why.back(),
     more: () => { unfold("#more"); player.show(); },
     list: () => { unfold("#list"); player.show(); },
     theme: toggleTheme,
@@ -132,6 +134,7 @@ function connectKeys(player: Player): void {
     ".": () => player.move(1), ",": () => player.move(-1),
     c: (isShifted) => player.move(isShifted ? -1 : 1, { changes: true }), n: () => player.nextOfDevice(), r: click("#play"),
     k: click("#together"), d: () => followDevice(player), "/": search, p: click("#causes"), m: click("#list"),
+    y: (isShifted) => player.askWhy(isShifted), Backspace: () => player.why.back(),
     F7: click("#unfold"), t: toggleTheme, "0": () => { player.spacetime.toggleWhole(); player.show(); },
   };
   document.addEventListener("keydown", (press) => {
@@ -139,6 +142,7 @@ function connectKeys(player: Player): void {
     const within = (selector: string) => press.target instanceof Element && press.target.closest(selector);
     const action = actions[key.length === 1 ? key.toLowerCase() : key];
     if (!action || ctrlKey || metaKey || altKey || within("#search, .typing")) return;
+    if (within("#answer") && ["PageUp", "PageDown"].includes(key)) return;
     if (key === "Enter" ? within("a, button, select") : key !== " " && within("select")) return;
     press.preventDefault();
     action(press.shiftKey);

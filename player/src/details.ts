@@ -7,21 +7,25 @@ import { nameOf, type Run } from "./run";
 const LINES_AROUND = 40;
 const EVENTS_AROUND = 60;
 
-/** Show the state of a device as a tree, with what has changed in view; if there is room, also what that is part of. */
-export function showState(card: HTMLElement, view: DeviceView): void {
+/** Show the state of a device as a tree, with what has changed in view; if there is room, also what that is part of.
+ * With `ask`, each line is a button. */
+export function showState(card: HTMLElement, view: DeviceView, ask?: (view: DeviceView, line: number) => void): void {
   const name = coloured([{ text: nameOf(view), device: view.index, is_message: false }]);
-  card.querySelector("h2")!.replaceChildren("State of ", ...name);
+  card.querySelector("h2")!.replaceChildren("State of ", ...name, ...ask && view.state.length ? [" ", make("small", "", "click to ask why")] : []);
   const formerly = new Map(view.changed.map(({ line, before }) => [line, before]));
   const rows = view.state.map(({ depth, name, text, is_function }, line) => {
     const before = formerly.get(line);
-    const row = make("div", "", make("span", is_function ? "function" : "soft", is_function ? `in ${name}` : name), " ",
+    const row = make(ask ? "button" : "div", "", make("span", is_function ? "function" : "soft", is_function ? `in ${name}` : name), " ",
       before === undefined ? text : make("ins", "", text), ...before ? [" ", make("span", "was", `was ${before}`)] : []);
     row.style.marginLeft = `${2 * depth}ch`;
+    if (ask) Object.assign(row, { title: "Why?", tabIndex: -1, onclick: () => ask(view, line) });
     return row;
   });
   const lines = linesOf(card);
-  const top = lines.scrollTop;
+  const [top, focused] = [lines.scrollTop, [...lines.children].indexOf(document.activeElement!)];
   lines.replaceChildren(...rows.length ? rows : [make("div", "soft", "Nothing at this step")]);
+  lines.onkeydown = ask ? (press) => moveFocus(press, rows) : null;
+  if (focused >= 0) (rows[focused] ?? lines).focus({ preventScroll: true });
   lines.scrollTop = top;
   const [first, last] = [view.changed[0]?.line, view.changed.at(-1)?.line];
   if (first === undefined || last === undefined) return;
@@ -29,6 +33,14 @@ export function showState(card: HTMLElement, view: DeviceView): void {
   let root = first;
   while (view.state[root]!.depth) root--;
   bringIntoView(lines, rows[fits(rows[root]!) ? root : first]!, rows[last]!);
+}
+
+/** Let the keys up and down go from row to row: Tab passes them all at once. */
+function moveFocus(press: KeyboardEvent, rows: HTMLElement[]): void {
+  const distance = { ArrowDown: 1, ArrowUp: -1 }[press.key];
+  if (!distance) return;
+  press.preventDefault();
+  rows[Math.max(0, rows.indexOf(press.target as HTMLElement) + distance)]?.focus();
 }
 
 /** Show the lines around the one at which a device stands. Long lines wrap. */

@@ -33,7 +33,7 @@ export function painted(shape: Shape, em: number): SVGElement {
   for (const [name, value] of Object.entries({ ...attributes, opacity: shape.opacity }))
     if (value !== undefined) element.setAttribute(name, String(value));
   element.style.fill = attributes.fill;  // before the rules of the page
-  if (shape.text) element.textContent = shape.text;
+  if (shape.kind === "text" && shape.text) element.textContent = shape.text;
   return element;
 }
 

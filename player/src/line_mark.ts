@@ -1,8 +1,10 @@
-/** The line of the program that a step is about, with a few words on what happens there. No DOM here. */
+/** The lines of the program that a step is about, each with a few words on what happens there. No DOM here. */
 
 import { type DeviceView, type EventRow, type Failure, NOBODY, type Place, type Step } from "./description";
 import { nameOf, type Run } from "./run";
 import type { LineMark } from "./site_messages";
+import type { WhyLine } from "./why";
+import type { Answer } from "./why_card";
 
 /** What a device does at the line of an event, by its kind. The other kinds have no line of their own. */
 const DEEDS: Record<string, string> = {
@@ -12,16 +14,33 @@ const DEEDS: Record<string, string> = {
 };
 
 export class LineMarks {
-  /** `blamed` is the line that the verdict on the run names. */
-  constructor(private readonly run: Run, private readonly blamed: LineMark | null) {}
+  /** `ofVerdict` is the line that the verdict on the run names. */
+  constructor(private readonly run: Run, private readonly ofVerdict: LineMark | null) {}
 
-  /** Return the line of the selected device; without one, that of a failure or of the device that acts. */
-  at(step: Step, selected: number): LineMark | null {
+  /** Return the lines of a step; the first is the one to look at.
+   *
+   * An answer has all its lines at its own step, and elsewhere those that ran there. Without any, it is the line of the
+   * selected device, or of one that has failed or waits for ever, or of the one that acts. */
+  at(step: Step, selected: number, answer?: Answer): LineMark[] {
+    const lines = answer?.why.lines.filter((line) => step.number === answer.home || step.number === line.step) ?? [];
+    if (lines.length) return [...lines].sort((a, b) => Number(b.is_marked) - Number(a.is_marked)).map((line) => this.ofAnswer(line));
+    const mark = this.ofStep(step, selected);
+    return mark ? [mark] : [];
+  }
+
+  /** Return a line of an answer with its values and their step. One that the answer is about also says who has run it. */
+  ofAnswer({ file, line, values, is_marked, device, step }: WhyLine): LineMark {
+    const view = this.run.story.steps.at(-1)!.devices[device ?? NOBODY];
+    const when = `${is_marked && view ? `${nameOf(view)}, ` : ""}${this.run.nameOfStep(step)}`;
+    return { place: { file, line }, note: values ? `${when}: ${values}` : is_marked ? when : "", isFailure: false, isFaint: !is_marked };
+  }
+
+  private ofStep(step: Step, selected: number): LineMark | null {
     if (step.devices[selected]) return this.ofDevice(step, step.devices[selected]);
-    const guilty = step.is_focused && step.failure && this.ofFailure(step, step.failure);
-    if (guilty) return { ...guilty, isFailure: true };
+    const stopped = step.is_focused && step.failure && this.ofFailure(step.failure);
+    if (stopped) return stopped;
     const actor = step.devices[step.actor];
-    return (actor && this.ofDevice(step, actor)) ?? (step.is_end || step.number === this.run.story.start ? this.blamed : null);
+    return (actor && this.ofDevice(step, actor)) ?? (step.is_end || step.number === this.run.story.start ? this.ofVerdict : null);
   }
 
   private ofDevice(step: Step, view: DeviceView): LineMark | null {
@@ -31,27 +50,19 @@ export class LineMarks {
     return standing(view, isStuck ? "waits here for ever" : "stands here", isStuck);
   }
 
-  /** Return the blamed line, in the words of the story if it has any; else where a guilty device fails, waits or has acted. */
-  private ofFailure(step: Step, { title, devices, focus, step: number }: Failure): LineMark | null {
-    const { rows, steps } = this.run.story;
-    const then = steps[this.run.placeOf(number)]!;
-    const ofDevices = (words: string) => devices.flatMap((device) => then.devices[device] ?? []).map((view) => standing(view, words));
-    const marks = (title === "error" ? ofDevices("fails here") : [
-      ...title === "deadlock" ? ofDevices("waits here for ever") : [],
-      ...(focus?.guilty ?? []).map((row) => this.ofEvent(step, rows[row])).reverse(),
-      ...then.is_end ? ofDevices("stands here when the run ends") : [],
-    ]).filter((mark) => mark !== null);
-    const { blamed } = this;
-    return blamed ? marks.find(({ place }) => isSame(place, blamed.place)) ?? blamed : marks[0] ?? null;
+  /** Return where a device raises an exception or waits for ever. Any other failure has no line of its own. */
+  private ofFailure({ title, devices, step }: Failure): LineMark | null {
+    const words = title === "error" ? "fails here" : title === "deadlock" ? "waits here for ever" : "";
+    const then = this.run.story.steps[this.run.placeOf(step)]!;
+    const marks = words ? devices.flatMap((device) => then.devices[device] ?? []).flatMap((view) => standing(view, words, true) ?? []) : [];
+    const named = this.ofVerdict?.place;
+    return marks.find(({ place }) => named && isSame(place, named)) ?? (title === "error" ? this.ofVerdict : null) ?? marks[0] ?? null;
   }
 
-  /** Return the line of an event. Only that which its step is about has one. */
+  /** Return the line of the event that a step is about. */
   private ofEvent(step: Step, event: EventRow | undefined): LineMark | null {
-    if (!event || !DEEDS[event.kind]) return null;
-    const then = this.run.story.steps[this.run.placeOf(event.step)]!;
-    const view = then.devices[event.device ?? NOBODY];
-    if (!view || then.event !== event.row || view.flags.includes("failed")) return null;
-    return marked(view.place, `${nameOf(view)} ${DEEDS[event.kind]}${then === step ? "" : `, at step ${event.step}`}`);
+    const view = step.devices[event?.device ?? NOBODY];
+    return event && view && DEEDS[event.kind] ? marked(view.place, `${nameOf(view)} ${DEEDS[event.kind]}`) : null;
   }
 }
 

@@ -10,11 +10,11 @@ import { SitePlayer } from "./site_player";
 const data = JSON.parse(document.getElementById("run")!.textContent!);
 const story = unpacked<Story>(data.story);
 if (window.name.startsWith(SITE)) {
-  const player = new SitePlayer(story, JSON.parse(window.name.slice(SITE.length)));
+  const player = new SitePlayer(story, data.why ?? null, JSON.parse(window.name.slice(SITE.length)));
   connect(player);
   player.open();
 } else {
-  const player = new Player(story);
+  const player = new Player(story, data.why ?? null);
   connect(player);
   followLinks(player);
 }

@@ -9,13 +9,16 @@ import { grown, type Piece } from "./sheet";
 /** The least size of letters: in a hall, and in a frame that is narrower than so many pixels. */
 const [HALL, SMALL, NARROW] = [16, 13, 1200];
 
-/** Something in the picture on which one can click. */
+/** Something in the picture to which one can do something. */
 export type Thing = { device: number } | { arrow: Arrow } | { link: [number, number] };
 
+/** Something on which one can click: also a message that is no longer on its way, by its serial number, and a mark of a device. */
+export type Target = Thing | { message: number } | { owner: number; mark: string };
+
 export interface Clicks {
-  isOffered(thing: Thing): boolean;
+  isOffered(thing: Target): boolean;
   /** `place` is where the click was, or the device. */
-  click(thing: Thing, place: DOMRect): void;
+  click(thing: Target, place: DOMRect): void;
 }
 
 function draw(tag: string, ...inside: (Node | string)[]): SVGElement {
@@ -43,20 +46,22 @@ export class NetworkView {
   }
 
   private element(piece: Piece, em: number, arrow: Arrow | undefined, moves: boolean): SVGElement {
-    const { shapes, at: [x, y] = [0, 0], device, link, row, start } = piece;
+    const { shapes, at: [x, y] = [0, 0], device, link, row, start, owner } = piece;
     const group = draw("g", ...shapes.map((shape) => painted(shape, em)));
-    const thing = device !== undefined ? { device } : link ? { link } : arrow && { arrow };
+    const message = this.run.story.rows[row ?? -1]?.message;
+    const thing = device !== undefined ? { device } : link ? { link } : arrow ? { arrow } : message && { message };
     if (row !== undefined) {
       const { text, source, destination } = this.run.story.rows[row]!;
       if (shapes.some((shape) => shape.kind === "text")) group.classList.add("pill");
       group.append(draw("title", `${text}, ${source} → ${destination}`));
     }
     if (thing && this.clicks.isOffered(thing)) {
-      group.classList.add(link ? "link" : arrow ? "flying" : "device");
+      group.classList.add(link ? "link" : arrow ? "flying" : message ? "arrived" : "device");
       if (device === undefined) group.prepend(haloOf(piece, em));
       group.addEventListener("click", ({ clientX, clientY }) =>
         this.clicks.click(thing, link ? new DOMRect(clientX, clientY) : group.getBoundingClientRect()));
     } else if (row === undefined) group.setAttribute("pointer-events", "none");
+    if (owner !== undefined) group.append(...shapes.flatMap((shape) => this.areaOf(shape, owner, em)));
     if (start && moves) {
       group.classList.add("current");
       group.style.setProperty("--from", `${em * (start[0] - x)}px ${em * (start[1] - y)}px`);
@@ -64,6 +69,16 @@ export class NetworkView {
     const placed = draw("g", group);
     placed.setAttribute("transform", `translate(${(em * x).toFixed(1)} ${(em * y).toFixed(1)})`);
     return placed;
+  }
+
+  /** Return the area in which a click means a mark, if the shape is one and somebody takes that click. */
+  private areaOf({ kind, at, text: mark }: Shape, owner: number, em: number): SVGElement[] {
+    if (kind !== "box" || !mark || !this.clicks.isOffered({ owner, mark })) return [];
+    const area = painted({ kind, at: [...at.slice(0, 4), 0.2] }, em);
+    area.classList.add("mark");
+    area.append(draw("title", `Why ${mark}?`));
+    area.addEventListener("click", () => this.clicks.click({ owner, mark }, area.getBoundingClientRect()));
+    return [area];
   }
 }
 

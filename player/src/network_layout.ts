@@ -130,7 +130,7 @@ export class NetworkPicture {
     const away = this.radius + 0.5;
     this.centers.forEach(([x, y], index) => {
       const [left, top] = is_row ? [x - wide / 2, y + away] : [x + away + 0.1, y - high / 2];
-      for (const spot of strips[index]!) this.sheet.front.push({ shapes: spot.tile.shapes, at: [left + spot.x, top + spot.y] });
+      for (const spot of strips[index]!) this.sheet.front.push({ shapes: spot.tile.shapes, at: [left + spot.x, top + spot.y], owner: index });
       this.sheet.taken.push([left, top, wide, high]);
     });
     this.enlarge(this.front.filter((index) => rests[index]!.length), (index) => rests[index]!);
@@ -146,7 +146,7 @@ export class NetworkPicture {
       for (const index of new Set([...front, ...cards.keys()])) {
         const ways = cards[index]![front.includes(index) ? "front" : "back"];
         const atHome = !front.includes(index) && cards.length > FEW ? ways : ways.slice(0, WHOLE);
-        this.card(this.centers[index]!, ways, isLarge ? [...cards[index]!.front.slice(0, 2), ...atHome] : atHome, sides[index]!, lines);
+        this.card(index, ways, isLarge ? [...cards[index]!.front.slice(0, 2), ...atHome] : atHome, sides[index]!, lines);
       }
     }
     if (!stage.room.length) this.enlarge(this.front, (index) => (cards[index]!.front.length ? cards[index]!.front : [[]]));
@@ -158,13 +158,14 @@ export class NetworkPicture {
     if (box) sheet.put(ZERO, box[0], box[1]);
   }
 
-  private card(center: Point, ways: Rows[], atHome: Rows[], sides: Point[], lines: Line[]): void {
+  private card(index: number, ways: Rows[], atHome: Rows[], sides: Point[], lines: Line[]): void {
+    const center = this.centers[index]!;
     const put = (rows: Rows, side: Point, avoided: Line[] = []) => {
       const height = rows.reduce((sum, row) => sum + (row.height + LEADING), 0) - LEADING;
       const box = beside(center, this.radius, side, [max(...rows.map((row) => row.width)), height], this.sheet.frame);
       if (!this.sheet.isFree(box, avoided)) return false;
       const share = (center[0] - box[0]) / (box[2] || 1);
-      this.sheet.write(rows, box, share < 0.4 ? 0 : share > 0.6 ? 1 : 0.5);
+      this.sheet.write(rows, box, share < 0.4 ? 0 : share > 0.6 ? 1 : 0.5, index);
       return true;
     };
     const whole = (first: Rows[], avoided: Line[]) =>
@@ -184,7 +185,7 @@ export class NetworkPicture {
       const high = max(size, drop + fit[1] + 0.45);
       sheet.back.push({ shapes: [{ kind: "box", at: [left, top, width, high, 0.5], ink: "lane", width: 0.07 }] });
       sheet.front.push({ shapes: this.disc(index), at: [left + 0.2 + size / 2, top + size / 2] });
-      for (const [row, x, y] of fit[0]) sheet.put(row, left + indent + x, top + drop + y);
+      for (const [row, x, y] of fit[0]) sheet.put(row, left + indent + x, top + drop + y, index);
       sheet.taken.push([left, top, width, high]);
       [top, height] = [top + high + 0.4, height - high - 0.4];
     }

@@ -4,21 +4,24 @@ import { type Caption, type DeviceView, type Light, NOBODY, type Step, type Stor
 import { showCode, showEvents, showState } from "./details";
 import { find } from "./elements";
 import { lightItem, showCaption, showHeadline } from "./headline";
-import { type Clicks, NetworkView, type Thing } from "./network";
+import { type Clicks, NetworkView, type Target } from "./network";
 import { Run } from "./run";
 import { SpaceTimeView } from "./spacetime";
 import { EVERY_STEP, type StepFilter } from "./step_filter";
+import type { Why, WhyLine } from "./why";
+import { WhyCard, type WhyClicks } from "./why_card";
 
 /** A frame that has room for state and code only if it is asked to. */
 const SMALL = "(min-width: 600px) and ((max-width: 899px) or (max-height: 559px))";
 /** There all cards stand below each other, so that none takes the room of another. */
 const PHONE = "(max-width: 599px)";
 
-export class Player implements Clicks {
+export class Player implements Clicks, WhyClicks {
   readonly run: Run;
   readonly spacetime: SpaceTimeView;
   private readonly network: NetworkView;
-  protected readonly hasState: boolean;
+  readonly why: WhyCard;
+  readonly hasState: boolean;
   /** The place of the step at hand among those of the story. */
   at = 0;
   filter = EVERY_STEP;
@@ -32,10 +35,13 @@ export class Player implements Clicks {
   /** Whether state and code are unfolded, where somebody has said so: at a failure, and elsewhere. */
   private readonly unfolded = new Map<boolean, boolean>();
 
-  constructor(readonly story: Story) {
+  /** `ofFailure` says why the run fails, if the page carries that. */
+  constructor(readonly story: Story, ofFailure: Why | null) {
     this.run = new Run(story);
     this.network = new NetworkView(find("#network svg"), this.run, this);
     this.spacetime = new SpaceTimeView(find("#spacetime svg"), this.run, (number) => this.goToStep(number));
+    this.why = new WhyCard(this.run, this, ofFailure);
+    find("#show-why").hidden = !ofFailure;
     this.hasState = [...new Set(story.steps.map((step) => step.devices))].some((views) => views.some((view) => view.state.length));
     find("#title").textContent = story.title;
     find("#about").textContent = story.about;
@@ -124,14 +130,38 @@ export class Player implements Clicks {
     if (this.timer) this.play(true);
   }
 
-  isOffered(thing: Thing): boolean {
+  isOffered(thing: Target): boolean {
     return "device" in thing;
   }
 
   /** Select a device; again: none. */
-  click(thing: Thing, _place: DOMRect): void {
+  click(thing: Target, _place: DOMRect): void {
     if ("device" in thing) this.selected = this.selected === thing.device ? NOBODY : thing.device;
     this.show();
+  }
+
+  // -- asking why: a page by itself has only the answer that it carries
+
+  goToLine({ step }: WhyLine): void {
+    this.goToStep(step);
+  }
+
+  askAgain(_message: number, _words?: string): HTMLElement[] {
+    return [];
+  }
+
+  askWhy(_choose: boolean): void {
+    if (this.why.answer) this.toggleWhy();
+  }
+
+  toggleWhy(): void {
+    this.why.isOpen = !this.why.isOpen;
+    this.show();
+  }
+
+  /** What a click on a line of a state does, if anything. */
+  protected get askAboutValue(): ((view: DeviceView, line: number) => void) | undefined {
+    return undefined;
   }
 
   // -- showing
@@ -155,13 +185,14 @@ export class Player implements Clicks {
     this.showWords();
     find("#legend").textContent = step.left_out || [...new Set(step.devices.map((view) => view.legend))].join(" ").trim();
     this.showPosition();
+    this.why.show(step.number);
     const hasDetails = (this.hasState || this.story.sources.length > 0) && !step.left_out;
     find("#unfold").hidden = !hasDetails;
     find("#unfold").setAttribute("aria-expanded", String(this.isUnfolded));
     find("#details").hidden = !hasDetails || !this.isUnfolded;
     if (!find("#events").hidden) showEvents(find("#events"), this.run, step);
     if (device && !find("#details").hidden) {
-      showState(find("#state"), device);
+      showState(find("#state"), device, this.askAboutValue);
       if (!find("#code").hidden) showCode(find("#code"), device.place, this.story.sources);
     }
     this.network.show(step, selected, together);

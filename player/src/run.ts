@@ -27,6 +27,16 @@ export class Run {
     return Math.max(0, lastUpTo(this.story.steps, number, (step) => step.number));
   }
 
+  /** Return whether the story has the step with a number: that of a long run may begin late, or end early. */
+  has(number: number): boolean {
+    return this.story.steps[this.placeOf(number)]!.number === number;
+  }
+
+  /** Return what a step is called: "step 7", or "end". */
+  nameOfStep(number: number): string {
+    return this.has(number) && this.story.steps[this.placeOf(number)]!.is_end ? "end" : `step ${number}`;
+  }
+
   /** Return the place of the step with an event. Events are counted from 0, without rounds and picks. */
   placeOfEvent(event: number): number {
     const events = this.story.rows.filter(({ kind }) => kind !== "round" && kind !== "pick");

@@ -6,7 +6,7 @@ import type { Shape } from "./drawing";
 export type Point = [x: number, y: number];
 export type Box = [x: number, y: number, width: number, height: number];
 export type Line = [Point, Point];
-export interface Piece { shapes: Shape[]; at?: Point; box?: Box; device?: number; link?: [number, number]; row?: number; start?: Point }
+export interface Piece { shapes: Shape[]; at?: Point; box?: Box; device?: number; link?: [number, number]; row?: number; start?: Point; owner?: number }
 
 export const LINE = 1.4;
 export const LEADING = 0.15;
@@ -43,16 +43,16 @@ export class Sheet {
       !lines.some((line) => crosses(line, grown(box, 0.15)));
   }
 
-  put({ shapes, width, height }: Tile, x: number, y: number): void {
-    this.front.push({ shapes, at: [x, y] });
+  put({ shapes, width, height }: Tile, x: number, y: number, owner?: number): void {
+    this.front.push({ shapes, at: [x, y], owner });
     this.taken.push([x, y, width, height]);
   }
 
-  write(rows: Rows, box: Box, align = 0): void {
+  write(rows: Rows, box: Box, align = 0, owner?: number): void {
     let y = box[1];
     for (const { shapes, width, height } of rows) {
       const ground: Shape = { kind: "box", at: [0, 0, width, height, 0.3], fill: "surface", opacity: 0.85 };
-      this.front.push({ shapes: [ground, ...shapes], at: [box[0] + align * (box[2] - width), y] });
+      this.front.push({ shapes: [ground, ...shapes], at: [box[0] + align * (box[2] - width), y], owner });
       y += height + LEADING;
     }
     this.written.push(box);

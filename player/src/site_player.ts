@@ -1,16 +1,19 @@
-/** The player in a frame of the course's web site: it fits into the frame, tells the site its line, and lets a student play the network. */
+/** The player in a frame of the course's web site: it fits into the frame, tells the site its lines, and lets a student ask why and play the network. */
 
 import { ChoiceList, offersOf, type Spot, titleOf } from "./choice_list";
 import { Choices } from "./choices";
-import { NOBODY, type Story } from "./description";
+import { type DeviceView, NOBODY, type Story } from "./description";
 import { button, find, make } from "./elements";
 import { showFoldedLights } from "./folded_lights";
+import { Inquiry } from "./inquiry";
 import { LineMarks } from "./line_mark";
 import { Menu } from "./menu";
-import type { Thing } from "./network";
+import type { Target } from "./network";
 import { Player } from "./player";
+import { aboutMessage, aboutSending, aboutValue, offersAboutMessage, type Question } from "./questions";
 import type { Action, FromPlayer, Opening, ToPlayer } from "./site_messages";
 import { Tour } from "./tour";
+import { isEmpty, type Why, type WhyLine } from "./why";
 
 /** A diagram has room for so many messages, so none of them is folded away. */
 const FEW_MESSAGES = 8;
@@ -29,7 +32,8 @@ function furnish(): void {
   document.documentElement.classList.add("site");
   find("header").append(parts.querySelector("#all-lights")!);
   find("#network").after(parts.querySelector("#views")!, parts.querySelector("#choices")!);
-  find("#views").append(find("#unfold"));
+  find("#views").append(find("#unfold"), find("#show-why"));
+  find("#why-bar").append(parts.querySelector("#ask")!);
   find("main").append(find("#events"));
   find("#tools").prepend(find("#change"));
   document.body.append(parts);
@@ -44,23 +48,28 @@ export class SitePlayer extends Player {
   private readonly tour: Tour = new Tour(this, () => this.showPlaying());
   private readonly menu: Menu;
   private readonly list: ChoiceList;
+  private readonly inquiry: Inquiry;
   private isBusy = false;
-  /** The mark that the site knows, as JSON. */
-  private told = "";
+  /** What the site knows: the marks as JSON, and whether the card "Why" is open. */
+  private told: { marks?: string; isExplaining?: boolean } = {};
 
-  constructor(story: Story, private readonly opening: Opening) {
-    super(story);
+  constructor(story: Story, ofFailure: Why | null, private readonly opening: Opening) {
+    super(story, ofFailure);
     furnish();
-    this.marks = new LineMarks(this.run, opening.blamed);
+    this.marks = new LineMarks(this.run, opening.ofVerdict);
     this.menu = new Menu();
     this.list = new ChoiceList(this, (action) => this.act(action));
+    this.inquiry = new Inquiry(this, this.menu, (step, question) => this.send(step, question), (device) => this.showStateOf(device));
     Object.assign(this.view, JSON.parse(opening.view || "{}"));
     this.view.hasList &&= opening.canAct;
+    this.why.isOpen = ofFailure !== null && !isEmpty(ofFailure) && !opening.view; // it takes the place of the diagram
     [this.selected, this.list.device] = [this.view.selected, this.view.listed];
     if (story.arrows.length <= FEW_MESSAGES) this.spacetime.unfoldFailures();
     find("h1").title = document.title;
     find("#act").hidden = !opening.canAct || !this.last;
-    document.body.classList.toggle("failing", story.steps.some((step) => step.failure));
+    find("#show-why").hidden &&= !opening.canAct;
+    find("#ask").hidden = !opening.canAct;
+    this.sayFailure(!opening.saysFailure);
     document.body.classList.toggle("scored", story.steps.some((step) => step.score));
     document.body.classList.toggle("captioned", story.captions.length > 0);
   }
@@ -68,6 +77,7 @@ export class SitePlayer extends Player {
   /** Connect what only the site has, and show the first step. */
   open(): void {
     find("#act").onclick = () => this.toggleList();
+    find("#ask").onclick = () => this.askWhy(true);
     for (const choice of find("#switch").querySelectorAll("button")) choice.onclick = () => this.showPicture(choice.dataset.picture!);
     for (const kind of ["click", "keydown", "input", "focusin"])
       addEventListener(kind, ({ target }) => { if (target !== find("#play") && this.tour.isOn) this.tour.stop(); }, true);
@@ -90,7 +100,20 @@ export class SitePlayer extends Player {
       if (this.view.hasList && this.view.spot) this.list.focus(this.view.spot);
       else if (!this.tour.isOn) find(this.at === this.last ? "#back" : "#next").focus();
       this.view.spot = null;
+    } else if (message?.kind === "verdict gone") {
+      this.sayFailure(true);
+      this.show();
+    } else if (message?.kind === "answer") {
+      const from = this.inquiry.settle();
+      if (from === null) return;
+      this.makeRoom();
+      this.why.add(message.question, message.why, from);
     }
+  }
+
+  /** Say what has gone wrong, or leave that to the site. */
+  private sayFailure(isSaid: boolean): void {
+    document.body.classList.toggle("failing", isSaid && this.story.steps.some((step) => step.failure));
   }
 
   /** Take the keys that are not those of a player alone: Space presses a button, and the site chooses light or dark. */
@@ -101,7 +124,10 @@ export class SitePlayer extends Player {
       press.preventDefault();
       tell({ kind: "enter", shiftKey });
     } else if (key === "Escape" && this.view.hasList && within("#choices")) this.toggleList();
-    else if (key.toLowerCase() !== "t" && !(key === " " && within("button, select")) && !(key === "Enter" && within("#menu"))) return;
+    else if (key === "Escape" && within("#why")) {
+      this.toggleWhy();
+      find("#show-why").focus();
+    } else if (key.toLowerCase() !== "t" && !(key === " " && within("button, select")) && !(key === "Enter" && within("#menu"))) return;
     press.stopPropagation();
   }
 
@@ -119,23 +145,79 @@ export class SitePlayer extends Player {
     this.tour.start();
   }
 
+  // -- asking why
+
+  /** Follow the answer at hand to the sender of its message; without one, or to `choose`, offer all questions. */
+  override askWhy(choose: boolean): void {
+    if (!this.opening.canAct) return super.askWhy(choose);
+    const { isOpen, answer } = this.why;
+    if (!choose && isOpen && answer?.why.message && answer.home === this.step.number) return this.inquiry.ask(aboutSending(answer.why.message));
+    this.play(false);
+    this.inquiry.openMenu(find(this.why.isOpen ? "#ask" : "#show-why").getBoundingClientRect());
+    this.showBusy();
+  }
+
+  override askAgain(message: number, words = "Why?"): HTMLElement[] {
+    const buttons = this.opening.canAct ? this.inquiry.buttonsOf([[words, aboutSending(message)]]) : [];
+    return buttons.map((again) => Object.assign(again, { title: "Why was this message sent? (Y)" }));
+  }
+
+  protected override get askAboutValue() {
+    return this.opening.canAct ? (view: DeviceView, line: number) => this.inquiry.ask(aboutValue(view, line)) : undefined;
+  }
+
+  private send(step: number, question: Question): boolean {
+    if (!this.isBusy) tell({ kind: "ask", step, question: JSON.stringify(question) });
+    return !this.isBusy;
+  }
+
+  override goToLine(line: WhyLine): void {
+    super.goToLine(line);
+    const own = this.marks.ofAnswer(line);
+    const others = this.marks.at(this.step, this.selected, this.why.answer).filter(({ place }) => place.line !== line.line || place.file !== line.file);
+    tell({ kind: "moved", marks: [{ ...own, isFaint: false }, ...others], isChosen: true });
+  }
+
+  override toggleWhy(): void {
+    if (!this.why.isOpen) this.makeRoom();
+    super.toggleWhy();
+  }
+
+  /** Close what has the place of the card "Why". */
+  private makeRoom(): void {
+    Object.assign(this.view, { hasList: false, hasState: false });
+    this.selected = NOBODY;
+    if (!find("#events").hidden) find("#list").click();
+  }
+
+  private showStateOf(device: number): void {
+    this.menu.close();
+    this.selected = device;
+    if (this.view.hasState) this.show();
+    else this.toggleDetails();
+    find("#state .lines > *").focus();
+  }
+
   // -- playing the network
 
-  override isOffered(thing: Thing): boolean {
-    return super.isOffered(thing) || (this.opening.canAct && !this.step.is_end);
+  override isOffered(thing: Target): boolean {
+    return super.isOffered(thing) || (this.opening.canAct && !("link" in thing && this.step.is_end));
   }
 
   /** Open the menu of something. A device is selected as long as its menu is open, or its state is shown. */
-  override click(thing: Thing, place: DOMRect): void {
+  override click(thing: Target, place: DOMRect): void {
     if (!this.opening.canAct) return super.click(thing, place);
     this.play(false);
     this.menu.close();
+    if ("mark" in thing) return this.inquiry.ask({ about: "mark", device: thing.owner, name: thing.mark });
+    if ("message" in thing) return this.inquiry.ask(aboutMessage(this.run, this.step, thing.message));
     const choice = new Choices(this.run, this.step).of(thing);
     const items = offersOf(choice, (action) => this.act(action));
     if (this.step.is_end && this.last) items.push(button("", "Go back to play the network", () => this.toggleList(true)));
+    if ("arrow" in thing) items.push(...this.inquiry.buttonsOf(offersAboutMessage(thing.arrow.message)));
     if ("device" in thing) {
       this.selected = thing.device;
-      if (this.hasState && !this.step.left_out && !this.view.hasState) items.push(button("", "Show its state", () => this.toggleDetails()));
+      items.push(...this.inquiry.itemsOf(this.step.devices[thing.device]!));
       this.show();
     }
     this.menu.open(place, titleOf(choice), items, () => {
@@ -155,6 +237,7 @@ export class SitePlayer extends Player {
   private toggleList(on = !this.view.hasList): void {
     this.play(false);
     this.view.hasList = on;
+    this.why.isOpen &&= !on;
     if (on && this.step.is_end) this.list.leaveEnd();
     else this.show();
     if (on) this.list.focus([0, 0, "pick"]);
@@ -169,13 +252,15 @@ export class SitePlayer extends Player {
 
   override toggleDetails(): void {
     this.view.hasState = !this.view.hasState;
-    if (!this.view.hasState) this.selected = NOBODY;
+    if (this.view.hasState) this.why.isOpen = false;
+    else this.selected = NOBODY;
     this.show();
   }
 
   /** Show one picture and nothing in its place, where there is room for only one. */
   private showPicture(picture: string): void {
     Object.assign(this.view, { picture, hasList: false, hasState: false });
+    this.why.isOpen = false;
     if (!find("#events").hidden) find("#list").click();
     this.show();
   }
@@ -183,15 +268,19 @@ export class SitePlayer extends Player {
   override show(): void {
     const { picture, hasList } = this.view;
     find("main").dataset.picture = picture;
-    for (const choice of find("#switch").querySelectorAll("button")) choice.setAttribute("aria-pressed", String(choice.dataset.picture === picture));
+    this.why.isOpen &&= find("#events").hidden;
+    for (const choice of find("#switch").querySelectorAll("button"))
+      choice.setAttribute("aria-pressed", String(choice.dataset.picture === picture && !this.why.isOpen));
     find("#act").setAttribute("aria-expanded", String(hasList));
     find("#choices").hidden = !hasList;
     super.show();
     if (hasList) this.list.show();
     this.showBusy();
-    const mark = this.marks.at(this.step, this.selected);
-    if (JSON.stringify(mark) !== this.told) tell({ kind: "moved", mark });
-    this.told = JSON.stringify(mark);
+    const { isOpen, answer } = this.why;
+    const marks = this.marks.at(this.step, this.selected, isOpen ? answer : undefined);
+    if (JSON.stringify(marks) !== this.told.marks) tell({ kind: "moved", marks, isChosen: false });
+    if (isOpen !== this.told.isExplaining) tell({ kind: "explaining", isOn: isOpen });
+    this.told = { marks: JSON.stringify(marks), isExplaining: isOpen };
   }
 
   private showBusy(): void {
@@ -205,6 +294,10 @@ export class SitePlayer extends Player {
   /** Between two captions the one before stays. The words shrink to fit their room, so the pictures stand still. */
   protected override showWords(): void {
     super.showWords();
+    find("#failure").hidden ||= !document.body.classList.contains("failing");
+    const serial = this.story.rows[this.step.event]?.message;
+    if (serial && this.opening.canAct)
+      for (const name of find("#step").querySelectorAll<HTMLElement>("#sentence .message, #above .message")) this.offerMessage(name, serial);
     const before = this.story.captions.filter(({ step }) => step <= this.step.number).at(-1);
     if (!this.caption) find("#caption").replaceChildren(make("p", "soft",
       ...before ? [before.step ? `At step ${before.step}: ` : "", before.answer || before.text] : ["Next goes on to the first caption."]));
@@ -217,6 +310,16 @@ export class SitePlayer extends Player {
     words.classList.toggle("long", !fits);
     words.scrollTop = 0;
     words.tabIndex = words.scrollHeight > words.clientHeight ? 0 : -1;
+  }
+
+  /** Let a click on the name of the step's message ask about it. The words may name other messages, too. */
+  private offerMessage(name: HTMLElement, serial: number): void {
+    const { text, source } = this.story.rows[this.step.event]!;
+    const parts = name.closest("#above") ? this.step.above : this.step.sentence;
+    const part = parts[[...name.parentElement!.children].indexOf(name)];
+    if (part?.text !== text || part.device !== source) return;
+    name.classList.add("arrived");
+    Object.assign(name, { title: "Why?", onclick: () => this.inquiry.ask(aboutMessage(this.run, this.step, serial)) });
   }
 
   protected override showPosition(): void {

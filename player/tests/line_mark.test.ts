@@ -4,6 +4,8 @@ import { test } from "node:test";
 import { NOBODY, type Story } from "../src/description";
 import { LineMarks } from "../src/line_mark";
 import { Run } from "../src/run";
+import { unanswered, type WhyLine } from "../src/why";
+import type { Answer } from "../src/why_card";
 
 /** Device 0 sends at line 7 and ends; device 1 waits at line 9 for ever. */
 const device = (index: number, line: number, ...flags: string[]) => ({ index, flags, place: { file: "own.py", line } });
@@ -18,20 +20,28 @@ const run = new Run({
   ],
 } as unknown as Story);
 
-function marks(selected: number, blamedLine?: number): (string | null)[] {
-  const blamed = blamedLine ? { place: { file: "exercises/own.py", line: blamedLine }, note: "wrong", isFailure: true } : null;
-  return run.story.steps.map((step) => new LineMarks(run, blamed).at(step, selected))
-    .map((mark) => mark && `${mark.place.line}: ${mark.note}${mark.isFailure ? "!" : ""}`);
+function marks(selected: number, answer?: Answer): string[] {
+  return run.story.steps.map((step) => new LineMarks(run, null).at(step, selected, answer)
+    .map((mark) => `${mark.place.line}: ${mark.note}${mark.isFailure ? "!" : ""}`).join(" | "));
 }
 
-test("the mark follows the device that acts, and then the guilty one", () => {
-  assert.deepEqual(marks(NOBODY), [null, "7: device 0 sends here", "9: device 1 waits here for ever!"]);
+test("the mark follows the device that acts, and then one that waits for ever", () => {
+  assert.deepEqual(marks(NOBODY), ["", "7: device 0 sends here", "9: device 1 waits here for ever!"]);
 });
 
 test("the mark stays with a selected device, until that has ended", () => {
-  assert.deepEqual([marks(1)[1], marks(0)[2]], ["9: device 1 stands here", null]);
+  assert.deepEqual([marks(1)[1], marks(0)[2]], ["9: device 1 stands here", ""]);
 });
 
-test("a failure is marked at the line of the verdict, in the words of the story if it has any", () => {
-  assert.deepEqual([marks(NOBODY, 3)[2], marks(NOBODY, 9)[2]], ["3: wrong!", "9: device 1 waits here for ever!"]);
+test("a violated property marks no line by itself", () => {
+  const end = run.story.steps[2]!;
+  assert.deepEqual(new LineMarks(run, null).at({ ...end, failure: { ...end.failure!, title: "validity" } }, NOBODY), []);
+});
+
+test("an answer marks all its lines at its own step, and elsewhere those that ran there", () => {
+  const line = (number: number, step: number, values: string, is_marked: boolean): WhyLine =>
+    ({ file: "own.py", line: number, function: "run", code: "", values, is_marked, device: 0, step });
+  const why = { ...unanswered(""), lines: [line(3, 0, "True", false), line(4, 1, "n = 2", true)] };
+  assert.deepEqual(marks(NOBODY, { question: "", why, home: 2, from: 2 }),
+    ["3: step 0: True", "4: device 0, step 1: n = 2", "4: device 0, step 1: n = 2 | 3: step 0: True"]);
 });

@@ -49,6 +49,16 @@ test("a violation gives the diagram the room of state and code, until they are a
   assert.ok(await page.isVisible("#state"));
 });
 
+test("a page shows why its run fails, leads to the steps of that, and offers no question", { skip }, async () => {
+  await open(`${folder}/violation.html`);
+  const first = page.locator("#answer button").first();
+  await first.click();
+  assert.match((await page.textContent("#count"))!, new RegExp(`^step ${await first.getAttribute("data-step")} of`));
+  assert.equal(await page.locator("#answer b, .ask, #ask, .mark, .arrived, #state button").count(), 0);
+  await open(`${folder}/tree.html`);
+  assert.deepEqual([await page.isVisible("#why"), await page.isVisible("#show-why")], [false, false]);
+});
+
 test("a broadcast is one step", { skip }, async () => {
   await open(`${folder}/violation.html#step=0`);
   await press("k", "Space");

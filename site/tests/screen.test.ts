@@ -148,12 +148,13 @@ describe("a student of lecture 1", () => {
     assert.deepEqual([await tone("#points"), await tone("#verdict")], ["", "open"]);
   });
 
-  test("sees the run of a failed check at its failure, with its line marked and everything in sight", async () => {
+  test("sees the run of a failed check at its failure, with its lines marked and everything in sight", async () => {
     await student.write(ENDS_EARLY);
     await student.press("#main");
     assert.deepEqual(await states(), ["failed", "blocked", "blocked", "blocked"]);
-    await student.player.locator("#failure", { hasText: "waits for ever" }).waitFor();
-    assert.match(await page.innerText(".marked-line"), /self\.medium\./);
+    await student.player.locator("#why", { hasText: "wait_for_message" }).waitFor();
+    await page.locator(".marked-line", { hasText: "wait_for_message" }).waitFor();
+    await student.player.locator("#show-why").click();
     assert.deepEqual(await outOfSight(), []);
   });
 
@@ -171,7 +172,7 @@ describe("a student of lecture 1", () => {
   test("gets back to the failure by its row, with the keyboard alone", async () => {
     await page.focus("#lecture");
     await reach("#checklist [data-state=failed]");
-    await page.waitForSelector(".line-note.failure");
+    await student.player.locator("#why").waitFor();
   });
 
   test("meets no barrier that axe knows, in light and dark, on laptop and phone", async () => {

@@ -1,4 +1,4 @@
-/** The player within the site: it fits, marks lines, and lets a student play the network. */
+/** The player within the site: it fits, marks lines, and lets a student ask why and play the network. */
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -78,9 +78,9 @@ describe("without Python", () => {
     assert.equal(await part("#play").textContent(), "Play");
   });
 
-  test("nobody can act in the example", async () => {
+  test("nobody can act in the example, or ask why", async () => {
     await part("g.device").click();
-    assert.deepEqual([await part("#act").isVisible(), await part("#menu").isVisible()], [false, false]);
+    assert.deepEqual(await Promise.all(["#act", "#menu", "#show-why", ".mark"].map((selector) => part(selector).isVisible())), [false, false, false, false]);
   });
 
   test("the example stands still for those who want less motion", { skip: isFirefox && "Playwright cannot ask Firefox for less motion" }, async () => {
@@ -98,14 +98,49 @@ describe("with a program that gets stuck", () => {
   });
   after(() => assert.deepEqual(student.errors, []));
 
-  test("a run opens at its failure with all in sight, and leaves the focus in the editor", async () => {
+  test("a run opens at its failure with why in sight, does not repeat the verdict, and leaves the focus in the editor", async () => {
     await student.page.focus("#editor .cm-content");
     await runTo();
-    assert.deepEqual(await outOfSight("#step", "#failure", "#network", "#spacetime", "#act", "footer"), []);
+    assert.deepEqual(await outOfSight("#step", "#failure", "#network", "#why", "#act", "footer"), ["#failure"]);
     assert.ok(await student.page.evaluate(() => document.activeElement!.matches(".cm-content")));
   });
 
-  test("the line of the failure is marked, and stepping moves the mark", async () => {
+  test("a line of the chain leads to its step, and is marked in the editor", async () => {
+    const line = part("#answer ul button", "wait_for_message");
+    const step = await line.getAttribute("data-step");
+    await part("#first").click();
+    await line.click();
+    await part("#count", `step ${step} of`).waitFor();
+    await student.page.locator(".marked-line:not(.faint)", { hasText: "wait_for_message" }).waitFor();
+    assert.deepEqual(await faultsOfAccess(), []);
+  });
+
+  test("keys ask why of a value, follow its message to the sender, and go back", async () => {
+    const [verdict, { keyboard }] = [await student.text("#verdict"), student.page];
+    await part("#next").press("End");
+    await keyboard.press("Shift+Y");
+    await part("#menu button", "device 1").press("Enter");
+    await part("#menu button", "Show its state").press("Enter");
+    await part("#state button", "secrets").press("Enter");
+    await part("#why", "self._secrets.update").waitFor();
+    const count = await part("#count").textContent();
+    await keyboard.press("y");
+    await part("#question", "sent").waitFor();
+    await part("#sentence", "sends").waitFor();
+    await keyboard.press("Backspace");
+    assert.deepEqual([await part("#count").textContent(), await student.text("#verdict")], [count, verdict]);
+  });
+
+  test("a click on a mark or on a message asks why", async () => {
+    await part("g.arrived.pill").click();
+    await part("#question", "message").waitFor();
+    await part(".mark").click();
+    await part("#question", "of device").waitFor();
+  });
+
+  test("without the chain, the line at which a device waits is marked, and stepping moves the mark", async () => {
+    await part("#answer").press("Escape");
+    await student.page.keyboard.press("End");
     await note("device 0 waits here for ever").and(student.page.locator(".failure")).waitFor();
     assert.match(await student.text(".marked-line"), /wait_for_message/);
     await part("#first").click();

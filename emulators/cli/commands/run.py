@@ -114,6 +114,7 @@ class _Printer(Printer, RunListener):
 
     def end(self, result: RunResult) -> None:
         """Print all but the verdict."""
+        self.options.host.judged(result)
         self._unfold()
         if not self.options.json:
             print_report(result)

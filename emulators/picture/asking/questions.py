@@ -192,7 +192,11 @@ def subject_of_message(
     receipt = next(receipts, None)
     if receipt is None or receipt.device is None:
         return subjects.message(serial)
-    view = step_at(receipt.step).devices[receipt.device]
+    return subject_of_receipt(serial, step_at(receipt.step).devices[receipt.device])
+
+
+def subject_of_receipt(serial: int, view: DeviceView) -> Subject:
+    """Return what one asks of a message whose receiver is as in a `view` after it."""
     attributes = sum(1 for _ in takewhile(lambda line: not line.is_function, view.state))
     has_effect = any(change.line < attributes for change in view.changed)
     if has_effect or any(mark.changed for mark in view.marks):

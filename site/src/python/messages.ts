@@ -1,5 +1,7 @@
 /** What the page asks Python, and what it answers. The other side is `emulators/browser`. */
 
+import type { Why } from "../../../player/src/why.js";
+
 export type Tone = "good" | "bad" | "open";
 
 /** A line of a program. `file` is a path in the course, such as `exercises/demo.py`. */
@@ -37,7 +39,9 @@ export type Request =
   /** Test some cases of a suite, by their names, and those that they need. */
   | { kind: "check"; lecture: number; cases: string[] }
   /** The same run, in which something is done after so many steps; what was done later is forgotten. */
-  | { kind: "act"; handle: string; step: number; action: Action };
+  | { kind: "act"; handle: string; step: number; action: Action }
+  /** Why something is as it is at a step of a run. The player has written the `question`. */
+  | { kind: "ask"; handle: string; step: number; question: string };
 
 /** A request, with the files that differ from the course's own, by their paths. */
 export interface Job { request: Request; files: Record<string, string> }
@@ -49,8 +53,11 @@ export type News =
   | { kind: "progress"; text: string; share: number | null }
   | { kind: "case"; name: string; result: CaseResult | null };
 
+/** The answer to why, with the question in words. */
+export interface Answer { question: string; why: Why }
+
 /** What Python says at the end. */
-export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null }
+export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null; answer?: Answer | null }
 
 /** What the worker says to the page, beside news. `if stopped` is the verdict that Stop would deserve from now on.
  * A worker that has `ended`, or that `isSpent`, can do no further job; one that is `tainted`, none with other files. */

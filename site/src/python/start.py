@@ -28,7 +28,7 @@ gc.enable()
 
 _LATER = [
     *("page.run_data", "page.html_page", "browser.commands", "grading.suites", "grading.runs"),
-    *("grading.grader", "browser.checklist", "browser.playing"),
+    *("grading.grader", "browser.checklist", "browser.playing", "browser.questions"),
 ]
 """Modules that the first run and the first check need, in steps that keep no job waiting."""
 

@@ -7,8 +7,9 @@ import { Work } from "../work/work.js";
 import "./code.css";
 import type { Editor, Viewer } from "./editor.js";
 import { sameLine } from "./same_line.js";
+import { isPhone } from "./views.js";
 
-export interface Mark { place: Place; note: string; isFailure: boolean }
+export interface Mark { place: Place; note: string; isFailure: boolean; isFaint?: boolean }
 export interface CodeEvents { changed(): void; link(): URLSearchParams }
 
 const nameOf = (path: string) => path.split("/").pop()!;
@@ -76,11 +77,21 @@ export class Code {
     if (found) this.#editor.goTo(found);
   }
 
-  /** Mark a line of a run that was made with some text of the program, if the editor still has that line. */
-  mark(mark: Mark | null, program: string): void {
-    const line = mark && nameOf(mark.place.file) === this.#lecture.file ? sameLine(mark.place.line, program, this.text) : null;
-    if (line && mark?.isFailure) this.#showTab("program");
-    this.#editor.mark(line && mark ? { ...mark, line } : null);
+  /** Mark the lines of a run that was made with some text of the program, as far as the editor still has them. */
+  mark(marks: Mark[], program: string): void {
+    const { text } = this;
+    const found = marks.flatMap((mark) => {
+      const line = nameOf(mark.place.file) === this.#lecture.file ? sameLine(mark.place.line, program, text) : null;
+      return line ? [{ ...mark, line }] : [];
+    });
+    if (found[0]?.isFailure) this.#showTab("program");
+    this.#editor.mark(found);
+  }
+
+  /** Bring the program into sight. */
+  reveal(): void {
+    this.#showTab("program");
+    if (isPhone()) get("program").scrollIntoView({ block: "start" });
   }
 
   #showTab(name: "program" | "given"): void {

@@ -1,8 +1,9 @@
 /** The desk: asks Python for runs and checks, and shows its answers in report, picture and editor. */
 
+import { unanswered } from "../../../player/src/why.js";
 import type { Course, Lecture } from "../course/course.js";
 import { get, make } from "../elements.js";
-import type { Command, Action, Job, News, Outcome, Request, Run, Verdict } from "../python/messages.js";
+import type { Action, Answer, Command, Job, News, Outcome, Request, Run, Verdict } from "../python/messages.js";
 import { isSupported, Python } from "../python/python.js";
 import type { Code, Mark } from "./code.js";
 import { Log } from "./log.js";
@@ -12,7 +13,13 @@ import { revealRun, unfold } from "./views.js";
 
 export type Files = Job["files"];
 
+/** The note at the line of a bad verdict: an exception, a deadlock, a limit, Stop, or a file that does not load. */
+export const STOPS = "the program stops here";
+
 const NO_PYTHON = "This browser cannot run programs. Chrome and Edge can, and so can Firefox from 153 and Safari from 27.";
+
+/** Milliseconds after which the page shows that it waits for an answer to why. A quicker one moves nothing. */
+const QUICK = 1500;
 
 export class Desk {
   /** The card with the code, once it is loaded. */
@@ -24,12 +31,16 @@ export class Desk {
   /** The student's run in the picture, with the files that made it; null while that shows the example. */
   #shown: { run: Run; files: Files } | null = null;
   /** The mark of a verdict that has no run: the older run in the picture does not take it away. */
-  #kept: Mark | null = null;
+  #kept: Mark[] = [];
   #isBusy = false;
 
   constructor(private readonly course: Course) {
     this.#stage = new Stage(get("stage"), {
-      moved: (mark) => { if (this.#shown) this.#mark(mark ?? this.#kept, this.#shown.files); },
+      moved: (marks, isChosen) => {
+        if (isChosen) this.code?.reveal();
+        if (this.#shown) this.#mark(marks.length ? marks : this.#kept, this.#shown.files);
+      },
+      ask: (step, question) => this.#askWhy(step, question),
       act: (step, action) => this.#act(step, action),
     });
     const changed = (state: string, words: string) => {
@@ -60,7 +71,7 @@ export class Desk {
   watch(): void {
     const { watch } = this.#lecture;
     this.#shown = null;
-    this.#mark(null, {});
+    this.#mark([], {});
     showTable(null, () => undefined);
     get("stage").style.visibility = watch ? "" : "hidden";
     this.#introduce();
@@ -74,6 +85,7 @@ export class Desk {
 
   /** Say what the picture shows. */
   #introduce(): void {
+    this.#stage.forgetVerdict();
     if (this.#shown) say("Your last run.", null);
     else if (this.#lecture.watch) say("An example.", null, [], "Your own runs will take its place.");
     else say("Your runs will be shown here.", null);
@@ -119,7 +131,7 @@ export class Desk {
     if (!name || !this.isFree()) return;
     const { files } = this;
     const title = { explore: "Trying all orders", stress: "Trying to break it" }[name] ?? "Running";
-    this.#mark(null, files);
+    this.#mark([], files);
     const outcome = await this.ask(command, files, title);
     if (!outcome) return;
     if (!isOfRow) showTable(outcome.table, (request) => this.do(request, true));
@@ -130,20 +142,23 @@ export class Desk {
   /** Show an outcome that some files have had. */
   tell({ verdict, run }: Outcome, files: Files, remark = ""): void {
     const { text, tone, hint, place }: Verdict = verdict ?? { text: "Done.", tone: "open", hint: "", place: null };
-    const aside = this.draw(run, place && { place, note: tone === "bad" ? "it goes wrong here" : "it is about this line", isFailure: tone === "bad" }, files);
+    const isFailure = tone === "bad";
+    const aside = this.draw(run, place && { place, note: isFailure ? STOPS : "it is about this line", isFailure }, files, isFailure);
     say(text, verdict && tone, [tone === "bad" ? hintOf(hint) : sentence(hint), aside], remark);
   }
 
-  /** Show a run, if there is one, and mark a line; return words that say what else the picture shows. */
-  draw(run: Run | null, mark: Mark | null, files: Files): Node | string {
-    this.#kept = null;
+  /** Show a run, if there is one, and mark a line; return words that say what else the picture shows.
+   * With `saysFailure` the caller says what has gone wrong in it. */
+  draw(run: Run | null, mark: Mark | null, files: Files, saysFailure: boolean): Node | string {
+    const marks = mark ? [mark] : [];
+    this.#kept = run ? [] : marks;
     if (run) {
       this.#shown = { run, files };
       get("stage").style.visibility = "";
       get("stage").classList.remove("outdated");
-      this.#stage.show(run, mark);
-    } else this.#kept = mark;
-    this.#mark(mark, files);
+      this.#stage.show(run, mark, saysFailure);
+    } else this.#stage.forgetVerdict();
+    this.#mark(marks, files);
     if (run || !(this.#shown || this.#lecture.watch)) return "";
     return make("span", { className: "aside" }, this.#shown ? "The picture shows an earlier run." : "The picture still shows the example.");
   }
@@ -155,7 +170,21 @@ export class Desk {
     if (outcome) this.tell(outcome, files);
   }
 
-  #mark(mark: Mark | null, files: Files): void {
-    this.code?.mark(mark, files[`exercises/${this.#lecture.file}`] ?? "");
+  /** Ask Python why, with the files that have made the run. Verdict, log and picture stay as they are, whatever comes of it. */
+  async #askWhy(step: number, question: string): Promise<Answer> {
+    const none = (reason: string) => ({ question: "Why?", why: unanswered(`There is no answer. ${sentence(reason)}`) });
+    if (!this.#shown || !this.#python || this.#isBusy) return none("Python is still at work");
+    const { run: { handle }, files } = this.#shown;
+    this.#isBusy = this.#stage.busy = true;
+    const timer = setTimeout(() => showWorking("Repeating the run, to see why"), QUICK);
+    const { answer, verdict } = await this.#python.ask({ request: { kind: "ask", handle, step, question }, files }, () => undefined);
+    clearTimeout(timer);
+    showWorking(null);
+    this.#isBusy = this.#stage.busy = false;
+    return answer ?? none(verdict?.text ?? "");
+  }
+
+  #mark(marks: Mark[], files: Files): void {
+    this.code?.mark(marks, files[`exercises/${this.#lecture.file}`] ?? "");
   }
 }

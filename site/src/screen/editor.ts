@@ -1,4 +1,4 @@
-/** The editor: Python, with the framework's names and a mark at the line that a run is at. */
+/** The editor: Python, with the framework's names and marks at the lines that a run is at. */
 
 import { autocompletion, type Completion, type CompletionContext } from "@codemirror/autocomplete";
 import { indentWithTab, isolateHistory } from "@codemirror/commands";
@@ -9,7 +9,7 @@ import { EditorView, keymap } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { basicSetup } from "codemirror";
 import type { Names } from "../course/course.js";
-import { hangingIndent, markedLine, setMark, type LineMark } from "./editor_lines.js";
+import { hangingIndent, markedLines, setMarks, type LineMark } from "./editor_lines.js";
 
 const colours = HighlightStyle.define([
   { tag: [tags.keyword, tags.self], color: "var(--accent)", fontWeight: "600" },
@@ -64,7 +64,7 @@ export class Editor {
   constructor(place: HTMLElement, names: Names, changed: () => void) {
     this.#extensions = [
       keymap.of([{ key: "Mod-Enter", run: () => true }, indentWithTab]), // the page takes Ctrl+Enter
-      reading, markedLine,
+      reading, markedLines,
       autocompletion({ override: [completions(names), localCompletionSource, globalCompletion] }),
       pythonLanguage.data.of({ closeBrackets: { brackets: ["(", "[", "{", "'", '"'] } }),
       EditorView.contentAttributes.of({ "aria-label": "Program. To leave it, press Escape and then Tab", tabindex: "0" }),
@@ -102,10 +102,10 @@ export class Editor {
     this.#view.dispatch({ selection: { anchor: to }, effects: EditorView.scrollIntoView(to, { y: "center" }) });
   }
 
-  /** Mark a line, or none. Only the editor scrolls to it, and not the page. */
-  mark(mark: LineMark | null): void {
-    const view = this.#view;
-    view.dispatch({ effects: setMark.of(mark) });
+  /** Mark some lines, or none. Only the editor scrolls to the first, and not the page. */
+  mark(marks: LineMark[]): void {
+    const [view, [mark]] = [this.#view, marks];
+    view.dispatch({ effects: setMarks.of(marks) });
     if (!mark) return;
     const position = view.state.doc.line(mark.line).from;
     const show = (tries: number) => view.requestMeasure({

@@ -4,7 +4,7 @@ import { StateEffect, StateField, type EditorState } from "@codemirror/state";
 import { Decoration, EditorView, ViewPlugin, WidgetType, type DecorationSet } from "@codemirror/view";
 import { make } from "../elements.js";
 
-export interface LineMark { line: number; note: string; isFailure: boolean }
+export interface LineMark { line: number; note: string; isFailure: boolean; isFaint?: boolean }
 
 /** The most characters by which the rest of a wrapped line is indented: a phone has few. */
 const DEEPEST = 14;
@@ -35,32 +35,35 @@ export const hangingIndent = ViewPlugin.define((view) => ({
   },
 }), { decorations: ({ lines }) => lines });
 
+const lookOf = ({ isFailure, isFaint }: LineMark) => (isFailure ? " failure" : isFaint ? " faint" : "");
+
 class Note extends WidgetType {
   constructor(private readonly mark: LineMark, private readonly indent: number) {
     super();
   }
 
   toDOM(): HTMLElement {
-    const note = make("div", { className: this.mark.isFailure ? "line-note failure" : "line-note" }, `↑ ${this.mark.note}`);
+    const note = make("div", { className: `line-note${lookOf(this.mark)}` }, `↑ ${this.mark.note}`);
     note.style.paddingLeft = `calc(${this.indent}ch + 4px)`;
     return note;
   }
 }
 
-function decorated(state: EditorState, mark: LineMark | null): DecorationSet {
-  if (!mark) return Decoration.none;
-  const { from, to, text } = state.doc.line(mark.line);
-  const note = Decoration.widget({ widget: new Note(mark, indentOf(text)), block: true, side: 1 });
-  return Decoration.set([Decoration.line({ class: "marked-line" }).range(from), ...mark.note ? [note.range(to)] : []]);
+function decorated(state: EditorState, marks: LineMark[]): DecorationSet {
+  return Decoration.set(marks.flatMap((mark) => {
+    const { from, to, text } = state.doc.line(mark.line);
+    const note = Decoration.widget({ widget: new Note(mark, indentOf(text)), block: true, side: 1 });
+    return [Decoration.line({ class: `marked-line${lookOf(mark)}` }).range(from), ...mark.note ? [note.range(to)] : []];
+  }), true);
 }
 
-export const setMark = StateEffect.define<LineMark | null>();
+export const setMarks = StateEffect.define<LineMark[]>();
 
-/** The marked line. An edit takes the mark away: what it says may no longer be true. */
-export const markedLine = StateField.define<DecorationSet>({
+/** The marked lines. An edit takes the marks away: what they say may no longer be true. */
+export const markedLines = StateField.define<DecorationSet>({
   create: () => Decoration.none,
   update(before, { effects, state, docChanged }) {
-    const effect = effects.find((found) => found.is(setMark));
+    const effect = effects.find((found) => found.is(setMarks));
     return effect ? decorated(state, effect.value) : docChanged ? Decoration.none : before;
   },
   provide: (field) => EditorView.decorations.from(field),

@@ -3,7 +3,7 @@
 import { type FromPlayer, type LineMark, type Opening, SITE, type ToPlayer } from "../../../player/src/site_messages.js";
 import { make } from "../elements.js";
 import { fetchText } from "../offline/files.js";
-import type { Action, Run } from "../python/messages.js";
+import type { Action, Answer, Run } from "../python/messages.js";
 import "./stage.css";
 
 export type { LineMark };
@@ -12,8 +12,10 @@ export type { LineMark };
 const PATIENCE = 1000;
 
 export interface StageListener {
-  /** The step at hand is about this line, or about none. */
-  moved(mark: LineMark | null): void;
+  /** The step at hand is about these lines. The first is the one to look at; it `isChosen` if the student has clicked on it. */
+  moved(marks: LineMark[], isChosen: boolean): void;
+  /** The student asks why something is as it is at a step. */
+  ask(step: number, question: string): Promise<Answer>;
   /** The student wants something done to the network after so many steps. */
   act(step: number, action: Action): void;
 }
@@ -34,10 +36,10 @@ export class Stage {
     });
   }
 
-  /** Show a run. `blamed` is the line that its verdict names: the failure is marked there. */
-  show({ page, step, handle }: Run, blamed: LineMark | null = null): void {
+  /** Show a run. `ofVerdict` is the line that its verdict names; if that `saysFailure`, the player does not repeat it. */
+  show({ page, step, handle }: Run, ofVerdict: LineMark | null, saysFailure: boolean): void {
     this.turn++;
-    this.open(page, { step, blamed, canAct: handle !== "", plays: false, view: step === null ? "" : this.view });
+    this.open(page, { step, ofVerdict, saysFailure, canAct: handle !== "", plays: false, view: step === null ? "" : this.view });
   }
 
   /** Show a page of the site. One that `plays` moves by itself. */
@@ -45,9 +47,9 @@ export class Stage {
     const turn = ++this.turn;
     const page = await fetchText(address).catch(() => null);
     if (turn !== this.turn) return;
-    if (page !== null) return this.open(page, { step: null, blamed: null, canAct: false, plays, view: "" });
+    if (page !== null) return this.open(page, { step: null, ofVerdict: null, saysFailure: false, canAct: false, plays, view: "" });
     this.frame = null;
-    this.listener.moved(null);
+    this.listener.moved([], false);
     this.place.replaceChildren(make("p", { role: "status" }, "The run cannot be loaded. Is the network there? ",
       make("button", { type: "button", onclick: () => this.watch(address, plays) }, "Try again")));
   }
@@ -56,6 +58,11 @@ export class Stage {
   set busy(isBusy: boolean) {
     this.isBusy = isBusy;
     this.tell({ kind: "busy", isBusy });
+  }
+
+  /** Let the player say what has gone wrong in its run: the verdict no longer does. */
+  forgetVerdict(): void {
+    this.tell({ kind: "verdict gone" });
   }
 
   focus(): void {
@@ -95,13 +102,23 @@ export class Stage {
     if (message?.kind === "drawn") {
       this.place.classList.toggle("crowded", message.devices > 4);
       this.uncover();
-    } else if (message?.kind === "moved" && (message.mark === null || isMark(message.mark))) this.listener.moved(message.mark);
+    } else if (message?.kind === "moved" && Array.isArray(message.marks) && message.marks.every(isMark))
+      this.listener.moved(message.marks, message.isChosen === true);
+    else if (message?.kind === "explaining") this.place.classList.toggle("explaining", message.isOn === true);
+    else if (message?.kind === "ask" && this.canAct && isCount(message.step) && typeof message.question === "string")
+      void this.answer(message.step, message.question);
     else if (message?.kind === "enter" && document.activeElement === this.frame)
       dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", ctrlKey: true, shiftKey: message.shiftKey === true, cancelable: true }));
     else if (message?.kind === "act" && this.canAct && !this.isBusy && isCount(message.step) && isAction(message.action)) {
       this.view = typeof message.view === "string" ? message.view : "";
       this.listener.act(message.step, { kind: message.action.kind, subjects: message.action.subjects, text: message.action.text ?? "" });
     }
+  }
+
+  private async answer(step: number, question: string): Promise<void> {
+    const { frame } = this;
+    const answer = await this.listener.ask(step, question);
+    if (frame === this.frame) this.tell({ kind: "answer", ...answer });
   }
 }
 

@@ -4,7 +4,7 @@ import type { Case, Lecture, Task } from "../course/course.js";
 import { inline, type TextActions } from "../course/text.js";
 import { get } from "../elements.js";
 import type { CaseResult, Outcome } from "../python/messages.js";
-import type { Desk, Files } from "./desk.js";
+import { type Desk, type Files, STOPS } from "./desk.js";
 import { fingerprint, Progress } from "./progress.js";
 import { hintOf, offer, say, showTable } from "./report.js";
 import { listTasks, showTaskBar } from "./task_bar.js";
@@ -160,10 +160,10 @@ export class Tasks {
     showOpenedRow();
     const isOld = this.#remarkOnAge(files);
     if (state === "passed") return say(ofOther + rule.textContent, "good", [lookedAt && `Checked: ${lookedAt}.`, happened], isOld);
-    const mark = place && { place, note: state === "to do" ? "this is still to do" : "it goes wrong here", isFailure: state !== "to do" };
-    const aside = this.desk.draw(run ?? otherRun, mark, files);
+    const mark = place && { place, note: state === "to do" ? "this is still to do" : STOPS, isFailure: state !== "to do" };
+    const aside = this.desk.draw(run ?? otherRun, mark, files, run !== null);
     if (state === "to do") return say(`${ofOther}Not written yet: ${happened}`, "open", [hint, aside], isOld);
-    const remark = [ofOther && `The check: ${rule.textContent}`, run && !place && "No single line is known to be guilty.", isOld].filter(Boolean).join(" ");
+    const remark = [ofOther && `The check: ${rule.textContent}`, isOld].filter(Boolean).join(" ");
     say(ofOther + happened, state === "blocked" ? "open" : "bad", [hintOf(hint), aside], remark);
   }
 }

@@ -24,9 +24,17 @@ def act(outcome, step, kind, *subjects):
     return ask(kind="act", handle=outcome["run"]["handle"], step=step, action=action)
 
 
+def data_of(outcome):
+    return json.loads(outcome["run"]["page"].partition('id="run">')[2].partition("</script>")[0])
+
+
 def story(outcome):
-    data = outcome["run"]["page"].partition('id="run">')[2].partition("</script>")[0]
-    return unpacked(json.loads(data)["story"], [Story, Step, EventRow])
+    return unpacked(data_of(outcome)["story"], [Story, Step, EventRow])
+
+
+def lines_of(why):
+    """Return the code that an answer shows, as one text."""
+    return "\n".join(line["code"] for line in why["lines"])
 
 
 def said(outcome):

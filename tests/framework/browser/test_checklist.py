@@ -10,9 +10,11 @@ import pytest
 
 from emulators.browser import answer
 from emulators.course.catalog import using_course
+from emulators.grading.grader import judged
 from emulators.grading.mutants import mutants
+from emulators.grading.submission import Submission
 from emulators.grading.suites import suite
-from tests.framework.browser.page import story
+from tests.framework.browser.page import data_of, lines_of, story
 from tests.framework.commands import ROOT, command
 
 SUITE = '''
@@ -131,6 +133,30 @@ def test_an_exception_has_its_line_its_run_and_its_share_of_the_runs(write):
     assert (checked.verdict, checked.run) == (None, None)
 
 
+def test_a_failed_check_has_the_chain_that_grade_has(write):
+    write("1 / 0")
+    verdict = judged(suite(42)[0], Submission(42, Path("exercises").resolve()))
+    why = data_of(check("first").results["first"])["why"]
+    assert why == verdict.evidence.why.as_dict()
+    assert "1 / 0" in lines_of(why)
+
+
+def test_a_failure_is_told_before_it_is_traced_and_stands_if_that_fails(write, monkeypatch):
+    news, told = [], []
+
+    def trace(*arguments):
+        told.append(news[-1]["result"]["state"])
+        raise MemoryError
+
+    write("1 / 0")
+    monkeypatch.setattr("emulators.why.questions._trace", trace)
+    request = json.dumps({"kind": "check", "lecture": 42, "cases": ["first"]})
+    answer(request, lambda text: news.append(json.loads(text)))
+    result = news[-1]["result"]
+    assert (told, result["state"], bool(result["run"])) == (["failed"], "failed", True)
+    assert "could not be traced" in result["hint"]
+
+
 def test_one_can_act_in_a_failed_run_whose_recording_is_gone(write, tmp_path, monkeypatch):
     write("pass")
     (scratch := tmp_path / "scratch").mkdir()
@@ -226,13 +252,12 @@ def test_template_and_reference_get_the_points_of_grade(exercises, file):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["left_without_modulo", "stops_one_short", "tells_itself_too"])
-def test_a_mutant_gets_the_points_of_grade_and_a_run_with_a_line(exercises, name):
+def test_a_mutant_gets_the_points_of_grade_and_a_run_with_its_lines(exercises, name):
     mutant = next(mutant for mutant in mutants(1) if mutant.name == name)
     mutant.write(exercises)
     case = next(case for case in suite(1) if case.name == mutant.caught_by[0])
     result = assert_points_of_grade(1, case.algorithm).results[case.name]
-    lines = Path(result["place"]["file"]).read_text("utf-8").splitlines()
-    assert "self.medium." in lines[result["place"]["line"] - 1]
+    assert "self.medium." in lines_of(data_of(result)["why"])
     assert result["run"]["step"] > 0
 
 
@@ -250,7 +275,7 @@ def test_a_warning_follows_a_question_as_a_sentence_of_its_own(write):
 def test_devices_that_wait_before_anybody_has_sent_are_shown_with_their_line(write):
     Path(FILE).write_text(PROGRAM.replace('print("hello")', LAST))
     result = check("first").results["first"]
-    assert result["place"] == {"file": FILE, "line": 7}
+    assert 7 in [line["line"] for line in data_of(result)["why"]["lines"]]
 
 
 @pytest.mark.slow

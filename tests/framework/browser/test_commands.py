@@ -5,7 +5,7 @@ import json
 import pytest
 
 from emulators.browser import answer
-from tests.framework.browser.page import PING_PONG, ask, do, said, story
+from tests.framework.browser.page import PING_PONG, ask, data_of, do, lines_of, said, story
 
 LARGEST = "--lecture 42 --algorithm Largest"
 WRONG = "max(self.largest, self.medium", "min(self.largest, self.medium"
@@ -128,11 +128,11 @@ def test_a_class_that_is_not_written_yet_is_no_failure(name, question):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["", "explore", "stress --runs 20"])
-def test_a_violated_property_has_the_last_line_of_the_guilty_device(write, course, command):
+def test_a_violated_property_has_its_chain_in_the_page_and_blames_no_line(write, command):
     write(*WRONG)
-    place = do(f"{command} {LARGEST}")["verdict"]["place"]
-    lines = (course / place["file"]).read_text("utf-8").splitlines()
-    assert "self.medium." in lines[place["line"] - 1]
+    outcome = do(f"{command} {LARGEST}")
+    assert outcome["verdict"]["place"] is None
+    assert "self.largest = " in lines_of(data_of(outcome)["why"])
 
 
 def test_the_form_gives_options_and_is_told_what_one_would_type():

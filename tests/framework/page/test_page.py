@@ -239,3 +239,16 @@ def test_a_recording_is_exported_by_the_ending_of_the_file(tmp_path):
     ):
         assert command("export", tmp_path / "run.jsonl", "--to", tmp_path / name).status == 0
         assert (tmp_path / name).read_text(encoding="utf-8").startswith(begins)
+
+
+def test_the_page_of_a_failed_run_says_why_and_keeps_its_lines_as_text(tmp_path):
+    page = tmp_path / "run.html"
+    source = (
+        "from emulators.Device import Device\n"
+        "class Closing(Device):\n"
+        "    def run(self):\n"
+        "        int('</script><b>')\n"
+    )
+    command(*write_exercise(tmp_path, source), "--algorithm", "Closing", "--html", page)
+    why = json.loads(RUN.search(page.read_text("utf-8"))[1])["why"]
+    assert "int('</script><b>')" in [line["code"].strip() for line in why["lines"]]

@@ -1,0 +1,113 @@
+/** The card "Why": the steps and the lines that have led to a failure or a value. Each leads to its step. */
+
+import { button, find, make } from "./elements";
+import type { Run } from "./run";
+import { functionsOf, isEmpty, type Why, type WhyLine, type WhyStep } from "./why";
+
+/** An answer with its question. It is about the step with the number `home`, and was asked at the step `from`. */
+export interface Answer { question: string; why: Why; home: number; from: number }
+
+export interface WhyClicks {
+  goToStep(number: number): void;
+  goToLine(line: WhyLine): void;
+  /** Return the button that asks why a message was sent, or none where nobody can answer. */
+  askAgain(message: number, words?: string): HTMLElement[];
+}
+
+export class WhyCard {
+  isOpen = false;
+  /** The answers that have led to the one at hand, which is the last. */
+  private readonly answers: Answer[] = [];
+  private isWritten = false;
+  private readonly card = find("#why");
+  private readonly body = find("#answer");
+
+  /** `ofFailure` is what the page carries. */
+  constructor(private readonly run: Run, private readonly clicks: WhyClicks, private readonly ofFailure: Why | null) {
+    const { start } = run.story;
+    if (ofFailure) this.answers.push({ question: "Why does the run fail?", why: ofFailure, home: start, from: start });
+    this.isOpen = ofFailure !== null && (!isEmpty(ofFailure) || ofFailure.problem !== "");
+  }
+
+  get answer(): Answer | undefined {
+    return this.answers.at(-1);
+  }
+
+  get canGoBack(): boolean {
+    return this.answers.length > Number(this.ofFailure !== null);
+  }
+
+  /** Show a further answer, at the step that has made it so. */
+  add(question: string, why: Why, from: number): void {
+    const home = why.step !== null && this.run.has(why.step) ? why.step : from;
+    this.answers.push({ question, why, home, from });
+    this.turnTo(home);
+  }
+
+  /** Go back to the answer before, and to the step at which the last one was asked. */
+  back(): void {
+    if (this.canGoBack) this.turnTo(this.answers.pop()!.from);
+  }
+
+  private turnTo(step: number): void {
+    [this.isOpen, this.isWritten] = [true, false];
+    this.clicks.goToStep(step);
+    this.body.scrollTop = 0;
+    if (document.hasFocus()) this.body.focus({ preventScroll: true });
+  }
+
+  /** Show or hide the card, with what belongs to the step at hand lit. */
+  show(step: number): void {
+    if (!this.isWritten) this.write();
+    this.card.hidden = !this.isOpen;
+    find("#show-why").setAttribute("aria-expanded", String(this.isOpen));
+    for (const row of this.body.querySelectorAll<HTMLElement>("ol [data-step]"))
+      if (row.dataset.step === String(step)) row.setAttribute("aria-current", "step");
+      else row.removeAttribute("aria-current");
+  }
+
+  private write(): void {
+    const { answer } = this;
+    this.isWritten = true;
+    find("#question").textContent = answer?.question ?? "Why?";
+    find("#why-back").hidden = !this.canGoBack;
+    if (!answer) return this.body.replaceChildren(make("p", "soft", "Click a mark, a message or a value in the state of a device, to see what has made it so."));
+    const { sentence, steps, notes, message, problem } = answer.why;
+    this.body.replaceChildren(
+      ...sentence ? [make("p", "said", sentence)] : [],
+      ...steps.length ? [make("ol", "", ...steps.map((step) => this.stepOf(step)))] : [],
+      ...functionsOf(answer.why).flatMap(([heading, lines]) => [make("h3", "", heading), this.codeOf(lines)]),
+      ...notes.map((note) => make("p", "", note)),
+      ...problem ? [make("p", "open", problem)] : isEmpty(answer.why) ? [make("p", "soft", "No step and no line was found for this.")] : [],
+      ...message && !steps.some((step) => step.message === message) ? this.clicks.askAgain(message, "Why was its message sent?") : []);
+  }
+
+  private stepOf({ text, effect, step, message, is_fault }: WhyStep): HTMLElement {
+    const row = this.rowOf(step, () => this.clicks.goToStep(step), make("span", "number", this.run.nameOfStep(step).replace("step ", "")),
+      make("span", "", make("span", is_fault ? "bad" : "", text), ...effect ? [" ", make("span", "values", effect)] : []));
+    return make("li", "", row, ...message ? this.clicks.askAgain(message) : []);
+  }
+
+  /** Return the lines of a function. Values say of which step they are, if that is not the same for all. */
+  private codeOf(lines: WhyLine[]): HTMLElement {
+    const isMixed = lines.some(({ step }) => step !== lines[0]!.step);
+    const indents = lines.map(({ code }) => Math.max(0, code.search(/\S/)));
+    return make("ul", "", ...lines.map((line, at) => {
+      const words = make("span", "", make("code", "", ...line.code.trim().split(/(?<=[.(])/).flatMap((part) => [part, make("wbr")])),
+        ...line.values ? [" ", make("span", "values", isMixed ? make("span", "soft", `${this.run.nameOfStep(line.step)}: `) : "", line.values)] : []);
+      words.style.marginLeft = `min(${(indents[at]! - Math.min(...indents)) / 2}ch, 25%)`;
+      const row = this.rowOf(line.step, () => this.clicks.goToLine(line), make("span", "number", `${line.is_marked ? "▸" : ""}${line.line}`), words);
+      return make("li", line.is_marked ? "marked" : "", row);
+    }));
+  }
+
+  /** Return a row that leads to a step. One that the page leaves out, as at the beginning of a long run, is only text. */
+  private rowOf(step: number, go: () => void, ...parts: HTMLElement[]): HTMLElement {
+    if (!this.run.has(step)) return make("div", "row", ...parts);
+    const row = button("row", "", go);
+    row.append(parts[0]!, " ", ...parts.slice(1));
+    row.title = `Go there: ${this.run.nameOfStep(step)}`;
+    row.dataset.step = String(step);
+    return row;
+  }
+}
