@@ -523,9 +523,16 @@ class NoLoops(Property):
                 self._events[passed],
                 event,
                 notes=["first time", "third time"],
-                about=about.message(event, "destination"),
+                about=[*self._routes_of(event), about.message(event, "destination")],
             )
         self._events.setdefault(passed, event)
+
+    def _routes_of(self, event: Event) -> list[about.Subject]:
+        """Return the next hops for data of AODV at both ends of its link."""
+        sent = event.envelope
+        last = sent.field("last") if sent.is_a("DataMessage") else None
+        ends = (sent.sender, sent.destination) if isinstance(last, int) else ()
+        return [about.value(end, "forward_path", last) for end in ends if isinstance(end, int)]
 
     def end(self, run: RunView) -> None:
         """Follow the next hops in all routing tables, and report a loop."""

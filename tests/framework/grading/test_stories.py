@@ -5,6 +5,7 @@ from contextlib import closing
 
 import pytest
 
+from emulators.api.lectures import about
 from emulators.course.declaration import NO_LECTURE
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
@@ -94,6 +95,46 @@ def test_a_failed_expectation_tells_the_story_so_far(file):
     assert "s  server 2 is cut off" in told
     assert "s  B is said" in told
     assert "s  server 0 is asked to say('B')" not in told
+
+
+def subjects_of(file, story):
+    """Return what the failure of a story is about."""
+    submission = Submission(1, file.parent, algorithm="Chat")
+    runs = submission.runs(story=story, devices=(3,), seeds=1, types=("async",))
+    (config,) = runs.configs
+    return graded_run(config, adversary=runs.adversary(config)).violations[0].about
+
+
+@pytest.mark.parametrize(
+    "story",
+    [
+        lambda story: story.expect(heard(2, "A"), "A is heard"),
+        lambda story: story.until(heard(2, "A"), 1, "A is heard"),
+        lambda story: story.throughout(heard(2, "A"), 1, "A is heard"),
+    ],
+)
+def test_a_failure_is_about_what_its_condition_has_read(file, story):
+    assert subjects_of(file, story) == (about.value(2, "heard"),)
+
+
+def test_a_story_can_say_what_its_failure_is_about(file):
+    def story(story):
+        story.expect(True, "all is well", about=lambda devices: 1 / 0)
+        story.expect(heard(2, "A"), "A is heard", about=lambda devices: about.device(len(devices)))
+
+    assert subjects_of(file, story) == (about.device(3),)
+
+
+def test_the_last_message_of_a_story_is_one_that_is_no_longer_in_transit(file):
+    def story(story):
+        story.cue(0, "say", "A")
+        story.wait(1)
+        story.cue(0, "say", "B")
+        sent.extend(story.sent(lambda word: word.destination == 2))
+        story.fail("no", "yes", about=story.about_last(lambda word: word.destination == 2))
+
+    sent = []
+    assert subjects_of(file, story) == (about.ignored(sent[0]),)
 
 
 @pytest.mark.parametrize("kind", ["sync", "async"])
