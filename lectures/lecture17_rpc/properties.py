@@ -86,7 +86,7 @@ class OwnAnswers(Calls):
                 if received
                 else "a call returns only when its reply has come, however long that takes",
                 about=[
-                    about.call(client, "call"),
+                    about.call(client, "call", tuple(operation)),
                     *(about.message(reply, "result") for reply in received),
                 ],
                 notes=["", *["takes this"] * len(received), "not its result"],
@@ -124,7 +124,7 @@ class AtMostOnce(Property):
                 self._first[operation],
                 event,
                 notes=["once", "twice"],
-                about=about.call(event.device, "execute"),
+                about=about.event(event),
             )
         elif operation is not None:
             self.executed.add(operation)

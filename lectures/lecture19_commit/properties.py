@@ -25,7 +25,6 @@ if TYPE_CHECKING:
 DEADLINE = 10
 """Seconds without a fault in which a participant has to decide."""
 _VERBS = {PREPARED: "prepares", REFUSED: "refuses", COMMITTED: "commits", ABORTED: "aborts"}
-_METHODS = {PREPARED: "prepare", REFUSED: "prepare", COMMITTED: "commit", ABORTED: "abort"}
 
 
 def _is_slow(envelope: Envelope) -> bool:
@@ -35,11 +34,6 @@ def _is_slow(envelope: Envelope) -> bool:
 def entry_of(event: Event) -> str:
     """Return what an account has done in an event, or an empty text."""
     return str(event.subject) if getattr(event.subject, "name", "") == JOURNAL else ""
-
-
-def about_entry(bank: int, entry: str) -> about.Subject:
-    """Return the call with which a bank has made an entry in the journal."""
-    return about.call(bank, _METHODS[entry])
 
 
 class OfAccounts(Property):
@@ -107,20 +101,20 @@ class Atomicity(OfAccounts):
                 event,
                 hint=self._hint(other if entry == COMMITTED else bank, REFUSED in (entry, its)),
                 notes=[_VERBS[its], _VERBS[entry]],
-                about=self._subjects({other: its, bank: entry}),
+                about=self._subjects(event, self._events[other]),
             )
 
-    def _subjects(self, entries: dict[int, str]) -> list[about.Subject]:
+    def _subjects(self, *entries: Event) -> list[about.Subject]:
         """Return the first Decision of each kind, or the entry of a bank that nobody has told."""
         untold, told = [], []
-        for bank, entry in entries.items():
-            outcome = COMMIT if entry == COMMITTED else ABORT
+        for entry in (entry for entry in entries if entry_of(entry) != REFUSED):
+            outcome = COMMIT if entry_of(entry) == COMMITTED else ABORT
             sent = [event for (_, said), event in self._said.items() if said == outcome]
-            if entry != REFUSED and sent:
+            if sent:
                 told.append(about.message(sent[0], "outcome"))
-            elif entry != REFUSED:
-                untold.append(about_entry(bank, entry))
-        return [*untold, *reversed(told), about_entry(*[*entries.items()][-1])]
+            else:
+                untold.append(about.event(entry))
+        return untold + told
 
     def _report_second(self, bank: int, entry: str, event: Event) -> None:
         before = self.entries[bank]
@@ -131,7 +125,7 @@ class Atomicity(OfAccounts):
             event,
             hint="a participant that has decided does nothing more with its account"
             + ", also after a restart" * (bank in self._restarted),
-            about=about_entry(bank, entry),
+            about=about.event(event),
             notes=[_VERBS[before], f"{_VERBS[entry]}{' again' * (entry == before)}"],
         )
 
@@ -177,7 +171,6 @@ class Validity(OfAccounts):
                 about=[
                     *map(about.ignored, filter(None, [self._votes.get(lacking[0])])),
                     about.value(COORDINATOR, "decision"),
-                    about_entry(bank, entry),
                 ],
             )
 
@@ -246,7 +239,7 @@ class NoNeedlessAbort(AfterFaults):
                 "and nothing has failed",
                 first,
                 notes=["aborts"],
-                about=[about_entry(first.device, ABORTED), about.value(COORDINATOR, "decision")],
+                about=[about.event(first), about.value(COORDINATOR, "decision")],
             )
 
     def not_judged(self) -> str:

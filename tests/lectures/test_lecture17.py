@@ -370,6 +370,12 @@ class NoWordTwice(Property):
     def __init__(self):
         super().__init__()
         self.appends = {}  # by word; in the stories no word is a part of another
+        self.executions = {}  # by word, the last one
+
+    def on_log(self, event):
+        for word, append in self.appends.items():
+            if str(event.subject).startswith(f"executes append {append.subject.key} {word}:"):
+                self.executions[word] = event
 
     def on_invoke(self, event):
         name, word, _ = event.subject
@@ -385,7 +391,7 @@ class NoWordTwice(Property):
                     append,
                     event,
                     hint="a word that appears twice was executed twice",
-                    about=about.call(None, "execute"),
+                    about=about.event(self.executions.get(word, event)),
                 )
 
 

@@ -6,7 +6,7 @@ from functools import partial
 from emulators.api.lectures import about, required
 from emulators.api.suites import Adversary, NotYetImplemented, case
 from lectures.lecture19_commit.given import ABORTED, COMMITTED, COORDINATOR, PREPARED, REFUSED
-from lectures.lecture19_commit.properties import about_entry, entry_of
+from lectures.lecture19_commit.properties import entry_of
 
 NOBODY = -1
 SHORT, LONG = 0.3, 5.0  # seconds: less than any timeout of the text, and more than two
@@ -133,18 +133,17 @@ def the_uncertain_wait(run):
                 crash,
                 event,
                 hint=f"can it tell this run from one in which the coordinator decided to {other}?",
-                about=about_entry(event.device, entry_of(event)),
+                about=about.event(event),
             )
     return None
 
 
 def shows_blocking(outcomes, run):
-    """Return what is wrong unless one bank is blocked, and the other has one of these outcomes.
-
-    That is about the scenario, and the events say what the banks have done in it.
-    """
+    """Return what is wrong unless one bank is blocked, and the other has one of these outcomes."""
+    scenario = about.value(COORDINATOR, "BLOCKING")  # a constant of the file
     if run.liars or any(run.trace.of("corrupt", "pause")):
-        return "in this scenario devices lie or stand still; use crashes and cut links"
+        reason = "in this scenario devices lie or stand still; use crashes and cut links"
+        return run.wrong(reason, about=scenario)
     entries = [event for event in run.trace.of("log") if entry_of(event)]
     last = {event.device: entry_of(event) for event in entries}
     fates = {event.device: event.kind for event in run.trace.of("crash", "restart")}
@@ -159,7 +158,9 @@ def shows_blocking(outcomes, run):
         problem = f"no bank has {outcomes[0]}: in the end {told}"
     else:
         return None
-    return run.wrong(problem, *run.trace.of("crash", "restart", "partition"), *entries)
+    return run.wrong(
+        problem, *run.trace.of("crash", "restart", "partition"), *entries, about=scenario
+    )
 
 
 def blocked_beside_a_commit(run):

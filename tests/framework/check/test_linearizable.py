@@ -7,6 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from benchmarks import linearizable as long
+from emulators.api.lectures import about
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.cannot_tell import CannotTell
 from emulators.check.linearizability.linearizable import Linearizable, explain, linearize
@@ -260,6 +261,8 @@ def test_a_run_with_a_stale_read_violates_the_property():
     assert seen.violation is not None
     assert seen.violation.reason.startswith("device 1 reads None after device 0 has written")
     assert [event[0] for event in seen.violation.events] == ["invoke", "respond"] * 2
+    _, written, _, read = seen.violation.events
+    assert seen.violation.about == (about.event(read), about.event(written))
 
 
 @pytest.mark.parametrize(
