@@ -11,6 +11,7 @@ from emulators.browser.messages import Answer, Ask, Outcome
 from emulators.check import subjects
 from emulators.check.subjects import Subject
 from emulators.commands.configuration import prepare_data
+from emulators.picture.asking.inquiry import answer_about
 from emulators.picture.asking.questions import (
     question_of,
     subject_of_line,
@@ -18,7 +19,6 @@ from emulators.picture.asking.questions import (
     subject_of_receipt,
 )
 from emulators.picture.description import DeviceView
-from emulators.why import questions
 from emulators.why.answer import Why
 
 
@@ -78,5 +78,5 @@ def ask(request: Ask) -> Outcome:
         prepare_data(config)
     except (msgspec.DecodeError, UsageError) as error:
         return Outcome(answer=Answer("Why?", Why(problem=f"That cannot be asked: {error}")))
-    why = questions.ask(config, subject, request.step)
+    why = answer_about(config, subject, request.step)
     return Outcome(answer=Answer(question_of(subject), why))
