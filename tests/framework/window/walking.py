@@ -52,7 +52,8 @@ class Talker(Device):
                 self.medium.send(Hello(source, destination, text))
         for _ in range(9):
             self.medium.wait_for_next_round()
-            self.medium.receive_all()
+            for message in self.medium.receive_all():
+                len(message.text)
 
     def appearance(self):
         return LOOKS
