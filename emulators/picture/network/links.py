@@ -142,7 +142,7 @@ def waits_of(step: Step) -> tuple[Link, ...]:
 
 def messages_of(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[Link, ...]:
     """Return the messages at hand: that of a step or its broadcast, lost ones, the decisive one."""
-    own = step.rows_at_hand(together)[::-1]
+    own = _one_for_each_channel(step.rows_at_hand(together), rows)[::-1]
     last = range(min(step.rows, len(rows)) - 1, -1, -1)
     of_step = itertools.takewhile(lambda at: rows[at].step >= step.number, last)
     lost = [at for at in of_step if rows[at].kind == "lose"][:_MOST_LOST]
@@ -153,6 +153,13 @@ def messages_of(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[L
         if 0 <= at < len(rows) and rows[at].source in range(len(step.devices)):
             links[rows[at].message] = _message(rows[at], at - step.rows, at == decisive)
     return tuple(links.values())
+
+
+def _one_for_each_channel(at_hand: Sequence[int], rows: Sequence[EventRow]) -> list[int]:
+    """Return the last of some messages on each channel, and those that carry a thing."""
+    known = [at for at in at_hand if 0 <= at < len(rows)]
+    last = {*{ends_of(rows[at]): at for at in known}.values()}
+    return [at for at in known if at in last or any(one.kind == "holds" for one in rows[at].marks)]
 
 
 def ends_of(row: EventRow) -> tuple[int, int]:

@@ -44,7 +44,9 @@ class Handling:
     whether the line is outside the work on any one message.
     """
 
-    def __init__(self, device: Any, on_line: Callable[[FrameType, str], bool]) -> None:
+    def __init__(
+        self, device: Any, on_line: Callable[[FrameType, str], bool] = lambda frame, event: False
+    ) -> None:
         self._tell_line = on_line
         kind: Any = type(device)
         self._device, self._senders = device, senders_of(kind)
