@@ -9,6 +9,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from msgspec import structs
+
 from emulators.base.errors import UsageError, shown_path
 from emulators.check import subjects
 from emulators.check.property import Property
@@ -25,6 +27,7 @@ from emulators.start.file_locations import command
 from emulators.trace.recording import Recorded
 from emulators.why.answer import Why
 
+_OF_STORY = 3
 MOST_PLAYED = 500
 """Events that the page of a failed case plays at most: those before it fails."""
 MOST_REPEATED = 50_000
@@ -128,11 +131,15 @@ def _checks(config: RunConfig) -> list[str]:
 
 def tracing(run: GradedRun, repair: Repair | None = None) -> Callable[[], Why]:
     """Return the function that traces a failed run. It keeps no more of it than it needs."""
-    return partial(_why, run.config, run.violations[0], run.judgements, repair)
+    return partial(_why, run.config, run.violations[0], run.judgements, repair, run.story)
 
 
 def _why(
-    config: RunConfig, violation: Violation, judgements: Sequence[Judgement], repair: Repair | None
+    config: RunConfig,
+    violation: Violation,
+    judgements: Sequence[Judgement],
+    repair: Repair | None,
+    story: Sequence[str],
 ) -> Why:
     """Trace a run. Functions judge it again only if the violation is about a call of theirs."""
     from emulators.why.questions import explain
@@ -143,8 +150,16 @@ def _why(
         for judgement in judgements
         if isinstance(judgement, (Property, type)) or (has_call and callable(judgement))
     ]
-    return explain(
+    why = explain(
         config,
         violation,
         repeat=lambda tracer: graded_run(config, asked, repair=repair, tracer=tracer),
     )
+    return structs.replace(why, notes=(*_story_so_far(story), *why.notes))
+
+
+def _story_so_far(story: Sequence[str]) -> list[str]:
+    """Return in one sentence what a case has last done to the run, and seen in it."""
+    told = [line.partition(" s  ")[2] for line in story]
+    last = [words for words in told if words and not words.startswith("but ")][-_OF_STORY:]
+    return [f"The case so far: {'; '.join(last)}."] if last else []

@@ -13,15 +13,15 @@ from emulators.base.errors import legible, shown_path
 from emulators.check import subjects
 from emulators.check.subjects import Subject
 from emulators.why.answer import MOST_ROWS, Why, WhyLine
-from emulators.why.dependences import Graph, Link
+from emulators.why.dependences import Graph, IsGiven, Link
 from emulators.why.executions import OUTSIDE, Cause, Execution
+from emulators.why.history import History
 from emulators.why.leads import Lead, Leads
 from emulators.why.line_text import values_of
 from emulators.why.sentence import sentence_on
-from emulators.why.slicing import IsGiven, Reached, Shown, chosen, nearest
+from emulators.why.slicing import Reached, Shown, chosen, nearest
 from emulators.why.statements import Function, Statement
 from emulators.why.step_text import Steps, notes_on
-from emulators.why.tracer import Tracer
 
 _MOST_FOLLOWED = 8
 """Subjects whose chains are followed."""
@@ -33,46 +33,42 @@ _OF_ONE_STEP = frozenset(
 _NEAR = 4.0
 
 
-def chain(tracer: Tracer, about: Sequence[Subject], is_given: IsGiven) -> Why:
+def chain(history: History, about: Sequence[Subject], is_given: IsGiven) -> Why:
     """Return how some subjects have come about, up to the `moment` of a traced run."""
-    graph = _graph(tracer, about)
-    finder = Leads(graph, about, tracer.moment)
+    graph = _graph(history, about, is_given)
+    finder = Leads(graph, about, history.moment)
     leads = [*map(finder.of, about[:_MOST_FOLLOWED]), *map(Lead, about[_MOST_FOLLOWED:])]
-    reached = nearest(graph, starts_of(leads), is_given)
+    reached = nearest(graph, starts_of(leads))
     decisive = (lead.decisive for lead in leads if lead.decisive)
     first = next((execution for execution in decisive if not is_given(execution.statement)), None)
-    return _told(graph, leads, reached, chosen(reached, is_given, first), tracer.moment)
+    return _told(graph, leads, reached, chosen(reached, is_given, first), history.moment)
 
 
-def answer_to(tracer: Tracer, subject: Subject, step: int | None) -> Why:
+def answer_to(history: History, subject: Subject, step: int | None) -> Why:
     """Return the step that has made a subject as it is at a step, or at the end, with its lines."""
-    graph = _graph(tracer, [subject])
-    lead = Leads(graph, [subject], tracer.moment, step).of(subject)
+    graph = _graph(history, [subject], lambda statement: False)
+    lead = Leads(graph, [subject], history.moment, step).of(subject)
     waiting = [edge.execution for edge in lead.starts if edge.link is Link.WAITS]
     first = [*waiting, *filter(None, [lead.decisive])] or [
         edge.execution for edge in lead.starts[:1]
     ]
     starts = [Reached(0, execution) for execution in first]
-    reached = nearest(graph, starts, lambda statement: False, _OF_ONE_STEP)
+    reached = nearest(graph, starts, _OF_ONE_STEP)
     causes = {execution.cause for execution in first}
     reached = [
         entry for entry in reached if entry.distance <= _NEAR and entry.execution.cause in causes
     ]
-    shown = chosen(reached, lambda statement: False, first[0] if first else None)
-    clock = (
-        lead.changes[-1].clock
-        if lead.changes
-        else lead.happening.clock
-        if subject.kind == subjects.MESSAGE and lead.happening
-        else tracer.moment
+    shown = chosen(reached, graph.is_given, first[0] if first else None)
+    clock = first[0].number + 1 if first and subject.kind != subjects.DEVICE else history.moment
+    why = _told(
+        graph, [lead], reached, shown, max([clock, *(change.clock for change in lead.changes)])
     )
-    why = _told(graph, [lead], reached, shown, clock)
     return structs.replace(why, sentence=legible(sentence_on(graph, lead)), notes=())
 
 
-def _graph(tracer: Tracer, about: Sequence[Subject]) -> Graph:
+def _graph(history: History, about: Sequence[Subject], is_given: IsGiven) -> Graph:
     keys = next((subject.path[1:] for subject in about if subject.kind == subjects.VALUE), ())
-    return Graph(tracer, [key for key in keys if isinstance(key, int)])
+    return Graph(history, [key for key in keys if isinstance(key, int)], is_given)
 
 
 def starts_of(leads: Sequence[Lead]) -> Iterator[Reached]:
@@ -101,7 +97,7 @@ def _told(
     why = Why(
         steps=tuple(steps.values()),
         notes=tuple(map(legible, notes_on(graph, leads))),
-        step=_step_of(graph.tracer, leads[0]) if leads else None,
+        step=_step_of(graph.history, leads[0]) if leads else None,
         message=_message_behind(leads[0]) if leads else 0,
     )
     return _on_one_screen(why, lines)
@@ -190,17 +186,17 @@ def _code_of(line: str) -> str:
     return legible(code if len(code) <= _LONGEST_LINE else f"{code[: _LONGEST_LINE - 1]}…")
 
 
-def _step_of(tracer: Tracer, lead: Lead) -> int | None:
+def _step_of(history: History, lead: Lead) -> int | None:
     """Return the step that has made a subject as it is."""
     if lead.changes:
-        return min(lead.changes[-1].step, tracer.steps + 1)
+        return min(lead.changes[-1].step, history.steps + 1)
     if lead.handled:
         return lead.handled[0].first_step
     if lead.happening is not None:
         return lead.happening.step
     decisive = lead.decisive
     is_in_run = decisive is not None and decisive.cause.kind != OUTSIDE
-    return min(decisive.step, tracer.steps + 1) if decisive and is_in_run else None
+    return min(decisive.step, history.steps + 1) if decisive and is_in_run else None
 
 
 def _message_behind(lead: Lead) -> int:

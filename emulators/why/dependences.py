@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from enum import Enum
 from functools import cache
 from itertools import islice, takewhile
@@ -16,10 +16,12 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from emulators.why.executions import BATCH, MESSAGE, OUTSIDE, Call, Cause, Execution, Write
+from emulators.why.history import Happening, History
 from emulators.why.snapshots import OPAQUE, scalars_in
 from emulators.why.statements import Kind, Statement
-from emulators.why.tracer import Happening, Tracer
 
+IsGiven = Callable[[Statement], bool]
+_MOST_HOPS = 12
 _number = attrgetter("number")
 _FAR_BACK = 400
 """Executions that a search for the last one of some kind looks at."""
@@ -41,6 +43,7 @@ class Link(Enum):
     LEAVES = "leaves as it is", 2.0, 1.0
     HANDLES = "handles", 1.5, 0.1
     FOLLOWS = "follows", 2.0, 0.7
+    BEHIND = "behind given code", 0.5, 0.0
     ANSWERED = "answered", 2.0, 0.0
     RECEIVES = "receives", 3.0, 0.3
     LATELY = "lately", 3.0, 0.7
@@ -86,21 +89,21 @@ def edges(executions: Collection[Execution] | Iterator[Execution], link: Link) -
 
 
 class Graph:
-    """The dependences in the history of a tracer, which are found when they are asked for.
+    """The dependences in a history, which are found when they are asked for.
 
     Of several executions of one condition, one is preferred that has seen all `keys`.
     """
 
-    def __init__(self, tracer: Tracer, keys: Collection[Any] = ()) -> None:
-        self.tracer, self._keys = tracer, set(keys)
+    def __init__(self, history: History, keys: Collection[Any], is_given: IsGiven) -> None:
+        self.history, self._keys, self.is_given = history, set(keys), is_given
         self._of_statement: dict[tuple[Statement, int | None], list[Execution]] = defaultdict(list)
         self._of_cause: dict[Cause, list[Execution]] = defaultdict(list)
-        for execution in tracer.executions:
+        for execution in history.executions:
             self._of_statement[execution.statement, execution.cause.device].append(execution)
             self._of_cause[execution.cause].append(execution)
         self._conditions = [*dict.fromkeys(key for key, _ in self._of_statement if key.branches)]
         self._effects: dict[str, set[str]] = defaultdict(set)
-        for function in (function for file in tracer.functions.values() for function in file):
+        for function in (function for file in history.functions.values() for function in file):
             if not function.is_body:
                 self._effects[f"{function.name}()"] |= function.effects
             elif function.owner:  # to make an object is to make one of its bases
@@ -197,22 +200,38 @@ class Graph:
         return self._keys <= {*values}
 
     def behind(self, happening: Happening | None) -> Execution | None:
-        """Return the execution behind an event; for one of given code, the last before it."""
-        while happening is not None and happening.execution is None and happening.cause:
-            cause, clock = happening.cause, happening.clock
-            if earlier := [
-                execution for execution in self.done_for(cause) if execution.number < clock
-            ]:
-                return earlier[-1]
-            happening = self.send_of(cause)
-        return happening and happening.execution
+        """Return the student's execution behind an event.
 
-    def send_of(self, cause: Cause) -> Happening | None:
+        For one of given code, that is the last before it: in its step, or back along the messages.
+        """
+        nearest = happening.execution if happening else None
+        for _ in range(_MOST_HOPS):
+            if happening is None or happening.cause is None:
+                break
+            if happening.execution and not self.is_given(happening.execution.statement):
+                return happening.execution
+            cause, clock = happening.cause, happening.clock
+            for execution in reversed(self.done_for(cause)[-_FAR_BACK:]):
+                if execution.number < clock and not self.is_given(execution.statement):
+                    return execution
+            happening = self.send_of(cause if cause.event else self._last_receipt(happening))
+        return nearest
+
+    def _last_receipt(self, happening: Happening) -> Cause | None:
+        """Return the last message that a device has received before one of its events."""
+        happenings = self.history.happenings
+        end = bisect_left(happenings, happening.number, key=_number)
+        for other in reversed(happenings[max(0, end - _FAR_BACK) : end]):
+            if other.event[0] == "receive" and other.event[2] == happening.event[2]:
+                return other.cause
+        return None
+
+    def send_of(self, cause: Cause | None) -> Happening | None:
         """Return the send of the message that is a cause."""
-        if cause.event is None:
+        if cause is None or cause.event is None:
             return None
         envelope = cause.event[3]
-        return self.tracer.sends.get(getattr(envelope, "original", envelope[1]))
+        return self.history.sends.get(getattr(envelope, "original", envelope[1]))
 
     # -- dependences
 

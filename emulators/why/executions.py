@@ -99,7 +99,7 @@ class Thread:
         return self.top.now if self.top else None
 
 
-class History(Protocol):
+class Tracing(Protocol):
     """What the hooks need of the tracer."""
 
     executions: list[Execution]
@@ -123,14 +123,14 @@ class Call:
     """
 
     __slots__ = (
-        *("_history", "_loops", "_statements", "_unsettled", "arguments", "caller", "executions"),
+        *("_tracer", "_loops", "_statements", "_unsettled", "arguments", "caller", "executions"),
         *("function", "key", "look", "now", "outer", "owner", "thread"),
     )
 
     def __init__(
-        self, history: History, function: Function, thread: Thread, outer: Call | None
+        self, tracer: Tracing, function: Function, thread: Thread, outer: Call | None
     ) -> None:
-        self._history, self._statements = history, function.statements
+        self._tracer, self._statements = tracer, function.statements
         self.function, self.thread, self.outer = function, thread, outer
         self.caller: Execution | None = None
         self.arguments: tuple[Any, ...] = ()
@@ -147,13 +147,13 @@ class Call:
         """Begin the execution of a statement."""
         if self._unsettled or self.look:
             self.settle()
-        history, thread = self._history, self.thread
-        executions, cause = history.executions, thread.cause
+        tracer, thread = self._tracer, self.thread
+        executions, cause = tracer.executions, thread.cause
         if not cause.number:
-            cause = history.resume(thread)
+            cause = tracer.resume(thread)
         count = len(executions)
-        if count >= history.limit:
-            history.at_limit()
+        if count >= tracer.limit:
+            tracer.at_limit()
         self.now = now = Execution(count, self._statements[number], self, cause, cause.step, [], [])
         executions.append(now)
         self.executions.append(now)
@@ -239,12 +239,12 @@ class Call:
         """Return the snapshot of a value that is used as a whole."""
         if type(value) in IMMUTABLE:
             return value
-        history, identity = self._history, id(value)
-        if identity in history.received:
-            self.handles(history.received[identity])
+        tracer, identity = self._tracer, id(value)
+        if identity in tracer.received:
+            self.handles(tracer.received[identity])
             return OPAQUE
-        if identity in history.collections and len(self.now.reads) < _MOST_NOTED:
-            self.now.reads.append(("", history.collections[identity]))
+        if identity in tracer.collections and len(self.now.reads) < _MOST_NOTED:
+            self.now.reads.append(("", tracer.collections[identity]))
         return snapshot(value)
 
     def handles(self, cause: Cause) -> None:
@@ -259,18 +259,18 @@ class Call:
 
     def get(self, owner: Any, name: str) -> Any:
         """Note that an attribute is read."""
-        history, identity, reads = self._history, id(owner), self.now.reads
-        if identity in history.received:
-            self.handles(history.received[identity])
+        tracer, identity, reads = self._tracer, id(owner), self.now.reads
+        if identity in tracer.received:
+            self.handles(tracer.received[identity])
         elif len(reads) < _MOST_NOTED:
-            reads.append((name, history.attributes.get((identity, name))))
+            reads.append((name, tracer.attributes.get((identity, name))))
         return owner
 
     def item(self, owner: Any, key: Any) -> Any:
         """Note that an item is read, or with None any; the program takes its `key` from here."""
         self.key = key
-        history, identity = self._history, id(owner)
-        if (write := history.collections.get(identity)) is not None:
+        tracer, identity = self._tracer, id(owner)
+        if (write := tracer.collections.get(identity)) is not None:
             if _is_key(owner, key):
                 for _ in range(_MOST_NOTED):
                     if write is None or write.key is None or write.key == key:
@@ -278,15 +278,15 @@ class Call:
                     write = write.before
             if len(self.now.reads) < _MOST_NOTED:
                 self.now.reads.append(("", write))
-        elif identity in history.received:
-            self.handles(history.received[identity])
+        elif identity in tracer.received:
+            self.handles(tracer.received[identity])
         return owner
 
     # -- writes
 
     def put(self, owner: Any, name: str) -> Any:
         """Note that an attribute is about to be written."""
-        attributes, place = self._history.attributes, (id(owner), name)
+        attributes, place = self._tracer.attributes, (id(owner), name)
         old = _value_at(owner, name, True)
         attributes[place] = self._note(
             Write(self.now, owner, name, True, attributes.get(place), old)
@@ -297,7 +297,7 @@ class Call:
         """Note that an item is about to be written, or with None the whole collection."""
         self.key = key
         if issubclass(type(owner), _MUTABLE):
-            collections, key = self._history.collections, key if _is_key(owner, key) else None
+            collections, key = self._tracer.collections, key if _is_key(owner, key) else None
             write = Write(
                 self.now,
                 owner,

@@ -11,9 +11,9 @@ from emulators.check.subjects import Subject
 from emulators.trace.events import MESSAGE_KINDS
 from emulators.why.dependences import Edge, Graph, Link, edges, has_turns, is_idle
 from emulators.why.executions import Call, Cause, Execution
+from emulators.why.history import Happening
 from emulators.why.snapshots import ABSENT, attribute_names_in, scalars_in, snapshot
 from emulators.why.statements import Kind
-from emulators.why.tracer import Happening
 from emulators.why.watched_values import Change
 
 _MOST_CHANGES = 3
@@ -51,7 +51,7 @@ class Leads:
     def __init__(
         self, graph: Graph, about: Sequence[Subject], clock: int, step: int | None = None
     ) -> None:
-        self._graph, self._tracer, self._about = graph, graph.tracer, about
+        self._graph, self._history, self._about = graph, graph.history, about
         self._clock, self._step = clock, step
 
     def of(self, subject: Subject) -> Lead:
@@ -74,7 +74,7 @@ class Leads:
 
     def _value(self, lead: Lead) -> Iterator[Edge]:
         graph, device = self._graph, lead.subject.device
-        lead.changes = changes = self._tracer.values[lead.subject].until(self._clock, self._step)
+        lead.changes = changes = self._history.values[lead.subject].until(self._clock, self._step)
         writers = [change.execution for change in reversed(changes) if change.execution]
         is_first = not changes or (changes[-1].old is ABSENT and _is_constructed(changes[-1]))
         if changes and changes[-1].is_restart and (declared := graph.constant("stable")):
@@ -102,7 +102,7 @@ class Leads:
 
     def _effects_on(self, subject: Subject) -> set[str]:
         """Return the effects by which code could change a value."""
-        watched = self._tracer.values[subject]
+        watched = self._history.values[subject]
         names = [
             *(key for key in watched.path if isinstance(key, str)),
             *attribute_names_in(watched.value),
@@ -126,15 +126,19 @@ class Leads:
     # -- messages and other events
 
     def _message(self, lead: Lead) -> Iterator[Edge]:
-        serial = self._tracer.original_of(lead.subject.path[0])
-        lead.happening = sent = self._tracer.sends.get(serial)
+        serial = self._history.original_of(lead.subject.path[0])
+        lead.happening = sent = self._history.sends.get(serial)
         yield from self._behind(sent)
-        if receipt := self._tracer.receipts.get(serial):
+        if receipt := self._history.receipts.get(serial):
             yield from self._handling(receipt, Link.RECEIVES)
 
     def _behind(self, happening: Happening | None) -> Iterator[Edge]:
         if happening is not None and (execution := self._graph.behind(happening)):
-            yield Edge(execution, Link.DECIDES if happening.execution else Link.HANDLES)
+            if happening.execution is not None:
+                yield Edge(happening.execution, Link.DECIDES)
+            if execution is not happening.execution:
+                yield Edge(execution, Link.BEHIND)
+                yield from self._handling(execution.cause)
             if happening.cause is not None:
                 sender = self._graph.behind(self._graph.send_of(happening.cause))
                 yield from edges([sender] if sender else [], Link.ANSWERED)
@@ -143,14 +147,14 @@ class Leads:
 
     def _ignored(self, lead: Lead) -> Iterator[Edge]:
         serial = lead.subject.path[0]
-        lead.happening = self._tracer.sends.get(self._tracer.original_of(serial))
-        receipt = self._tracer.receipt_of(serial)
+        lead.happening = self._history.sends.get(self._history.original_of(serial))
+        receipt = self._history.receipt_of(serial)
         if receipt is not None:
             lead.handled.append(receipt)
             values = (
                 other
                 for other in self._about
-                if other in self._tracer.values and other.device == receipt.device
+                if other in self._history.values and other.device == receipt.device
             )
             effects = {effect for value in values for effect in self._effects_on(value)}
             refusals = self._refusals(receipt, effects) or self._refusals(receipt)
@@ -195,15 +199,15 @@ class Leads:
         """Follow what a device has sent for a cause, as far as each receiver sends something on."""
         level, rank = [cause], 0
         for _ in range(_MOST_HOPS):
-            sent = [serial for earlier in level for serial in self._tracer.sent_for(earlier)]
-            level = [*filter(None, map(self._tracer.receipt_of, sent[-_MOST_LINES:]))]
-            for receipt in (receipt for receipt in level if not self._tracer.sent_for(receipt)):
+            sent = [serial for earlier in level for serial in self._history.sent_for(earlier)]
+            level = [*filter(None, map(self._history.receipt_of, sent[-_MOST_LINES:]))]
+            for receipt in (receipt for receipt in level if not self._history.sent_for(receipt)):
                 for execution in [*self._refusals(receipt, _SENDS), *self._own_lines(receipt)[:2]]:
                     yield Edge(execution, Link.FOLLOWS, rank)
-            rank += any(not self._tracer.sent_for(receipt) for receipt in level)
+            rank += any(not self._history.sent_for(receipt) for receipt in level)
 
     def _event(self, lead: Lead) -> Iterator[Edge]:
-        lead.happening = happening = self._tracer.happening_of(lead.subject)
+        lead.happening = happening = self._history.happening_of(lead.subject)
         if happening is None:
             return
         kind, _, device, subject = happening.event
@@ -212,7 +216,7 @@ class Leads:
         elif kind in ("end", "crash"):
             yield from edges(self._graph.last_executions(device, happening.clock)[:1], Link.DECIDES)
         elif kind in MESSAGE_KINDS:
-            yield from self._behind(self._tracer.sends.get(self._tracer.original_of(subject[1])))
+            yield from self._behind(self._history.sends.get(self._history.original_of(subject[1])))
         else:
             yield from self._behind(happening)
 
@@ -220,7 +224,7 @@ class Leads:
         line = getattr(place, "line", 0)
         for owner in (device, None):
             lately = self._graph.last_executions(
-                owner, clock if owner is not None else len(self._tracer.executions)
+                owner, clock if owner is not None else len(self._history.executions)
             )
             if found := [execution for execution in lately if line in execution.statement.lines]:
                 yield Edge(found[0], Link.DECIDES)
@@ -247,7 +251,7 @@ class Leads:
         calls = (
             call
             for known in (name, f"_{name}")
-            for call in reversed(self._tracer.calls.get(known, []))
+            for call in reversed(self._history.calls.get(known, []))
         )
         own = [
             call
@@ -264,7 +268,7 @@ class Leads:
 
     def _missing(self, lead: Lead) -> Iterator[Edge]:
         graph, effect = self._graph, f"{lead.subject.path[0]}()"
-        devices = self._tracer.devices if lead.subject.device is None else [lead.subject.device]
+        devices = self._history.devices if lead.subject.device is None else [lead.subject.device]
         conditions = [
             found
             for device in devices
@@ -282,7 +286,7 @@ class Leads:
 
     def _callers(self, subject: Subject) -> list[Execution]:
         """Return the last executions that call a function or a class by its name."""
-        devices = self._tracer.devices[:8] if subject.device is None else [subject.device]
+        devices = self._history.devices[:8] if subject.device is None else [subject.device]
         lately = (self._graph.last_executions(device, self._clock) for device in devices)
         effect = f"{subject.path[0]}()"
         found = [other for own in lately for other in own if effect in other.statement.effects]
@@ -291,12 +295,12 @@ class Leads:
     # -- devices
 
     def _device(self, lead: Lead) -> Iterator[Edge]:
-        device, tracer = lead.subject.device, self._tracer
+        device, history = lead.subject.device, self._history
         assert device is not None
-        if waiting := tracer.waiting.get(device):
+        if waiting := history.waiting.get(device):
             yield Edge(waiting, Link.WAITS)
         lately = self._graph.last_executions(device, self._clock)
-        if device not in tracer.waiting:
+        if device not in history.waiting:
             yield from edges(lately[:1], Link.DECIDES)
         polls = (execution for execution in lately if waiting and execution.cause is waiting.cause)
         yield from edges(
@@ -309,7 +313,7 @@ class Leads:
         )
         own = [
             happening
-            for happening in tracer.happenings
+            for happening in history.happenings
             if happening.event[2] == device and happening.clock <= self._clock
         ]
         receipts = (happening for happening in reversed(own) if happening.event[0] == "receive")

@@ -181,10 +181,9 @@ class _Line:
     def _written(self) -> Iterator[str]:
         targets = [*_targets(self._statement.nodes)]
         writes = self._execution.writes
+        value = getattr(self._statement.nodes[-1], "value", None) if writes else None
         for write in writes[:3] if len(writes) <= len(targets) else writes[-1:]:
-            is_obvious = write.old is ABSENT and _is_literal(
-                getattr(self._statement.nodes[-1], "value", None)
-            )
+            is_obvious = write.old is ABSENT and (write.new is ABSENT or _is_literal(value))
             if (
                 write.new is not OPAQUE
                 and not is_obvious

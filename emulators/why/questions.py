@@ -16,9 +16,10 @@ from emulators.base.errors import Unresponsive, describe, is_library_file
 from emulators.check import subjects
 from emulators.check.subjects import Subject
 from emulators.check.violation import Violation
+from emulators.course.catalog import current_course
 from emulators.course.given_code import GivenCode
 from emulators.kernel.coroutines import Killed
-from emulators.runs.config import RunConfig
+from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.prepared_run import Run, prepared
 from emulators.runs.recorded_violation import RecordedViolation, identity
 from emulators.runs.recording_reader import read_recording
@@ -28,12 +29,16 @@ from emulators.stdlib.output_capture import without_output
 from emulators.trace.events import RawEvent
 from emulators.why.answer import Why
 from emulators.why.chain import answer_to, chain
-from emulators.why.tracer import Happening, Tracer
+from emulators.why.dependences import IsGiven
+from emulators.why.history import Happening
+from emulators.why.statements import Statement
+from emulators.why.tracer import STEPS, Tracer
 from emulators.why.watched_values import ComputedValue
 
 Repetition = Callable[[Tracer], object]
 """Does a run once more with a tracer: as an observer, with its `program`, and after `watch`."""
 _ANOTHER_RUN = "the program does something else when the run is repeated"
+_FAILS = "no_failure"
 _OF_WAITING = ("deadlock", "termination")
 _MOST_EVENTS = 4
 _OBJECTS = 5_000_000
@@ -62,9 +67,7 @@ def explain(
         tracer.is_enough = _completion(violation, tracer)
         tracer.may_stop = partial(_has_seen, tracer, about)
         _trace(tracer, repeat or _repetition(config, recording, about), program)
-        given = GivenCode(config.lecture)
-        is_given = cache(lambda line: given.has_line(line.function.file, line.lines[0]))
-        why = chain(tracer, _within_reach(tracer, violation, about), is_given)
+        why = chain(tracer, _within_reach(tracer, violation, about), _given_code(config))
         if tracer.is_cut and not tracer.is_stuck:
             cut = f"Only the first {tracer.steps:,} steps of this long run were traced."
             return structs.replace(why, notes=(*why.notes, cut))
@@ -95,7 +98,7 @@ def ask(
         tracer.may_stop = lambda: subject.kind != subjects.IGNORED or _has_seen(tracer, [subject])
         _trace(tracer, _repetition(config, recording, [subject]), program)
         if tracer.is_cut and not tracer.is_stuck:
-            raise Untraceable(f"it is too long, and only {tracer.steps:,} steps are kept")
+            raise Untraceable(_too_long(tracer))
         return answer_to(tracer, subject, step)
 
     return _with_tracer([subject], answer)
@@ -145,32 +148,44 @@ def _completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | N
 
 
 def _within_reach(tracer: Tracer, violation: Violation, about: list[Subject]) -> list[Subject]:
-    """Return the subjects that a traced run shows; for a violation without any, the devices."""
-    seen = {identity(happening.event) for happening in tracer.happenings}
-    is_after_run = any(
-        event[0] == "fail" and event[3].when.startswith("in print") for event in violation.events
-    )
-    lacks_events = not is_after_run and not seen.issuperset(map(identity, violation.events))
-    if tracer.is_stuck or (tracer.is_cut and lacks_events):
-        last = tracer.happenings[-1:] if not tracer.is_stuck else []
-        sends = [happening for happening in tracer.happenings if happening.event[0] == "send"][-1:]
-        return [
-            subjects.event(happening.event) for happening in sends or last if not tracer.is_stuck
-        ] or [subjects.device(tracer.executions[-1].cause.device or 0)]
-    if lacks_events and not tracer.is_cut:
-        raise Untraceable(_ANOTHER_RUN)
+    """Return the subjects that a traced run shows; for a violation without any, the devices.
+
+    Raises `Untraceable` if it has not come to the violation. A flood shows in its beginning.
+    """
+    if tracer.is_stuck:
+        return [subjects.device(tracer.executions[-1].cause.device or 0)]
+    failures = [subjects.event(event) for event in tracer.events("fail") if event[2] is not None]
+    lacking = set(map(identity, violation.events)).difference(map(identity, tracer.events()))
+    if lacking or (violation.property == _FAILS and not any(tracer.events("fail"))):
+        if not tracer.is_cut:
+            raise Untraceable(_ANOTHER_RUN)
+        sends = [*map(subjects.event, [*tracer.events("send")][-1:])]
+        if not sends or not (
+            violation.at_end or (all(key[0] in STEPS for key in lacking) and lacking)
+        ):
+            raise Untraceable(_too_long(tracer))
+        return sends
     waiting = [*map(subjects.device, tracer.waiting)]
     if violation.property in _OF_WAITING:
         return [*dict.fromkeys([*about, *waiting])]
-    if about:
-        return about
-    failures = [
-        subjects.event(known.event)
-        for known in tracer.happenings
-        if known.event[0] == "fail" and known.event[2] is not None
-    ]
     changed = [] if violation.changed is None else [subjects.device(violation.changed)]
-    return failures[:1] or changed or waiting or [*map(subjects.device, tracer.devices)]
+    return about or failures[:1] or changed or waiting or [*map(subjects.device, tracer.devices)]
+
+
+def _too_long(tracer: Tracer) -> str:
+    return f"it is too long, only its first {tracer.steps:,} steps can be"
+
+
+def _given_code(config: RunConfig) -> IsGiven:
+    """Return what tells the statements that are as in the template, or in a file of the course."""
+    template, folder = GivenCode(config.lecture), exercise_file(config).parent.resolve()
+    homes = {Path(home, "exercises").resolve() for home in current_course().homes} - {folder}
+
+    def is_given(statement: Statement) -> bool:
+        file = statement.function.file
+        return Path(file).parent in homes or template.has_line(file, statement.lines[0])
+
+    return cache(is_given)
 
 
 def _repetition(config: RunConfig, recording: Path | None, about: Sequence[Subject]) -> Repetition:
@@ -217,7 +232,7 @@ def _trace(tracer: Tracer, repeat: Repetition, program: Program | None) -> None:
             and compile_program_file(path) != code
         ):
             raise Untraceable(f"{path.name} has been edited since the run began")
-    with without_output(), _without_input():
+    with without_output(), _without_input() as keyboard:
         try:
             repeat(tracer)
         except (Untraceable, KeyboardInterrupt):
@@ -225,13 +240,27 @@ def _trace(tracer: Tracer, repeat: Repetition, program: Program | None) -> None:
         except (Exception, Killed):
             if not (tracer.is_cut or tracer.is_closed):  # else it is of a judgement
                 raise
+    if keyboard.was_read:
+        raise Untraceable("the program asks for input")
+
+
+class _NoInput(io.StringIO):
+    """Standard input without a line, which notes that a program wants one."""
+
+    was_read = False
+
+    def readline(self, size: int = -1, /) -> str:  # type: ignore[override]
+        """Return the end of the input."""
+        self.was_read = True
+        return ""
 
 
 @contextlib.contextmanager
-def _without_input() -> Iterator[None]:
-    before, sys.stdin = sys.stdin, io.StringIO()
+def _without_input() -> Iterator[_NoInput]:
+    before, keyboard = sys.stdin, _NoInput()
+    sys.stdin = keyboard
     try:
-        yield
+        yield keyboard
     finally:
         sys.stdin = before
 

@@ -14,7 +14,7 @@ from emulators.why.step_text import event_text, fate_of, has_had_effect, how_it_
 def sentence_on(graph: Graph, lead: Lead) -> str:
     """Return in one sentence what has made the subject of a lead as it is."""
     subject, decisive, happening = lead.subject, lead.decisive, lead.happening
-    if subject in graph.tracer.values and lead.call is None:
+    if subject in graph.history.values and lead.call is None:
         return _of_value(graph, lead)
     if subject.kind == subjects.DEVICE:
         return how_it_stands(graph, lead)
@@ -49,7 +49,7 @@ def _of_handling(graph: Graph, lead: Lead, envelope: RawEnvelope) -> str:
 
 
 def _of_value(graph: Graph, lead: Lead) -> str:
-    name = f"{graph.tracer.values[lead.subject].name} of device {lead.subject.device}"
+    name = f"{graph.history.values[lead.subject].name} of device {lead.subject.device}"
     if not lead.changes:
         return f"Nothing has set {name}."
     change = lead.changes[-1]

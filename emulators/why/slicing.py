@@ -9,17 +9,16 @@ from __future__ import annotations
 import ast
 import heapq
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from enum import Enum
 from itertools import combinations, count
 from typing import NamedTuple
 
 from emulators.why.answer import MOST_FUNCTIONS, MOST_LINES
-from emulators.why.dependences import Graph, Link, is_idle
+from emulators.why.dependences import Graph, IsGiven, Link, is_idle
 from emulators.why.executions import Execution
 from emulators.why.statements import Function, Kind, Statement
 
-IsGiven = Callable[[Statement], bool]
 FARTHEST = 8.0
 _MOST_VISITED = 300
 _VISITS = 3
@@ -113,7 +112,6 @@ def _role_of_simple(execution: Execution, node: ast.AST) -> Role:
 def nearest(
     graph: Graph,
     starts: Iterable[Reached],
-    is_given: IsGiven,
     links: Collection[Link] = tuple(Link),
 ) -> list[Reached]:
     """Return the executions within reach over some kinds of links, the nearest first (Dijkstra)."""
@@ -129,7 +127,7 @@ def nearest(
         found[execution] = Reached(distance, execution)
         visits[execution.statement] += 1
         factor = role_of(execution).factor * (
-            _THROUGH_GIVEN if is_given(execution.statement) else 1
+            _THROUGH_GIVEN if graph.is_given(execution.statement) else 1
         )
         for other, link, rank in graph.dependences(execution):
             further = distance + factor * link.length(rank)
@@ -171,7 +169,10 @@ def _statements(reached: list[Reached], first: Execution | None) -> Iterator[lis
         calls.setdefault(entry.execution.statement.function.shown, entry.execution)
         executions[entry.execution.statement].append(entry)
     for statement, entries in executions.items():
-        if statement.function.is_enumeration:
+        is_text = (
+            statement.function.name in ("__str__", "__repr__") and entries[0].execution is not first
+        )
+        if is_text or statement.function.is_enumeration:
             continue
         anchor, (distance, execution) = calls[statement.function.shown], entries[0]
         same = (

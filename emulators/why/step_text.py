@@ -13,10 +13,10 @@ from emulators.trace.events import MESSAGE_KINDS, RawEnvelope
 from emulators.why.answer import MOST_STEPS, WhyStep
 from emulators.why.dependences import Graph
 from emulators.why.executions import BATCH, MESSAGE, OUTSIDE, RESUME, START, TIMER, Cause, Execution
+from emulators.why.history import Happening
 from emulators.why.leads import Lead
 from emulators.why.line_text import change_text, message_text
 from emulators.why.snapshots import ABSENT, snapshot, text_of
-from emulators.why.tracer import Happening
 from emulators.why.watched_values import WatchedValue
 
 _MOST_FAULTS = 3
@@ -51,9 +51,11 @@ def event_text(happening: Happening) -> str:
         return f"sends {message_text(subject)} to {whom}"
     if kind == "call":
         return f"calls {subject[0]}({text_of(snapshot(subject[1]))})"
-    if kind in ("invoke", "respond", "log", "cut"):
+    if kind == "invoke":
+        given = (text_of(snapshot(part)) for part in subject[:0:-1] if part is not None)
+        return f"invokes {subject[0]}({', '.join(given)})"
+    if kind in ("respond", "log", "cut"):
         verb = {
-            "invoke": "invokes",
             "respond": "gets the result",
             "log": "logs",
             "cut": "records its state for snapshot",
@@ -84,13 +86,14 @@ class Steps:
     """Collects the steps that matter, the most telling first, each with its effects."""
 
     def __init__(self, graph: Graph, clock: int) -> None:
-        self._graph, self._tracer, self._clock = graph, graph.tracer, clock
+        self._graph, self._history, self._clock = graph, graph.history, clock
         self._effects: dict[Cause, dict[str, int]] = {}
+        self._deeds: set[str] = set()  # the effects that are events
         self._events: dict[int, tuple[Happening, str]] = {}
 
     def of(self, leads: Sequence[Lead], shown: Iterable[Execution]) -> dict[object, WhyStep]:
         """Return the steps of some leads and of the lines that are shown, in order, by cause."""
-        watched = self._tracer.values
+        watched = self._history.values
         values = [watched[lead.subject] for lead in leads if lead.subject in watched]
         for lead in leads:
             self._add_lead(lead, values)
@@ -117,11 +120,11 @@ class Steps:
 
     def _add_lead(self, lead: Lead, values: Sequence[WatchedValue]) -> None:
         for change in reversed(lead.changes[-2:]):
-            effect = change_text(self._tracer.values[lead.subject].name, change.old, change.new)
+            effect = change_text(self._history.values[lead.subject].name, change.old, change.new)
             if change.is_restart:
                 restarts = (
                     known
-                    for known in reversed(self._tracer.happenings)
+                    for known in reversed(self._history.happenings)
                     if known.event[0] == "restart"
                 )
                 restart = next(
@@ -143,7 +146,8 @@ class Steps:
         if happening is not None and happening.event[0] in OF_EVENT:
             self._events.setdefault(happening.number, (happening, ""))
         elif happening is not None and not lead.handled:
-            self._add(happening.cause, event_text(happening), happening.clock)
+            self._deeds.add(deed := event_text(happening))
+            self._add(happening.cause, deed, happening.clock)
 
     def _add_value(self, cause: Cause, watched: WatchedValue) -> None:
         """Add what a cause has done to a value, or that it has left it as it was."""
@@ -167,23 +171,25 @@ class Steps:
 
     def _step(self, cause: Cause) -> WhyStep:
         effects = sorted(self._effects[cause], key=self._effects[cause].__getitem__)
-        if not effects and (sent := self._tracer.sent_for(cause)):
+        if not effects and (sent := self._history.sent_for(cause)):
             effects = [
-                event_text(self._tracer.sends[sent[0]])
+                event_text(self._history.sends[sent[0]])
                 + f", and {len(sent) - 1} more" * (len(sent) > 1)
             ]
         serial = cause.event[3][1] if cause.event else 0
-        step = min(cause.first_step, self._tracer.steps + 1)
+        step = min(cause.first_step, self._history.steps + 1)
         text, effect = cause_text(cause), "; ".join(effects[-2:])
+        if cause.kind == RESUME and effects and effects[0] in self._deeds:
+            text, effect = f"Device {cause.device} {effects[0]}", "; ".join(effects[1:][-2:])
         if cause.kind in (RESUME, TIMER):
             text = f"{self._when(cause)}, {text[0].lower()}{text[1:]}"
         return WhyStep(legible(f"{text}."), legible(effect), step, cause.device, serial)
 
     def _when(self, cause: Cause) -> str:
         earlier = (
-            known for known in reversed(self._tracer.happenings) if known.number < cause.number
+            known for known in reversed(self._history.happenings) if known.number < cause.number
         )
-        if self._tracer.run is not None and self._tracer.run.in_rounds:
+        if self._history.run is not None and self._history.run.in_rounds:
             rounds = (known.event[3] for known in earlier if known.event[0] == "round")
             return f"In round {next(rounds, 1)}"
         return f"At {seconds(cause.time):.2f} s"
@@ -206,7 +212,7 @@ class Steps:
         }
         serials = {cause.event[3][1] for cause in causes if cause.event}
         found: dict[tuple[str, object], Happening] = {}
-        for happening in reversed(self._tracer.happenings):
+        for happening in reversed(self._history.happenings):
             kind, _, device, subject = happening.event
             if kind not in OF_EVENT or happening.clock > self._clock:
                 continue
@@ -232,7 +238,7 @@ def notes_on(graph: Graph, leads: Sequence[Lead]) -> Iterator[str]:
     devices = [
         lead
         for lead in leads
-        if lead.subject.kind == subjects.DEVICE and lead.subject.device in graph.tracer.waiting
+        if lead.subject.kind == subjects.DEVICE and lead.subject.device in graph.history.waiting
     ]
     for lead in devices[:_MOST_WAITING]:
         yield how_it_stands(graph, lead)
@@ -250,13 +256,13 @@ def how_it_stands(graph: Graph, lead: Lead) -> str:
 
 
 def _place(graph: Graph, lead: Lead) -> str:
-    device, tracer = lead.subject.device, graph.tracer
-    if device in tracer.waiting:
-        waiting = tracer.waiting[device]
+    device, history = lead.subject.device, graph.history
+    if device in history.waiting:
+        waiting = history.waiting[device]
         return f"waits in line {waiting.statement.lines[0]}" if waiting else "waits in given code"
     own = (
         happening.event[0]
-        for happening in reversed(tracer.happenings)
+        for happening in reversed(history.happenings)
         if happening.event[2] == device
     )
     last = next((kind for kind in own if kind in ("crash", "fail", "end")), "end")
@@ -272,7 +278,7 @@ def _others_waiting(graph: Graph, leads: Sequence[Lead]) -> Iterator[str]:
 
 
 def _last_message(graph: Graph, lead: Lead) -> str:
-    sends = reversed(graph.tracer.sends.values())
+    sends = reversed(graph.history.sends.values())
     last = next(
         (
             sent.event[3]
@@ -284,7 +290,7 @@ def _last_message(graph: Graph, lead: Lead) -> str:
     if last is None:
         return "Nobody has sent it a message."
     fate = fate_of(graph, last[1])
-    receipt = graph.tracer.receipt_of(last[1])
+    receipt = graph.history.receipt_of(last[1])
     if (
         lead.refusal is not None
         and lead.refusal.cause is receipt
@@ -296,11 +302,11 @@ def _last_message(graph: Graph, lead: Lead) -> str:
 
 def fate_of(graph: Graph, serial: int) -> str:
     """Return what has become of a message, as the end of a sentence."""
-    tracer = graph.tracer
-    if tracer.receipt_of(serial):
+    history = graph.history
+    if history.receipt_of(serial):
         return "was received"
     losses = (
-        event for event, *_ in tracer.happenings if event[0] == "lose" and event[3][1] == serial
+        event for event, *_ in history.happenings if event[0] == "lose" and event[3][1] == serial
     )
     if lost := next(losses, None):
         return f"was lost ({reason})" if (reason := getattr(lost[3], "reason", "")) else "was lost"
@@ -312,5 +318,7 @@ def has_had_effect(graph: Graph, cause: Cause) -> bool:
     done = graph.done_for(cause)
     changes = any(write.old != write.new for execution in done for write in execution.writes)
     return (
-        changes or any(execution.events for execution in done) or bool(graph.tracer.sent_for(cause))
+        changes
+        or any(execution.events for execution in done)
+        or bool(graph.history.sent_for(cause))
     )

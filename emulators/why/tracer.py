@@ -1,4 +1,4 @@
-"""Tracer: the observer of a run whose program is instrumented. It keeps the history of both."""
+"""Tracer: the observer of a run whose program is instrumented. It writes their history."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
 from types import CodeType, FrameType
-from typing import Any, NamedTuple
+from typing import Any
 
-from emulators.check import subjects
 from emulators.check.subjects import Subject
 from emulators.Device import Device
+from emulators.inspection.attributes import attributes_of
 from emulators.inspection.source import source_of_file
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
@@ -32,12 +32,11 @@ from emulators.why.executions import (
     Cause,
     Execution,
     Thread,
-    Write,
     add_inner,
 )
+from emulators.why.history import Happening, History
 from emulators.why.instrumentation import TRACER, instrumented
-from emulators.why.statements import Function
-from emulators.why.watched_values import Change, WatchedValue
+from emulators.why.watched_values import Change
 
 MOST_EXECUTIONS = 150_000
 """Statements that are traced in one run."""
@@ -46,57 +45,26 @@ _MOST_MESSAGES = 40
 _RING = Timer._ring.__code__
 
 
-class Happening(NamedTuple):
-    """An event with its place in the history: `clock` counts the executions before it.
-
-    `execution` has caused it, while its device was handling the `cause`.
-    """
-
-    event: RawEvent
-    number: int
-    step: int
-    clock: int
-    cause: Cause | None
-    execution: Execution | None
-
-
-class Tracer(Observer):
+class Tracer(History, Observer):
     """Traces one run, which is loaded with its `program`, and given to `watch` before it begins.
 
-    It follows the values among some subjects. When `is_enough` says so, after an event or a task,
-    that is the `moment`, and the run ends as soon as it `may_stop`. It `is_cut` at the `limit`.
+    When `is_enough` says so, after an event or a task, that is the `moment`, and the run ends as
+    soon as it `may_stop`. It is cut after `limit` executions.
     """
 
     def __init__(self, about: Iterable[Subject]) -> None:
+        super().__init__(about)
         self.program = RewrittenProgram(self._compile, {TRACER: self})
-        self.functions: dict[str, list[Function]] = {}
-        self.executions: list[Execution] = []
-        self.happenings: list[Happening] = []
-        self.calls: dict[str, list[Call]] = {}
-        self.attributes: dict[tuple[int, str], Write] = {}
-        self.collections: dict[int, Write] = {}
-        self.received: dict[int, Cause] = {}
-        self.receipts: dict[int, Cause] = {}
-        self.sends: dict[int, Happening] = {}
-        self.waiting: dict[int, Execution | None] = {}
-        self.values = {
-            subject: WatchedValue(subject) for subject in about if subject.kind == subjects.VALUE
-        }
-        self.limit, self.is_cut, self.steps = MOST_EXECUTIONS, False, 0
+        self.limit = MOST_EXECUTIONS
         self.is_enough: Callable[[Happening | None], bool] = lambda happening: False
         self.may_stop: Callable[[], bool] = lambda: True
-        self._is_reached, self.has_stopped, self.moment = False, False, sys.maxsize
-        self.is_settled = True
-        self._turn = 0
-        self.run: Simulation | None = None
+        self._is_reached = self.has_stopped = False
+        self._is_settled = True
         self._looks = {
             subject.device: partial(self._look, subject.device) for subject in self.values
         }
         self._threads: dict[object, Thread] = {}
         self._starters: dict[object, Execution | None] = {}  # of timers and threads
-        self._sent: dict[Cause | None, list[int]] = {}
-        self._originals: dict[Any, int] = {}
-        self._late: list[Happening] = []
         self._kept: list[object] = []  # so that no other object gets their identity
         self.is_closed = False
         self._number = 0
@@ -155,61 +123,6 @@ class Tracer(Observer):
         finally:
             self._aside = None
 
-    def forget(self) -> None:
-        """Free the history at once. It has cycles, for which a collection would take seconds."""
-        for execution in self.executions:
-            call = execution.call
-            call.executions, call.now, call.caller, call.thread.top = [], None, None, None
-            for write in execution.writes:
-                write.before = None
-            execution.inner, execution.writes, execution.cause.origin = None, (), None
-            execution.reads.clear()
-        for kept in (
-            self.executions,
-            self.happenings,
-            self.calls,
-            self.attributes,
-            self.collections,
-        ):
-            kept.clear()
-
-    # -- looking things up
-
-    @property
-    def devices(self) -> list[int]:
-        """The indices of the devices."""
-        return self.run.ids if self.run else []
-
-    @property
-    def is_stuck(self) -> bool:
-        """Whether the run was cut in a task that has executed most statements without a wait."""
-        return self.is_cut and self._turn < len(self.executions) // 2
-
-    def original_of(self, serial: Any) -> Any:
-        """Return the number of the message of which one is a copy, or else its own."""
-        return self._originals.get(serial, serial)
-
-    def receipt_of(self, serial: Any) -> Cause | None:
-        """Return the receipt of a message, or of a copy of it."""
-        copies = (copy for copy, original in self._originals.items() if original == serial)
-        return next(filter(None, map(self.receipts.get, (serial, *copies))), None)
-
-    def sent_for(self, cause: Cause) -> list[int]:
-        """Return the numbers of the messages that a device has sent for a cause."""
-        return self._sent.get(cause, [])
-
-    def happening_of(self, subject: Subject) -> Happening | None:
-        """Return the event that a subject names."""
-        known = (*self.happenings, *self._late)
-        kind = subject.path[0]
-        same = [
-            other
-            for other in known
-            if other.event[0] == kind and subjects.event(other.event) == subject
-        ]
-        early = [other for other in same if other.clock <= self.moment]
-        return next(reversed(early or same), None)
-
     # -- hooks of the program
 
     def enter(self, file: str, number: int, outer: Call | None, *arguments: Any) -> Call:
@@ -229,8 +142,9 @@ class Tracer(Observer):
         for argument in arguments:
             if id(argument) in self.received:
                 call.handles(self.received[id(argument)])
-        is_method = bool(arguments) and issubclass(type(arguments[0]), Device)
-        call.owner = getattr(arguments[0], "_id", None) if is_method else thread.cause.device
+        call.owner = thread.cause.device
+        if call.owner is None and arguments and issubclass(type(arguments[0]), Device):
+            call.owner = attributes_of(arguments[0]).get("_id")
         self.calls.setdefault(function.name, []).append(call)
         return call
 
@@ -292,9 +206,9 @@ class Tracer(Observer):
         """Note that a task waits, so that what it does next has another cause."""
         assert self.run is not None
         scheduler, thread = self.run.scheduler, self._threads.get(task) if task else None
-        self._turn = len(self.executions)
-        self.is_settled = not (scheduler.interrupted and task in scheduler.ready)  # or is stepped
-        if thread is not None and self.is_settled:
+        self._last_wait = self._last_wait if self.is_cut else len(self.executions)
+        self._is_settled = not (scheduler.interrupted and task in scheduler.ready)  # or is stepped
+        if thread is not None and self._is_settled:
             device = thread.cause.device
             if device in self._looks:
                 self._look(device, thread.now, thread)
@@ -380,7 +294,7 @@ class Tracer(Observer):
             self._is_reached = True
             if happening is not None and happening.event[0] != "receive":
                 self.moment = len(self.executions)
-        if self._is_reached and happening is None and self.is_settled and self.run is not None:
+        if self._is_reached and happening is None and self._is_settled and self.run is not None:
             self.moment = min(self.moment, len(self.executions))
             if self.may_stop():
                 self.has_stopped = True

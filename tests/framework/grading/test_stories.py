@@ -91,10 +91,7 @@ def test_a_failed_expectation_tells_the_story_so_far(file):
     assert (found.outcome, found.expected) == (Outcome.FAILED, "Within 5 s, B is heard.")
     assert found.happened == "after 5 s, B is missing\n[[], ['A', 'B'], ['A']]"
     told = "\n".join(found.evidence.lines)
-    assert "1.23 s  server 0 is asked to say('A')" in told
-    assert "s  server 2 is cut off" in told
-    assert "s  B is said" in told
-    assert "s  server 0 is asked to say('B')" not in told
+    assert "The case so far: A is heard; server 2 is cut off; B is said." in told
 
 
 def subjects_of(file, story):
