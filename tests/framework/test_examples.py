@@ -112,7 +112,9 @@ def test_a_failing_run_reports_as_the_page_says(monkeypatch, capsys, tmp_path):
     printed = said(
         monkeypatch, capsys, tmp_path, f"--exercises exercises {PING_PONG} --devices 3 --seed 1"
     )
-    assert in_the_page(printed.partition("\n\n")[2]), printed
+    page = (PROJECT / "docs" / "running.md").read_text(encoding="utf-8")
+    (shown,) = re.findall(r"```text\n(Device 1 failed.*?)\n```", page, re.DOTALL)
+    assert re.search(".*".join(map(re.escape, shown.split("…"))), printed, re.DOTALL), printed
 
 
 def test_a_changed_program_departs_as_the_page_says(monkeypatch, capsys, tmp_path):
