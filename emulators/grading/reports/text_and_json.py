@@ -25,12 +25,17 @@ _INDENT = " " * 12
 
 
 def details(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
-    """Return the lines that explain why a case did not pass: one sentence, and then its chain."""
+    """Return the result and the sentence of a case that did not pass, and the explanation."""
     word = str(verdict.outcome).upper()
     result = f"{word} {points_of(verdict)}  "
     first, *others = wrapped(verdict.case.sentence, result, " " * len(result)) or [result]
     shown = colored(word, _COLORS[verdict.outcome], stream) if stream else word
     yield from (first.replace(word, shown, 1), *others)
+    yield from _explanation(verdict)
+
+
+def _explanation(verdict: Verdict) -> Iterator[str]:
+    """Return what has happened in one sentence, the chain that leads to it, and its run."""
     happened, *table = verdict.happened.splitlines() or [""]
     yield from wrapped(happened, "  ", "  ")
     yield from (f"    {row}" for row in table)
@@ -54,7 +59,9 @@ def details(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
 
 def text_of(verdict: Verdict) -> str:
     """Return the explanation of a verdict as one text; for a pass, what was looked at."""
-    return verdict.looked_at if verdict.outcome is Outcome.PASSED else "\n".join(details(verdict))
+    if verdict.outcome is Outcome.PASSED:
+        return verdict.looked_at
+    return "\n".join([*wrapped(verdict.case.sentence, "", ""), *_explanation(verdict)])
 
 
 def wrapped(text: str, first: str, others: str) -> list[str]:

@@ -10,6 +10,7 @@ import pytest
 
 from emulators.processes import child_process
 from emulators.stress.series import Attacker
+from emulators.why.answer import Why, WhyStep
 from tests.framework.commands import ROOT, command, refusal
 
 VARIANTS = '''
@@ -122,13 +123,16 @@ def test_the_last_line_says_what_is_broken_and_how_short_the_run_is():
         r"(Made shorter: from .* to|The run has) 4 messages and a restart\.",
         last(answer),
     )
-    assert "device 2 receives Ask 1 -> 2, sends Vote to 1  [voted for 1]" in answer.out
+    assert "Device 2 starts again" in answer.out
+    assert "device 2 receives Ask" not in answer.out  # no second account
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("words", FINDS)
 def test_a_find_is_told_and_replays_steps_and_opens_as_a_page(words, folder, monkeypatch):
-    answer = stress(words, "--runs", 1000, "--save", "run.jsonl", "--html", "run.html")
+    answer = stress(
+        words, "--runs", 1000, "--save", "run.jsonl", "--html", "run.html", "--show-all"
+    )
     assert (answer.status, answer.err) == (1, "")
     assert FINDS[words] in answer.out
     reason = last(answer).partition(" is false ")[2].partition(". ")[0]
@@ -155,7 +159,16 @@ def test_json_has_the_steps_of_a_find():
 
 
 @pytest.mark.slow
-def test_a_long_story_is_folded():
+def test_the_faults_that_a_chain_lacks_are_listed(monkeypatch):
+    monkeypatch.setattr(
+        "emulators.stress.finds.Find.trace", lambda find: Why(steps=(WhyStep("x"),))
+    )
+    told = stress("Ballot --faults delay,restart --runs 500").out
+    assert re.findall(r"\n +\d+  device \d (\w+)", told) == ["crashes", "starts"]
+
+
+def test_the_long_story_of_a_run_that_cannot_be_traced_is_folded(monkeypatch):
+    monkeypatch.setattr("emulators.stress.finds.Find.trace", lambda find: Why(problem="no"))
     folded, whole = (stress("Late --runs 1", *more).out for more in ([], ["--show-all"]))
     assert re.search(r"\n +20 .*\n +\.\.\. \d+ more steps", folded)
     assert folded.splitlines()[-10:-2] == whole.splitlines()[-10:-2]

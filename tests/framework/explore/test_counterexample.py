@@ -118,7 +118,7 @@ PRINTED = """
 TokenRing --check none -> 0
     Searched everything: 145 states in
     No deadlock.
-Maekawa --devices 2 --entries 1 -> 1
+Maekawa --devices 2 --entries 1 --show-all -> 1
     Found a deadlock: devices 0 and 1 wait for each other
     device 0 wants to enter the critical section
 ChangRoberts --check leader_known --check 'max(0, 1) < len(devices)' -> 0
@@ -146,13 +146,13 @@ def test_a_run_in_rounds_shows_them_and_who_lies_and_is_followed_again():
     king = (
         "explore --exercises tests/solutions --lecture 6 --algorithm King --devices 4 --byzantine 0"
     )
-    done = command(*king.split(), "--budget", 20)
+    done = command(*king.split(), "--budget", 20, "--show-all")
     assert "## ROUND 2 ##" in done.out
     assert "device 0 (byzantine) sends Vote 0 -> 1" in done.out
     again = words_of(done.out.splitlines()[-2])[-2:]
     assert again[1].startswith("rounds 3: ")
     told = done.out.splitlines()
-    assert command(*king.split(), *again).out.splitlines() == [*told[:-3], told[-1]]
+    assert command(*king.split(), *again, "--show-all").out.splitlines() == [*told[:-3], told[-1]]
 
 
 SAVED = {
@@ -203,7 +203,7 @@ ChangRoberts --check 'device[1].leader == device[2].leader'
 @pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("asked", FOLLOWED.strip().splitlines())
 def test_the_command_that_is_printed_shows_the_same_run(asked):
-    found = command(*EXPLORE, *shlex.split(asked)).out
-    again = command(*words_of(found.splitlines()[-2])[2:])
+    found = command(*EXPLORE, *shlex.split(asked), "--show-all").out
+    again = command(*words_of(found.splitlines()[-2])[2:], "--show-all")
     assert again.status == 1
     assert found.splitlines()[2:4] == again.out.splitlines()[2:4]
