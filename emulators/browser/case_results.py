@@ -53,7 +53,8 @@ def with_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
         run = None
     usual = _OF_RUN if run and not has_chain(why) else ""
     hint = sentences(result.hint or usual, why.problem if why else "")
-    return replace(result, hint=hint, run=run)
+    chain = "\n".join(why.text()) if why and has_chain(why) and not run else ""
+    return replace(result, hint=hint, run=run, chain=chain)
 
 
 def _place_of(location: SourceLocation | None) -> Place | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -14,29 +15,47 @@ from emulators.grading.graded_run import GradedRun, graded_run
 from emulators.grading.outcome import Evidence
 from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
-from emulators.page.run_data import RunRecorder
+from emulators.page.run_data import MOST_SEEN, RunRecorder
+from emulators.picture.description import STEPS
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.why.answer import Why
 
 
 @dataclass(frozen=True, kw_only=True)
 class _Repeatable(Evidence):
-    """Evidence whose page is made later. Its `violation` is complete after `length` events."""
+    """Evidence whose page is made later. Its `violation` is complete after `length` events.
+
+    `starts` has for each step, and for the end, how many events come before it.
+    """
 
     config: RunConfig = field(repr=False)
     violation: Violation
     length: int
+    starts: Sequence[int] = field(repr=False)
+
+    def played_for(self, why: Why) -> range:
+        """Return the events of its page: the last ones, and if there is room, those of a chain."""
+        first, end = max(0, self.length - MOST_PLAYED), self.length
+        steps = {step.step for step in why.steps} | {line.step for line in why.lines}
+        for step in sorted((step for step in steps if 0 < step < len(self.starts)), reverse=True):
+            wider = min(first, self.starts[step - 1]), max(end, self.starts[step])
+            if wider[1] - wider[0] <= MOST_SEEN:
+                first, end = wider
+        return range(first, end)
 
 
 def evidence_of(run: GradedRun, context: str) -> Evidence:
-    """Return what repeats a failed run, unless that costs too much. It takes no time."""
+    """Return what repeats a failed run, unless that costs too much. It repeats nothing."""
     words = f"{described(run.config)}; {context}"
     if is_costly(run):
         return Evidence(words)
     violation = run.violations[0]
     if not (violation.events or run.statistics.sent):  # so a deadlock is shown as its cause
         violation = replace(violation, at_end=True)
-    return _Repeatable(words, config=run.config, violation=violation, length=run.length)
+    starts = [at for at, event in enumerate(run.trace) if event[0] in STEPS] + [len(run.trace)]
+    return _Repeatable(
+        words, config=run.config, violation=violation, length=run.length, starts=starts
+    )
 
 
 def failed_run(evidence: Evidence, happened: str, file: Path, why: Why | None = None) -> Run | None:
@@ -45,8 +64,8 @@ def failed_run(evidence: Evidence, happened: str, file: Path, why: Why | None = 
     What has `happened` is its verdict where no single run shows that, but only a search.
     """
     if isinstance(evidence, _Repeatable):
-        played = min(evidence.length, MOST_PLAYED)
-        recorder = RunRecorder(evidence.length - played, played)
+        played = evidence.played_for(why or Why())
+        recorder = RunRecorder(played.start, len(played))
         handle = watched(evidence.config, recorder)[1]
         story = recorder.story_with(replace(evidence.violation, hint=""))  # the site says it
     elif evidence.recording is not None:  # a search has found it

@@ -71,7 +71,7 @@ class Table(Struct):
 
 
 class CaseResult(Struct, rename="camel"):
-    """The verdict on a case of a suite."""
+    """The verdict on a case of a suite. Without a `run`, it may have why it fails as a `chain`."""
 
     state: Literal["passed", "failed", "to do", "blocked", "could not run"]
     points: float = 0
@@ -82,6 +82,7 @@ class CaseResult(Struct, rename="camel"):
     blocker: str = ""
     place: Place | None = None
     run: Run | None = None
+    chain: str = ""
 
 
 class Command(Struct, tag_field="kind", tag="command"):

@@ -16,6 +16,7 @@ MANUAL = {
     "device": "what can a device call?",
     "running": "which options are there? how do I repeat a run?",
     "watching": "what does a right run look like?",
+    "why": "which of my lines have led to this failure?",
     "stepping": "what happened just before it went wrong?",
     "window": "the same with diagrams, branches and breakpoints",
     "pictures": "what do the marks mean? how do I show my own?",

@@ -20,19 +20,20 @@ export class LineMarks {
   /** Return the lines of a step; the first is the one to look at.
    *
    * An answer has all its lines at its own step, and elsewhere those that ran there. Without any, it is the line of the
-   * selected device, or of one that has failed or waits for ever, or of the one that acts. */
+   * selected device, or of one that has failed or waits for ever, or of the one that acts. That of an exception is never left out. */
   at(step: Step, selected: number, answer?: Answer): LineMark[] {
     const lines = answer?.why.lines.filter((line) => step.number === answer.home || step.number === line.step) ?? [];
-    if (lines.length) return [...lines].sort((a, b) => Number(b.is_marked) - Number(a.is_marked)).map((line) => this.ofAnswer(line));
-    const mark = this.ofStep(step, selected);
-    return mark ? [mark] : [];
+    const marks = lines.sort((a, b) => Number(b.is_marked) - Number(a.is_marked)).map((line) => this.ofAnswer(line));
+    const own = this.ofStep(step, selected);
+    const isMissing = step.failure?.title === "error" && own?.isFailure && !marks.some(({ place }) => place.line === own.place.line);
+    return own && (isMissing || !marks.length) ? [own, ...marks] : marks;
   }
 
-  /** Return a line of an answer with its values and their step. One that the answer is about also says who has run it. */
+  /** Return a line of an answer with its values. One that the answer is about also says who has run it, and when. */
   ofAnswer({ file, line, values, is_marked, device, step }: WhyLine): LineMark {
     const view = this.run.story.steps.at(-1)!.devices[device ?? NOBODY];
-    const when = `${is_marked && view ? `${nameOf(view)}, ` : ""}${this.run.nameOfStep(step)}`;
-    return { place: { file, line }, note: values ? `${when}: ${values}` : is_marked ? when : "", isFailure: false, isFaint: !is_marked };
+    const who = is_marked && view ? `${nameOf(view)}, ${this.run.nameOfStep(step)}` : "";
+    return { place: { file, line }, note: [who, values].filter(Boolean).join(": "), isFailure: false, isFaint: !is_marked };
   }
 
   private ofStep(step: Step, selected: number): LineMark | null {

@@ -18,7 +18,7 @@ export interface Opening { step: number | null; ofVerdict: LineMark | null; says
 export type ToPlayer =
   | { kind: "busy"; isBusy: boolean }
   | { kind: "focus" }
-  /** The site no longer says what has gone wrong in this run. */
+  /** The site no longer says what has gone wrong in this run, and may speak of another. */
   | { kind: "verdict gone" }
   | { kind: "answer"; question: string; why: Why };
 

@@ -102,6 +102,8 @@ export class SitePlayer extends Player {
       this.view.spot = null;
     } else if (message?.kind === "verdict gone") {
       this.sayFailure(true);
+      this.why.isOpen = false;
+      this.told.marks = JSON.stringify(this.marks.at(this.step, this.selected)); // the editor has those of the new verdict
       this.show();
     } else if (message?.kind === "answer") {
       const from = this.inquiry.settle();

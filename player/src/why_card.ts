@@ -75,26 +75,25 @@ export class WhyCard {
     const { sentence, steps, notes, message, problem } = answer.why;
     this.body.replaceChildren(
       ...sentence ? [make("p", "said", sentence)] : [],
-      ...steps.length ? [make("ol", "", ...steps.map((step) => this.stepOf(step)))] : [],
+      ...steps.length ? [make("ol", "", ...steps.map((step, at) => this.stepOf(step, at + 1)))] : [],
       ...functionsOf(answer.why).flatMap(([heading, lines]) => [make("h3", "", heading), this.codeOf(lines)]),
       ...notes.map((note) => make("p", "", note)),
       ...problem ? [make("p", "open", problem)] : isEmpty(answer.why) ? [make("p", "soft", "No step and no line was found for this.")] : [],
       ...message && !steps.some((step) => step.message === message) ? this.clicks.askAgain(message, "Why was its message sent?") : []);
   }
 
-  private stepOf({ text, effect, step, message, is_fault }: WhyStep): HTMLElement {
-    const row = this.rowOf(step, () => this.clicks.goToStep(step), make("span", "number", this.run.nameOfStep(step).replace("step ", "")),
-      make("span", "", make("span", is_fault ? "bad" : "", text), ...effect ? [" ", make("span", "values", effect)] : []));
+  private stepOf({ text, effect, step, message, is_fault }: WhyStep, number: number): HTMLElement {
+    const row = this.rowOf(step, () => this.clicks.goToStep(step), make("span", "number", `${number}.`),
+      make("span", "", make("span", is_fault ? "bad" : "", text), " ", make("small", "soft", this.run.nameOfStep(step)),
+        ...effect ? [" ", make("span", "values", effect)] : []));
     return make("li", "", row, ...message ? this.clicks.askAgain(message) : []);
   }
 
-  /** Return the lines of a function. Values say of which step they are, if that is not the same for all. */
   private codeOf(lines: WhyLine[]): HTMLElement {
-    const isMixed = lines.some(({ step }) => step !== lines[0]!.step);
     const indents = lines.map(({ code }) => Math.max(0, code.search(/\S/)));
     return make("ul", "", ...lines.map((line, at) => {
       const words = make("span", "", make("code", "", ...line.code.trim().split(/(?<=[.(])/).flatMap((part) => [part, make("wbr")])),
-        ...line.values ? [" ", make("span", "values", isMixed ? make("span", "soft", `${this.run.nameOfStep(line.step)}: `) : "", line.values)] : []);
+        ...line.values ? [" ", make("span", "values", line.values)] : []);
       words.style.marginLeft = `min(${(indents[at]! - Math.min(...indents)) / 2}ch, 25%)`;
       const row = this.rowOf(line.step, () => this.clicks.goToLine(line), make("span", "number", `${line.is_marked ? "▸" : ""}${line.line}`), words);
       return make("li", line.is_marked ? "marked" : "", row);
@@ -103,7 +102,7 @@ export class WhyCard {
 
   /** Return a row that leads to a step. One that the page leaves out, as at the beginning of a long run, is only text. */
   private rowOf(step: number, go: () => void, ...parts: HTMLElement[]): HTMLElement {
-    if (!this.run.has(step)) return make("div", "row", ...parts);
+    if (!this.run.has(step)) return Object.assign(make("div", "row", ...parts), { title: `The picture leaves out step ${step} of this long run` });
     const row = button("row", "", go);
     row.append(parts[0]!, " ", ...parts.slice(1));
     row.title = `Go there: ${this.run.nameOfStep(step)}`;

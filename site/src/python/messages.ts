@@ -27,11 +27,12 @@ export interface WithOptions { kind: "options"; command: "run" | "explore" | "st
 export type Command = { kind: "command"; words: string[] } | WithOptions;
 
 /** The verdict on a case of a suite. A case is `blocked` by the one that it needs, which `blocker` names.
- * `runs` says in a few words how many runs fail, and `lookedAt` which runs were made. */
+ * `runs` says in a few words how many runs fail, and `lookedAt` which runs were made.
+ * One that has no run to show may have why it fails as the text `chain`. */
 export interface CaseResult {
   state: "passed" | "failed" | "to do" | "blocked" | "could not run";
   points: number; happened: string; hint: string; runs: string; lookedAt: string; blocker: string;
-  place: Place | null; run: Run | null;
+  place: Place | null; run: Run | null; chain: string;
 }
 
 export type Request =

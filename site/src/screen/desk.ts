@@ -7,7 +7,7 @@ import type { Action, Answer, Command, Job, News, Outcome, Request, Run, Verdict
 import { isSupported, Python } from "../python/python.js";
 import type { Code, Mark } from "./code.js";
 import { Log } from "./log.js";
-import { hintOf, say, sentence, showTable, showWorking } from "./report.js";
+import { hintOf, say, sentence, showChain, showTable, showWorking } from "./report.js";
 import { Stage } from "./stage.js";
 import { revealRun, unfold } from "./views.js";
 
@@ -86,6 +86,7 @@ export class Desk {
   /** Say what the picture shows. */
   #introduce(): void {
     this.#stage.forgetVerdict();
+    showChain("");
     if (this.#shown) say("Your last run.", null);
     else if (this.#lecture.watch) say("An example.", null, [], "Your own runs will take its place.");
     else say("Your runs will be shown here.", null);

@@ -43,6 +43,13 @@ export function showWorking(text: string | null, share: number | null = null): v
   else get<HTMLProgressElement>("share").value = share;
 }
 
+/** Show why a check fails as a text, in the place of a table; an empty one leaves a table alone. */
+export function showChain(text: string): void {
+  if (!text && !get("chain")) return;
+  get("table").hidden = !text;
+  get("table").replaceChildren(...text ? [make("pre", { id: "chain", tabIndex: 0 }, text)] : []);
+}
+
 export function showTable(table: Table | null, run: (request: WithOptions) => void): void {
   get("table").hidden = !table;
   if (!table) return get("table").replaceChildren();

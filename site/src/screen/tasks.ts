@@ -6,7 +6,7 @@ import { get } from "../elements.js";
 import type { CaseResult, Outcome } from "../python/messages.js";
 import { type Desk, type Files, STOPS } from "./desk.js";
 import { fingerprint, Progress } from "./progress.js";
-import { hintOf, offer, say, showTable } from "./report.js";
+import { hintOf, offer, say, showChain, showTable } from "./report.js";
 import { listTasks, showTaskBar } from "./task_bar.js";
 import { foldText, showChecklist, showOpenedRow, showTask, type Activity } from "./task_card.js";
 import { isPhone, revealRun } from "./views.js";
@@ -151,13 +151,14 @@ export class Tasks {
 
   /** Show the result of a case, with its run or else another one of the same program. */
   #explain(name: string, otherRun: Outcome["run"] = null): void {
-    const { result: { state, happened, hint, lookedAt, place, run }, files } = this.#results.get(name)!;
+    const { result: { state, happened, hint, lookedAt, place, run, chain }, files } = this.#results.get(name)!;
     const [own, task] = [this.#case(name), this.#progress.taskOf(name)];
     const rule = inline(own?.sentence ?? "The given code works as it did.");
     const ofOther = task === this.task ? "" : task ? `Task ${task.label}: ` : "Given code: ";
     this.#activity.opened = name;
     this.refresh();
     showOpenedRow();
+    showChain(chain);
     const isOld = this.#remarkOnAge(files);
     if (state === "passed") return say(ofOther + rule.textContent, "good", [lookedAt && `Checked: ${lookedAt}.`, happened], isOld);
     const mark = place && { place, note: state === "to do" ? "this is still to do" : STOPS, isFailure: state !== "to do" };

@@ -141,6 +141,22 @@ def test_a_failed_check_has_the_chain_that_grade_has(write):
     assert "1 / 0" in lines_of(why)
 
 
+def test_a_run_that_costs_too_much_to_show_has_its_chain_as_text(write, monkeypatch):
+    write("1 / 0")
+    monkeypatch.setattr("emulators.grading.evidence.MOST_REPEATED", 0)
+    result = check("first").results["first"]
+    assert (result["run"], "1 / 0" in result["chain"]) == (None, True)
+
+
+def test_the_page_of_a_failed_check_has_the_steps_of_its_chain(write, monkeypatch):
+    write(f"{LAST}; 1 / 0")
+    monkeypatch.setattr("emulators.browser.failed_runs.MOST_PLAYED", 0)
+    result = check("first").results["first"]
+    steps = {step["step"] for step in data_of(result)["why"]["steps"]}
+    assert steps
+    assert steps <= {step.number for step in story(result).steps}
+
+
 def test_a_failure_is_told_before_it_is_traced_and_stands_if_that_fails(write, monkeypatch):
     news, told = [], []
 
