@@ -149,7 +149,9 @@ def about_join(run: GradedRun) -> list[about.Subject]:
         for event in of_join[-1:]
     ]
     with suppress(Missing, TypeError):  # the verdict does not rest on the state of the nodes
-        subjects += about_neighbors(run)[:1]
+        for wrong in about_neighbors(run)[:1]:
+            news = (event for event in of_join if event.envelope.is_a(_NOTIFY))
+            subjects += [*(about.ignored(one) for one in news if one.device == wrong.device), wrong]
     return subjects
 
 

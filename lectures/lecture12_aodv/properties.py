@@ -109,7 +109,7 @@ class DataArrives(Delivery):
         event = self._stuck[key][-1]
         subjects = about_data(event, self.wanted[late[0]])
         if event.kind != "receive" and event.envelope.destination in self.crashed:
-            subjects.append(about.device(late[0]))  # who should send it again
+            subjects = [about.missing(late[0], "AodvRreqMessage"), *subjects[:1]]  # another way
         reason = f"{data} came as far as device {event.device} ({count})"
         self.violated(reason, event, about=subjects)
 

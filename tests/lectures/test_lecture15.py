@@ -175,7 +175,7 @@ def answer_of_node(run, one):
 
 
 def about_read(run, read, missed=None):
-    """The answer to a read; what its node has heard of a `missed` write, and the answer to that."""
+    """The answer to a read; that to a `missed` write, and what the reading node has heard of it."""
     answers = answer_of_node(run, read)
     subjects = [about.message(answer, "value") for answer in answers]
     if missed is None:
@@ -189,7 +189,7 @@ def about_read(run, read, missed=None):
         and any(part == missed.value for part in event.envelope.carried())
     ]
     told = map(about.message, answer_of_node(run, missed))
-    return [*subjects, *map(about.ignored, news[-1:]), *told]
+    return [*subjects, *told, *map(about.ignored, news[-1:])]
 
 
 def share(least, since=0):
