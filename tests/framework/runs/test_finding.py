@@ -1,0 +1,53 @@
+"""A recording keeps what a violation is about, so that its replay gives the same chain."""
+
+from collections import namedtuple
+from enum import Enum
+from types import SimpleNamespace
+
+import msgspec
+import pytest
+
+from emulators.check import subjects
+from emulators.check.violation import Violation
+from emulators.runs.recorded_violation import RecordedViolation, finding_of
+from emulators.trace.events import Event
+from emulators.trace.header_shape import Finding
+
+Role = Enum("Role", "LEADER")
+Address = namedtuple("Address", "host port")
+
+
+def replayed(violation, *events):
+    """The violation as a replay with some events has it."""
+    stored = msgspec.json.encode(finding_of(violation, "program"))
+    judge = RecordedViolation(msgspec.json.decode(stored, type=Finding), "program")
+    for event in events:
+        judge.on_event(event)
+    judge.end(SimpleNamespace(is_altered=False))
+    return judge.violation
+
+
+@pytest.mark.parametrize(
+    ("key", "kept"),
+    [
+        (5, 5),
+        ("5", "5"),
+        (2**160, 2**160),
+        (Address("a", (1,)), ("a", (1,))),
+        (Role.LEADER, "LEADER"),
+    ],
+)
+def test_the_key_of_a_subject_is_kept(key, kept):
+    violation = Violation("name", "", "wrong", about=(subjects.value(1, "table", key),))
+    assert replayed(violation).about == (subjects.value(1, "table", kept),)
+
+
+def test_calls_at_one_time_are_told_apart():
+    first, second = (Event("call", 7, 1, ("deliver", content)) for content in "ab")
+    assert replayed(Violation("name", "", "wrong", (first,)), first, second).events == (first,)
+
+
+def test_a_finding_without_subjects_has_the_keys_of_earlier_releases():
+    stored = msgspec.to_builtins(finding_of(Violation("name", "", "wrong"), "program"))
+    assert [*stored] == ["name", "sentence", "reason", "hint", "events", "at_end", "program"]
+    assert msgspec.convert(stored, Finding).about == ()
