@@ -46,8 +46,9 @@ def test_a_schedule_that_violates_a_property_fails_with_a_recording_of_it(tmp_pa
     for out in (None, tmp_path / "out"):
         with pytest.raises(Failed) as failed:
             judge(wrong, out)
-        said.append((failed.value.happened, failed.value.evidence.lines))
+        said.append((failed.value.happened, failed.value.evidence.trace().lines))
     assert said[0] == said[1]
+    assert said[0][1]
     assert "critical section" in said[0][0]
     evidence = failed.value.evidence
     assert evidence.run == "RicartAgrawala, one of all schedules, 2 devices"

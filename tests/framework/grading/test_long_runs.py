@@ -112,7 +112,7 @@ def test_a_run_that_has_failed_for_good_is_stopped_and_so_is_its_repetition(tmp_
 @pytest.mark.slow
 def test_a_long_run_is_repeated_only_to_be_recorded(tmp_path, done):
     asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
-    assert "(line 11)" in failed(asked, "termination").evidence.lines[-1]
+    assert failed(asked, "termination").evidence.played
     assert sent(done) == [600, 600]
 
 

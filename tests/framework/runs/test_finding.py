@@ -1,8 +1,8 @@
 """A recording keeps what a violation is about, so that its replay gives the same chain."""
 
-from collections import namedtuple
 from enum import Enum
 from types import SimpleNamespace
+from typing import NamedTuple
 
 import msgspec
 import pytest
@@ -14,7 +14,11 @@ from emulators.trace.events import Event
 from emulators.trace.header_shape import Finding
 
 Role = Enum("Role", "LEADER")
-Address = namedtuple("Address", "host port")
+
+
+class Address(NamedTuple):
+    host: str
+    ports: tuple
 
 
 def replayed(violation, *events):
