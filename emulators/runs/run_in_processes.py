@@ -296,7 +296,7 @@ class RealRun:
             )
             with simulated(config, quiet=True, replay=recorded) as made:
                 result = made.go()
-            if not result.departure and (result.violations or self.failures):
+            if (result.violations or self.failures) and self._is_repeated_by(result):
                 self.repetition = following(result.config, recorded)
                 self._order_failures([failure.device for failure in result.failures])
         self.properties = result.emulator.properties
@@ -309,6 +309,11 @@ class RealRun:
             self.supervisor.notes.append(
                 f"Judged is a run that is not the same: {result.departure}"
             )
+
+    def _is_repeated_by(self, replay: Result) -> bool:
+        """Return whether a replay has gone as this run has; no process dies in a replay."""
+        failed = [{failure.device for failure in run.failures} for run in (self, replay)]
+        return not replay.departure and replay.ended != "interrupted" and failed[0] == failed[1]
 
     def _order_failures(self, devices: list[int | None]) -> None:
         """Put the failures in the order of a replay, and not in that in which they were heard."""
