@@ -60,7 +60,7 @@ MISTAKES = [
     (SEND, "pass", "none has come to a self.medium.send(…)"),
     (SEND, "pass", "all 3 devices wait for a message, and none is on its way"),
     (SEND, HIDDEN, "after its try, such as that there is no self.medium.sent"),
-    (LOOP, LOOP.replace("<", "<="), " in line "),
+    (LOOP, LOOP.replace("<", "<="), "<= self.number_of_devices:"),
     (NEW, SWAPPED, "device 0 sent a message whose sender is device 1"),
     (NEW, SWAPPED, "the sender comes first: GossipMessage(self.index, destination, …)"),
     (
