@@ -21,6 +21,7 @@ from emulators.why.snapshots import OPAQUE, scalars_in
 from emulators.why.statements import Kind, Statement
 
 IsGiven = Callable[[Statement], bool]
+STABLE = "stable"
 _MOST_HOPS = 12
 _number = attrgetter("number")
 _FAR_BACK = 400
@@ -56,6 +57,7 @@ class Link(Enum):
     RESULT = "result", 0.7, 0.5
     ATTRIBUTE = "attribute", 1.5, 1.0
     FIRST_VALUE = "first value", 2.0, 0.0
+    LOST = "lost in a restart", 1.0, 0.0
     CONTROL = "control", 0.7, 0.3
     CALLER = "caller", 1.0, 0.0
     SENDER = "sender", 2.0, 1.0
@@ -110,12 +112,10 @@ class Graph:
                 self._effects[f"{function.owner}()"].update(f"{base}()" for base in function.bases)
         self._with_callees = cache(self._closure)
         self._skipping = cache(self._conditions_that_skip)
-        self._constants: dict[str, Execution] = {
-            name: executions[-1]
-            for (statement, _), executions in self._of_statement.items()
-            if statement.function.is_body
-            for name in statement.binds
-        }
+        self._constants: dict[str, dict[str, Execution]] = defaultdict(dict)
+        for (statement, _), executions in self._of_statement.items():
+            for name in statement.binds if statement.function.is_body else ():
+                self._constants[name][statement.function.owner] = executions[-1]
 
     # -- looking things up
 
@@ -137,9 +137,12 @@ class Graph:
         found = (next(self.executions_of(statement, device, before), None) for statement in own)
         return sorted(filter(None, found), key=_number, reverse=True)
 
-    def constant(self, name: str) -> Execution | None:
-        """Return the execution that has defined a constant of a file or of a class."""
-        return self._constants.get(name)
+    def constant(self, name: str, device: int | None = None) -> Execution | None:
+        """Return the execution that has defined a constant: of a device's class, or else any."""
+        defined, run = self._constants.get(name, {}), self.history.run
+        kinds = type(run.ports[device].device).__mro__ if run and device in run.ports else ()
+        own = (defined[kind.__name__] for kind in kinds if kind.__name__ in defined)
+        return next(own, None) or (next(iter(defined.values()), None) if name != STABLE else None)
 
     def skips(self, execution: Execution) -> frozenset[str]:
         """Return what the code could have done that a condition has skipped."""
@@ -296,13 +299,15 @@ class Graph:
 
     def _of_attributes(self, execution: Execution) -> Iterator[Edge]:
         since: dict[str, int] = {}
-        last = ""
+        last, device = "", execution.cause.device
         for name, write in execution.reads:
             last = name.lstrip("_") or last
             if name and last in _OF_FRAMEWORK:
                 continue
-            if write is None and name and (constant := self.constant(name)):
+            if write is None and name and (constant := self.constant(name, device)):
                 yield Edge(constant, Link.CONSTANT)
+            if lost_by(write) and (declared := self.constant(STABLE, device)):
+                yield Edge(declared, Link.LOST)
             since[last] = max(since.get(last, -1), -1 if write is None else write.execution.number)
             for rank, writer in enumerate(_writers(write)):
                 is_first = writer.statement.function.name == "__init__"
@@ -365,6 +370,12 @@ def is_idle(execution: Execution) -> bool:
 def has_turns(execution: Execution) -> bool:
     """Return whether an execution is a loop that has run its body."""
     return execution.statement.kind is Kind.LOOP and bool(execution.outcome)
+
+
+def lost_by(write: Write | None) -> Write | None:
+    """Return the write by which a restart has lost a value, if it is this one or the one before."""
+    last = (write, write.before) if write else ()
+    return next((other for other in last if other and other.restart), None)
 
 
 def _binds(execution: Execution, name: str) -> bool:

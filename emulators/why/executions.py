@@ -72,7 +72,8 @@ class Execution(msgspec.Struct, eq=False):
 class Write(msgspec.Struct, eq=False):
     """A write to an attribute or an item of an object; with the key None, to all of a collection.
 
-    `before` is the previous write to that attribute, or to that collection.
+    `before` is the previous write to that attribute, or to that collection. `restart` is the number
+    of the one in which a constructor has made this write, and so the `old` value was lost.
     """
 
     execution: Execution
@@ -82,6 +83,7 @@ class Write(msgspec.Struct, eq=False):
     before: Write | None
     old: Any
     new: Any = OPAQUE
+    restart: int = 0
 
 
 class Thread:
@@ -168,9 +170,12 @@ class Call:
             self.look(self.now)
 
     def leave(self) -> None:
-        """End the call."""
+        """End the call. If it has waited, its caller goes on for another cause."""
         self.settle()
-        self.thread.top = self.caller.call if self.caller else None
+        thread, caller = self.thread, self.caller
+        thread.top = caller.call if caller else None
+        if caller and caller.cause.number < thread.cause.number and caller.statement.uses_result:
+            caller.cause, caller.step = thread.cause, thread.cause.step
 
     def decided(self, outcome: bool) -> bool:
         """Note the outcome of a condition."""

@@ -9,7 +9,7 @@ from itertools import islice
 from emulators.check import subjects
 from emulators.check.subjects import Subject
 from emulators.trace.events import MESSAGE_KINDS
-from emulators.why.dependences import Edge, Graph, Link, edges, has_turns, is_idle
+from emulators.why.dependences import STABLE, Edge, Graph, Link, edges, has_turns, is_idle
 from emulators.why.executions import Call, Cause, Execution
 from emulators.why.history import Happening
 from emulators.why.snapshots import ABSENT, attribute_names_in, scalars_in, snapshot
@@ -77,8 +77,9 @@ class Leads:
         lead.changes = changes = self._history.values[lead.subject].until(self._clock, self._step)
         writers = [change.execution for change in reversed(changes) if change.execution]
         is_first = not changes or (changes[-1].old is ABSENT and _is_constructed(changes[-1]))
-        if changes and changes[-1].is_restart and (declared := graph.constant("stable")):
-            yield Edge(declared, Link.DECIDES)
+        restarts = [change for change in changes[-2:] if change.is_restart]
+        if restarts and (declared := graph.constant(STABLE, device)):
+            yield Edge(declared, Link.DECIDES if changes[-1].is_restart else Link.LOST)
         for rank, writer in enumerate(_distinct(writers)[:_MOST_CHANGES]):
             is_constructor = writer.statement.function.name == "__init__"
             yield Edge(writer, Link.FIRST_VALUE if is_constructor else Link.DECIDES, rank)
@@ -96,7 +97,7 @@ class Leads:
         lately = graph.last_executions(device, self._clock)
         others = (other for other in lately if other not in writers and _writes_to(other, effects))
         yield from edges(islice(others, _MOST_CHANGES), Link.LEAVES)
-        if not changes and (constant := graph.constant(str(lead.subject.path[0]))):
+        if not changes and (constant := graph.constant(str(lead.subject.path[0]), device)):
             yield Edge(constant, Link.DECIDES)
         yield from self._lately(device)
 

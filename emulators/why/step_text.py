@@ -132,7 +132,7 @@ class Steps:
                     for known in restarts
                     if known.clock <= change.clock and known.event[2] == lead.subject.device
                 )
-                self._events[restart.number] = restart, f"{effect}: it is lost in the restart"
+                self._add_loss(restart.number, effect)
             elif change.execution is None or change.execution.statement.function.name != "__init__":
                 self._add(change.cause, effect, change.clock)
         refused = [lead.refusal.cause] if lead.refusal else []
@@ -148,6 +148,10 @@ class Steps:
         elif happening is not None and not lead.handled:
             self._deeds.add(deed := event_text(happening))
             self._add(happening.cause, deed, happening.clock)
+
+    def _add_loss(self, number: int, effect: str) -> None:
+        restart = next(known for known in self._history.happenings if known.number == number)
+        self._events[number] = restart, f"{effect}: lost in the restart"
 
     def _add_value(self, cause: Cause, watched: WatchedValue) -> None:
         """Add what a cause has done to a value, or that it has left it as it was."""
@@ -165,6 +169,9 @@ class Steps:
             self._add(cause, change_text(watched.name, value, value), done[-1].number)
 
     def _add_execution(self, execution: Execution) -> None:
+        for _, write in execution.reads:
+            if write is not None and write.restart and write.restart not in self._events:
+                self._add_loss(write.restart, change_text(write.key, write.old, write.new))
         is_setup = execution.statement.function.name == "__init__" and execution.cause.kind == START
         if not is_setup and len(self._effects) < MOST_STEPS - 2:
             self._add(execution.cause)

@@ -11,7 +11,7 @@ from typing import Any
 
 from emulators.check.subjects import Subject
 from emulators.Device import Device
-from emulators.inspection.attributes import attributes_of
+from emulators.inspection.attributes import attributes_of, variables_of
 from emulators.inspection.source import source_of_file
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
@@ -36,6 +36,7 @@ from emulators.why.executions import (
 )
 from emulators.why.history import Happening, History
 from emulators.why.instrumentation import TRACER, instrumented
+from emulators.why.snapshots import part_of, snapshot
 from emulators.why.watched_values import Change
 
 MOST_EXECUTIONS = 150_000
@@ -65,6 +66,7 @@ class Tracer(History, Observer):
         }
         self._threads: dict[object, Thread] = {}
         self._starters: dict[object, Execution | None] = {}  # of timers and threads
+        self._crashed: dict[int, Any] = {}
         self._kept: list[object] = []  # so that no other object gets their identity
         self.is_closed = False
         self._number = 0
@@ -253,7 +255,10 @@ class Tracer(History, Observer):
             self._sent.setdefault(cause, []).append(subject[1])
         elif kind == "duplicate":
             self._originals[subject[1]] = self.original_of(subject.original)
-        elif kind == "restart" and device in self._looks:
+        elif kind == "crash" and self.run is not None:
+            self._crashed[device] = self.run.ports[device].device
+        elif kind == "restart":
+            self._join_lives(device, happening.number)
             self._look_at_new_device(device, self._cause(START, device, time))
         self._check(happening)
 
@@ -287,6 +292,22 @@ class Tracer(History, Observer):
             now.cause = cause
         now.step = self.steps
         now.messages = (*now.messages[-_MOST_MESSAGES:], cause)
+
+    def _join_lives(self, index: int, restart: int) -> None:
+        """Let the attributes of a restarted device go on from their writes before the crash."""
+        assert self.run is not None
+        old, new = self._crashed.get(index), self.run.ports[index].device
+        stable = getattr(type(new), "stable", ())
+        for name, value in variables_of(new).items():
+            before = self.attributes.get((id(old), name))
+            write, was = self.attributes.get((id(new), name)), snapshot(part_of(old, name))
+            if before is not None and isinstance(stable, (list, tuple)) and name in stable:
+                self.attributes[id(new), name] = before
+                if changes := self.collections.get(id(part_of(old, name))):
+                    self.collections[id(value)] = changes
+                    self._kept.append(value)
+            elif write is not None and was != snapshot(value):
+                write.before, write.old, write.restart = before, was, restart
 
     def _check(self, happening: Happening | None) -> None:
         """Note the moment, which lasts as long as a message is handled; then stop the run."""
