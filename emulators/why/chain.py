@@ -41,7 +41,7 @@ def chain(history: History, about: Sequence[Subject], is_given: IsGiven) -> Why:
     reached = nearest(graph, starts_of(leads))
     decisive = (lead.decisive for lead in leads if lead.decisive)
     first = next((execution for execution in decisive if not is_given(execution.statement)), None)
-    return _told(graph, leads, reached, chosen(reached, is_given, first), history.moment)
+    return _told(graph, leads, reached, chosen(graph, reached, first), history.moment)
 
 
 def answer_to(history: History, subject: Subject, step: int | None) -> Why:
@@ -58,7 +58,7 @@ def answer_to(history: History, subject: Subject, step: int | None) -> Why:
     reached = [
         entry for entry in reached if entry.distance <= _NEAR and entry.execution.cause in causes
     ]
-    shown = chosen(reached, graph.is_given, first[0] if first else None)
+    shown = chosen(graph, reached, first[0] if first else None)
     clock = first[0].number + 1 if first and subject.kind != subjects.DEVICE else history.moment
     why = _told(
         graph, [lead], reached, shown, max([clock, *(change.clock for change in lead.changes)])

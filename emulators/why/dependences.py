@@ -45,6 +45,7 @@ class Link(Enum):
     HANDLES = "handles", 1.5, 0.1
     FOLLOWS = "follows", 2.0, 0.7
     BEHIND = "behind given code", 0.5, 0.0
+    SENT = "sent the ignored message", 2.0, 0.0
     ANSWERED = "answered", 2.0, 0.0
     RECEIVES = "receives", 3.0, 0.3
     LATELY = "lately", 3.0, 0.7
@@ -56,6 +57,7 @@ class Link(Enum):
     ARGUMENT = "argument", 0.7, 0.0
     RESULT = "result", 0.7, 0.5
     ATTRIBUTE = "attribute", 1.5, 1.0
+    SAME_VALUE = "wrote the same value", 2.0, 1.0
     FIRST_VALUE = "first value", 2.0, 0.0
     LOST = "lost in a restart", 1.0, 0.0
     CONTROL = "control", 0.7, 0.3
@@ -98,11 +100,8 @@ class Graph:
 
     def __init__(self, history: History, keys: Collection[Any], is_given: IsGiven) -> None:
         self.history, self._keys, self.is_given = history, set(keys), is_given
-        self._of_statement: dict[tuple[Statement, int | None], list[Execution]] = defaultdict(list)
-        self._of_cause: dict[Cause, list[Execution]] = defaultdict(list)
-        for execution in history.executions:
-            self._of_statement[execution.statement, execution.cause.device].append(execution)
-            self._of_cause[execution.cause].append(execution)
+        history.make_index()
+        self._of_statement, self._of_cause = history.by_statement, history.by_cause
         self._conditions = [*dict.fromkeys(key for key, _ in self._of_statement if key.branches)]
         self._effects: dict[str, set[str]] = defaultdict(set)
         for function in (function for file in history.functions.values() for function in file):
@@ -111,6 +110,7 @@ class Graph:
             elif function.owner:  # to make an object is to make one of its bases
                 self._effects[f"{function.owner}()"].update(f"{base}()" for base in function.bases)
         self._with_callees = cache(self._closure)
+        self.has_had_effect = cache(self._has_had_effect)
         self._skipping = cache(self._conditions_that_skip)
         self._constants: dict[str, dict[str, Execution]] = defaultdict(dict)
         for (statement, _), executions in self._of_statement.items():
@@ -122,6 +122,16 @@ class Graph:
     def done_for(self, cause: Cause) -> list[Execution]:
         """Return the executions that a cause has led to."""
         return self._of_cause.get(cause, [])
+
+    def _has_had_effect(self, cause: Cause) -> bool:
+        """Return whether a device has changed or sent something for a cause."""
+        done = self.done_for(cause)
+        changes = any(write.has_changed for execution in done for write in execution.writes)
+        return (
+            changes
+            or any(execution.events for execution in done)
+            or bool(self.history.sent_for(cause))
+        )
 
     def executions_of(
         self, statement: Statement, device: int | None, before: int
@@ -309,9 +319,7 @@ class Graph:
             if lost_by(write) and (declared := self.constant(STABLE, device)):
                 yield Edge(declared, Link.LOST)
             since[last] = max(since.get(last, -1), -1 if write is None else write.execution.number)
-            for rank, writer in enumerate(_writers(write)):
-                is_first = writer.statement.function.name == "__init__"
-                yield Edge(writer, Link.FIRST_VALUE if is_first else Link.ATTRIBUTE, rank)
+            yield from _writers(write)
         for name, number in since.items():
             conditions = self.skipped(
                 [f".{name}"], execution.cause.device, number, execution.number
@@ -382,13 +390,16 @@ def _binds(execution: Execution, name: str) -> bool:
     return name in execution.statement.binds or any(part == name for part, _ in execution.values)
 
 
-def _writers(write: Write | None) -> Iterator[Execution]:
+def _writers(write: Write | None) -> Iterator[Edge]:
     """Return the executions behind the last writes of something, each statement once."""
-    seen: set[Statement] = set()
-    for _ in range(20):
-        if write is None or len(seen) == _MOST_OF_KIND:
-            return
-        if write.execution.statement not in seen:
-            seen.add(write.execution.statement)
-            yield write.execution
+    found: dict[tuple[Link, Statement], Edge] = {}
+    for _ in range(_LATE):
+        if write is None or len(found) > _MOST_OF_KIND:
+            break
+        writer = write.execution
+        link = Link.ATTRIBUTE if write.has_changed else Link.SAME_VALUE
+        link = Link.FIRST_VALUE if writer.statement.function.name == "__init__" else link
+        rank = sum(kind is Link.ATTRIBUTE for kind, _ in found)
+        found.setdefault((link, writer.statement), Edge(writer, link, rank))
         write = write.before
+    return iter(found.values())

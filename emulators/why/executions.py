@@ -10,7 +10,7 @@ import msgspec
 from emulators.inspection.attributes import IMMUTABLE, variables_of
 from emulators.Medium import Timer
 from emulators.trace.events import RawEvent
-from emulators.why.snapshots import ABSENT, CONTAINERS, OPAQUE, part_of, snapshot
+from emulators.why.snapshots import ABSENT, CONTAINERS, OPAQUE, is_whole, part_of, snapshot
 from emulators.why.statements import Function, Statement
 
 START, MESSAGE, BATCH, TIMER, RESUME, OUTSIDE = (
@@ -84,6 +84,11 @@ class Write(msgspec.Struct, eq=False):
     old: Any
     new: Any = OPAQUE
     restart: int = 0
+
+    @property
+    def has_changed(self) -> bool:
+        """Whether it may have changed the value: snapshots show only a part of a large one."""
+        return bool(self.old != self.new or not is_whole(self.new))
 
 
 class Thread:
@@ -250,7 +255,7 @@ class Call:
             return OPAQUE
         if identity in tracer.collections and len(self.now.reads) < _MOST_NOTED:
             self.now.reads.append(("", tracer.collections[identity]))
-        return snapshot(value)
+        return snapshot(value, 6, 1)
 
     def handles(self, cause: Cause) -> None:
         """Note that the program uses a message. If that has just come, it is handling it."""

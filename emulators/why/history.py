@@ -11,7 +11,7 @@ from emulators.check.subjects import Subject
 from emulators.simulation.simulation import Simulation
 from emulators.trace.events import RawEvent
 from emulators.why.executions import Call, Cause, Execution, Write
-from emulators.why.statements import Function
+from emulators.why.statements import Function, Statement
 from emulators.why.watched_values import WatchedValue
 
 
@@ -52,11 +52,20 @@ class History:
         self.values = {
             subject: WatchedValue(subject) for subject in about if subject.kind == subjects.VALUE
         }
+        self.by_statement: dict[tuple[Statement, int | None], list[Execution]] = {}
+        self.by_cause: dict[Cause, list[Execution]] = {}
         self.steps, self.moment, self.is_cut = 0, sys.maxsize, False
         self._last_wait = 0
         self._sent: dict[Cause | None, list[int]] = {}
         self._originals: dict[Any, int] = {}
         self._late: list[Happening] = []  # after the run, while results are printed
+
+    def make_index(self) -> None:
+        """Sort the executions `by_statement` and device, and `by_cause`, once the run is over."""
+        for execution in self.executions if not self.by_cause else ():
+            cause = execution.cause
+            self.by_statement.setdefault((execution.statement, cause.device), []).append(execution)
+            self.by_cause.setdefault(cause, []).append(execution)
 
     def forget(self) -> None:
         """Free the history at once. It has cycles, for which a collection would take seconds."""
@@ -67,14 +76,9 @@ class History:
                 write.before = None
             execution.inner, execution.writes, execution.cause.origin = None, (), None
             execution.reads.clear()
-        for kept in (
-            self.executions,
-            self.happenings,
-            self.calls,
-            self.attributes,
-            self.collections,
-        ):
-            kept.clear()
+        for name, kept in vars(self).items():
+            if type(kept) in (list, dict) and name != "functions":  # a finalizer may need those
+                kept.clear()
 
     @property
     def devices(self) -> list[int]:

@@ -164,7 +164,7 @@ class Leads:
             yield from self._handling(receipt)
             yield from self._followed(receipt, lead)
         if sender := self._graph.behind(lead.happening):
-            yield Edge(sender, Link.SENDER if receipt else Link.DECIDES)
+            yield Edge(sender, Link.SENT if receipt else Link.DECIDES)
 
     def _refusals(self, cause: Cause, effects: Collection[str] = ()) -> list[Execution]:
         """Return the conditions that have skipped some effects, or any, for a cause."""
@@ -186,7 +186,7 @@ class Leads:
                 not graph.has_keys(execution),
             )
         )
-        return _distinct(own or (found if len(found) == len(self._own_lines(cause)) else []))
+        return _distinct(own or ([] if graph.has_had_effect(cause) else found))
 
     def _own_lines(self, cause: Cause) -> list[Execution]:
         """Return the last execution of each statement for a cause, the latest first."""

@@ -8,7 +8,16 @@ from typing import Any
 
 from emulators.inspection.syntax import called_name
 from emulators.why.executions import Execution, Write
-from emulators.why.snapshots import ABSENT, OPAQUE, Collection, Record, Word, of_message, text_of
+from emulators.why.snapshots import (
+    ABSENT,
+    OPAQUE,
+    Collection,
+    Record,
+    Word,
+    is_whole,
+    of_message,
+    text_of,
+)
 from emulators.why.statements import MUTATORS, Kind
 
 _LONGEST = 84
@@ -252,6 +261,8 @@ _VALUES = (ast.Name, ast.Attribute, ast.Subscript)
 
 def change_text(name: str, old: Any, new: Any) -> str:
     """Return in words that something has a new value, or keeps its old one."""
+    if old == new and not is_whole(new):
+        return f"{name} = {text_of(new)}"
     if old == new:
         return f"{name} stays {text_of(new)}" if new is not ABSENT else f"{name} is still not there"
     if new is ABSENT:

@@ -130,7 +130,8 @@ def _completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | N
     """Return what tells that a replay has come to a violation: its property, or else its events."""
     awaited = set(map(identity, violation.events))
     is_of_events = bool(awaited) and all(
-        subject.kind != subjects.VALUE for subject in violation.about
+        subject.kind in (subjects.MESSAGE, subjects.EVENT, subjects.IGNORED)
+        for subject in violation.about
     )
 
     def is_complete(happening: Happening | None) -> bool:

@@ -8,7 +8,7 @@ from emulators.why.dependences import Graph
 from emulators.why.leads import Lead
 from emulators.why.line_text import message_text, values_of
 from emulators.why.snapshots import ABSENT, text_of
-from emulators.why.step_text import event_text, fate_of, has_had_effect, how_it_stands
+from emulators.why.step_text import event_text, fate_of, how_it_stands
 
 
 def sentence_on(graph: Graph, lead: Lead) -> str:
@@ -40,7 +40,7 @@ def _of_handling(graph: Graph, lead: Lead, envelope: RawEnvelope) -> str:
     what = f"{message_text(envelope)} from device {sender}"
     if not lead.handled:
         return f"{what} {fate_of(graph, serial)}."
-    if has_had_effect(graph, lead.handled[0]):
+    if graph.has_had_effect(lead.handled[0]):
         skipped = f", but {_line(lead)} skipped some code" if lead.refusal else ""
         return f"Device {receiver} acted on {what}{skipped}."
     if lead.refusal is not None:

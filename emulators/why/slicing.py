@@ -15,8 +15,8 @@ from itertools import combinations, count
 from typing import NamedTuple
 
 from emulators.why.answer import MOST_FUNCTIONS, MOST_LINES
-from emulators.why.dependences import Graph, IsGiven, Link, is_idle
-from emulators.why.executions import Execution
+from emulators.why.dependences import Graph, Link, is_idle
+from emulators.why.executions import RESUME, Execution
 from emulators.why.statements import Function, Kind, Statement
 
 FARTHEST = 8.0
@@ -41,6 +41,8 @@ class Role(Enum):
     """
 
     DISPATCH = "dispatch", 3.0, 0.5
+    UNHANDLED = "dispatch of a message without effect", 1.5, 0.5
+    POLL = "poll without effect", 0.3, 1.0
     WAIT = "wait", 3.0, 0.5
     COPY = "copy", 3.0, 0.5
     OUTPUT = "output", 3.0, 1.0
@@ -74,12 +76,13 @@ class Shown(NamedTuple):
     has_run: bool = True
 
 
-def role_of(execution: Execution) -> Role:
+def role_of(graph: Graph, execution: Execution) -> Role:
     """Return what an execution does."""
     statement, function = execution.statement, execution.statement.function
     node = statement.nodes[0] if statement.nodes else None
     if statement.is_dispatch or node is None:
-        return Role.DISPATCH
+        is_unhandled = node and execution.cause.event and not graph.has_had_effect(execution.cause)
+        return Role.UNHANDLED if is_unhandled else Role.DISPATCH
     if function.is_body:
         return Role.CONSTANT
     if function.name == "__init__":
@@ -87,6 +90,8 @@ def role_of(execution: Execution) -> Role:
         return Role.COPY if is_copy or isinstance(node, ast.Expr) else Role.SETUP
     if is_idle(execution):
         return Role.WAIT
+    if execution.cause.kind == RESUME and not graph.has_had_effect(execution.cause):
+        return Role.POLL
     return _ROLES.get(statement.kind) or _role_of_simple(execution, node)
 
 
@@ -126,7 +131,7 @@ def nearest(
             continue
         found[execution] = Reached(distance, execution)
         visits[execution.statement] += 1
-        factor = role_of(execution).factor * (
+        factor = role_of(graph, execution).factor * (
             _THROUGH_GIVEN if graph.is_given(execution.statement) else 1
         )
         for other, link, rank in graph.dependences(execution):
@@ -136,15 +141,15 @@ def nearest(
     return [*found.values()]
 
 
-def chosen(reached: list[Reached], is_given: IsGiven, first: Execution | None) -> list[Shown]:
+def chosen(graph: Graph, reached: list[Reached], first: Execution | None) -> list[Shown]:
     """Return the lines to show, the nearest first. That of `first` is one, unless it is given.
 
     Given lines are shown only where no function of the student's own is within reach.
     """
-    own = [entry for entry in reached if not is_given(entry.execution.statement)]
+    own = [entry for entry in reached if not graph.is_given(entry.execution.statement)]
     if all(entry.execution.statement.function.is_body for entry in own):
         own = reached
-    statements = sorted(_statements(own, first), key=lambda lines: lines[0].distance)
+    statements = sorted(_statements(graph, own, first), key=lambda lines: lines[0].distance)
     weights: dict[Function, float] = defaultdict(float)
     for lines in statements:
         weights[_function_of(lines)] += _weight(lines)
@@ -161,7 +166,9 @@ def chosen(reached: list[Reached], is_given: IsGiven, first: Execution | None) -
     return [line for lines in best for line in lines]
 
 
-def _statements(reached: list[Reached], first: Execution | None) -> Iterator[list[Shown]]:
+def _statements(
+    graph: Graph, reached: list[Reached], first: Execution | None
+) -> Iterator[list[Shown]]:
     """Return the lines of each statement; of its executions, one in the function's nearest call."""
     calls: dict[Function, Execution] = {}
     executions: dict[Statement, list[Reached]] = defaultdict(list)
@@ -180,7 +187,7 @@ def _statements(reached: list[Reached], first: Execution | None) -> Iterator[lis
             for _, other in entries
             if other.call is anchor.call and other.cause is anchor.cause
         )
-        distance = -1 if execution is first else distance + role_of(execution).added
+        distance = -1 if execution is first else distance + role_of(graph, execution).added
         execution = next(same, execution)
         if distance <= FARTHEST:
             yield [Shown(distance, line, execution) for line in _lines_of(statement)]

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from enum import Enum
+from functools import lru_cache, partial
 from itertools import islice
 from types import FunctionType, MethodType, ModuleType
-from typing import Any
+from typing import Any, cast
 
 import msgspec
 
 from emulators.Device import Device
 from emulators.inspection.attributes import IMMUTABLE, mangled, variables_of
 from emulators.Medium import Medium, Timer
+from emulators.trace.copies import all_immutable
 
 CONTAINERS = (dict, list, set, deque)
 """The built-in types whose values can change."""
@@ -50,32 +52,41 @@ class Record(msgspec.Struct, frozen=True):
 
     name: str
     fields: tuple[tuple[str, Any], ...]
+    is_whole: bool = True
 
 
-ABSENT, OPAQUE = Word("not there"), Word("…")
+ABSENT, OPAQUE, RUNNING = Word("not there"), Word("…"), Word("running")
 
 
 def snapshot(value: Any, width: int = 6, depth: int = 2) -> Any:
     """Return a value as it is now, `depth` levels deep and with `width` parts on each."""
+    kind: Any = type(value)
+    return value if kind in IMMUTABLE else _taker_of(kind)(value, width, depth)
+
+
+@lru_cache(maxsize=256)
+def _taker_of(kind: Any) -> Callable[[Any, int, int], Any]:
+    """Return the function that takes the snapshots of a class, with a width and a depth."""
+    if issubclass(kind, (Word, Enum, Timer, *_OPAQUE)):
+        return _word
+    if issubclass(kind, (int, float, str)):
+        return _plain
+    if issubclass(kind, tuple) and type(names := getattr(kind, "_fields", None)) is tuple:
+        return lambda value, *size: _record(
+            kind, zip(names, tuple.__iter__(value), strict=False), *size
+        )
+    if issubclass(kind, _COLLECTIONS):
+        return partial(_collection, next(base for base in _COLLECTIONS if issubclass(kind, base)))
+    return lambda value, *size: _record(kind, variables_of(value).items(), *size)
+
+
+def _word(value: Any, width: int, depth: int) -> Word:
     kind = type(value)
-    if kind in IMMUTABLE or kind is Word:
-        return value
-    if kind in _BRACKETS:
-        return _collection(value, kind, width, depth)
+    if issubclass(kind, Timer):
+        return RUNNING if value.is_running else Word("stopped")
     if issubclass(kind, Enum):
         return Word(str(vars(value).get("_name_")))
-    if issubclass(kind, _OPAQUE):
-        return OPAQUE
-    if kind is Timer:
-        return Word("running" if value.is_running else "stopped")
-    if issubclass(kind, (int, float, str)):
-        return _plain(value)
-    if issubclass(kind, tuple) and type(names := getattr(kind, "_fields", None)) is tuple:
-        return _record(kind, zip(names, tuple.__iter__(value), strict=False), width, depth)
-    if issubclass(kind, _COLLECTIONS):
-        base = next(base for base in _COLLECTIONS if issubclass(kind, base))
-        return _collection(value, base, width, depth)
-    return _record(kind, variables_of(value).items(), width, depth)
+    return cast(Word, value) if kind is Word else OPAQUE
 
 
 def of_message(kind: type, fields: dict[str, Any]) -> Record:
@@ -83,15 +94,17 @@ def of_message(kind: type, fields: dict[str, Any]) -> Record:
     return _record(kind, fields.items(), 8, 3)
 
 
-def _plain(value: Any) -> Any:
+def _plain(value: Any, width: int, depth: int) -> Any:
     if issubclass(type(value), int):
         return int.__add__(value, 0)
     return float.__add__(value, 0) if issubclass(type(value), float) else str.__str__(value)
 
 
-def _collection(value: Any, base: Any, width: int, depth: int) -> Collection:
+def _collection(base: Any, value: Any, width: int, depth: int) -> Collection:
     length = base.__len__(value)
-    if not depth or not length:
+    if type(value) is tuple and length <= width and all_immutable(map(type, value)):
+        return Collection(tuple, value, length)
+    if depth <= 0 or not length:
         return Collection(base, (), length)
     depth -= 1
     if base is dict:
@@ -106,10 +119,12 @@ def _collection(value: Any, base: Any, width: int, depth: int) -> Collection:
 
 
 def _record(kind: type, fields: Iterable[tuple[str, Any]], width: int, depth: int) -> Record:
-    own = islice((pair for pair in fields if pair[0] not in _ADDRESSES), width if depth else 0)
-    return Record(
-        kind.__name__, tuple((name, snapshot(item, width, depth - 1)) for name, item in own)
-    )
+    own = [pair for pair in fields if pair[0] not in _ADDRESSES]
+    taken = [
+        (name, item if type(item) in IMMUTABLE else snapshot(item, width, depth - 1))
+        for name, item in own[: width if depth else 0]
+    ]
+    return Record(kind.__name__, tuple(taken), len(taken) == len(own))
 
 
 # -- parts of values
@@ -148,6 +163,19 @@ def scalars_in(taken: Any) -> Iterator[Any]:
             yield from scalars_in(part)
     elif type(taken) in (int, str):
         yield taken
+
+
+def is_whole(taken: Any) -> bool:
+    """Return whether a snapshot has all of its value, so that equal ones are of equal values."""
+    if isinstance(taken, Collection):
+        return len(taken.items) == taken.length and all(map(is_whole, taken.items))
+    if isinstance(taken, Record):
+        return taken.is_whole and all(is_whole(item) for _, item in taken.fields)
+    return (
+        all(map(is_whole, taken))
+        if isinstance(taken, tuple)
+        else taken is not OPAQUE and taken is not RUNNING
+    )
 
 
 def attribute_names_in(taken: Any) -> Iterator[str]:

@@ -301,7 +301,7 @@ def _last_message(graph: Graph, lead: Lead) -> str:
     if (
         lead.refusal is not None
         and lead.refusal.cause is receipt
-        and not has_had_effect(graph, receipt)
+        and not graph.has_had_effect(lead.refusal.cause)
     ):
         fate += f", and line {lead.refusal.statement.lines[0]} turned it away"
     return f"Its last message, {last[4].__name__} from device {last[2]}, {fate}."
@@ -318,14 +318,3 @@ def fate_of(graph: Graph, serial: int) -> str:
     if lost := next(losses, None):
         return f"was lost ({reason})" if (reason := getattr(lost[3], "reason", "")) else "was lost"
     return "was not received"
-
-
-def has_had_effect(graph: Graph, cause: Cause) -> bool:
-    """Return whether the program has changed or sent something for a cause."""
-    done = graph.done_for(cause)
-    changes = any(write.old != write.new for execution in done for write in execution.writes)
-    return (
-        changes
-        or any(execution.events for execution in done)
-        or bool(graph.history.sent_for(cause))
-    )
