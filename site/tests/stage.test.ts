@@ -110,7 +110,7 @@ describe("with a program that gets stuck", () => {
     const step = await line.getAttribute("data-step");
     await part("#first").click();
     await line.click();
-    await part("#count", `step ${step} of`).waitFor();
+    assert.equal(await part("#position").inputValue(), step);
     await student.page.locator(".marked-line:not(.faint)", { hasText: "wait_for_message" }).waitFor();
     assert.deepEqual(await faultsOfAccess(), []);
   });
