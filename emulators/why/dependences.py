@@ -37,39 +37,39 @@ class Link(Enum):
     The first ones lead from a subject to the program.
     """
 
-    DECIDES = "decides", 0.0, 1.5
-    WRITES_KEY = "writes the key", 0.3, 1.0
-    TURNS_AWAY = "turns away", 0.5, 0.7
-    LOOPS = "loops", 1.5, 0.7
-    LEAVES = "leaves as it is", 2.0, 1.0
-    HANDLES = "handles", 1.5, 0.1
-    FOLLOWS = "follows", 2.0, 0.7
-    BEHIND = "behind given code", 0.5, 0.0
+    DECIDES = "decides", 0.0, 0.8
+    WRITES_KEY = "writes the key", 0.3, 0.9
+    TURNS_AWAY = "turns away", 0.9, 0.3
+    LOOPS = "loops", 2.1, 0.8
+    LEAVES = "leaves as it is", 2.8, 0.9
+    HANDLES = "handles", 1.0, 0.1
+    FOLLOWS = "follows", 2.7, 0.7
+    BEHIND = "behind given code", 0.7, 0.0
     SENT = "sent the ignored message", 2.0, 0.0
-    ANSWERED = "answered", 2.0, 0.0
-    RECEIVES = "receives", 3.0, 0.3
-    LATELY = "lately", 3.0, 0.7
-    WAITS = "waits", 1.5, 0.5
-    SUBJECT = "further subject", 0.0, 0.7
+    ANSWERED = "answered", 2.6, 0.0
+    RECEIVES = "receives", 2.9, 0.2
+    LATELY = "lately", 3.4, 0.8
+    WAITS = "waits", 2.0, 0.6
+    SUBJECT = "further subject", 0.0, 1.4
 
-    VARIABLE = "variable", 0.7, 1.0
-    CONSTANT = "constant", 1.5, 0.0
-    ARGUMENT = "argument", 0.7, 0.0
-    RESULT = "result", 0.7, 0.5
-    ATTRIBUTE = "attribute", 1.5, 1.0
-    SAME_VALUE = "wrote the same value", 2.0, 1.0
-    FIRST_VALUE = "first value", 2.0, 0.0
-    LOST = "lost in a restart", 1.0, 0.0
-    CONTROL = "control", 0.7, 0.3
-    CALLER = "caller", 1.0, 0.0
-    SENDER = "sender", 2.0, 1.0
+    VARIABLE = "variable", 1.9, 0.8
+    CONSTANT = "constant", 2.4, 0.0
+    ARGUMENT = "argument", 0.9, 0.0
+    RESULT = "result", 0.1, 0.4
+    ATTRIBUTE = "attribute", 1.5, 1.2
+    SAME_VALUE = "wrote the same value", 2.3, 1.3
+    FIRST_VALUE = "first value", 2.4, 0.0
+    LOST = "lost in a restart", 0.2, 0.0
+    CONTROL = "control", 1.1, 0.1
+    CALLER = "caller", 2.5, 0.0
+    SENDER = "sender", 2.2, 1.0
     TIMER = "timer", 2.0, 0.0
-    SKIPPED_HERE = "skipped in this call", 1.0, 0.7
-    SKIPPED = "skipped", 2.0, 0.7
-    FILTER = "filter", 0.2, 0.7
-    BEFORE = "before", 1.5, 0.3
-    AFTER = "after", 1.5, 0.3
-    CALLEE = "callee", 2.0, 0.3
+    SKIPPED_HERE = "skipped in this call", 0.7, 0.8
+    SKIPPED = "skipped", 2.1, 0.5
+    FILTER = "filter", 0.5, 0.6
+    BEFORE = "before", 0.7, 0.2
+    AFTER = "after", 1.4, 0.5
+    CALLEE = "callee", 2.2, 0.3
 
     def __init__(self, word: str, first: float, further: float) -> None:
         self._first, self._further = first, further

@@ -19,15 +19,15 @@ from emulators.why.dependences import Graph, Link, is_idle
 from emulators.why.executions import RESUME, Execution
 from emulators.why.statements import Function, Kind, Statement
 
-FARTHEST = 8.0
+FARTHEST = 8.1
 _MOST_VISITED = 300
 _VISITS = 3
 """Executions of one statement whose dependences are followed."""
-_THROUGH_GIVEN = 0.5
+_THROUGH_GIVEN = 1.0
 """Factor for the length of a dependence of given code."""
-_HALVING = 1.5
+_HALVING = 1.2
 """Distance at which a line counts half in the choice of functions."""
-_NOT_RUN = 1.5
+_NOT_RUN = 1.7
 """Distance from a condition to the first line that it has skipped."""
 _CANDIDATES = 7
 _WHOLE = 4
@@ -40,21 +40,21 @@ class Role(Enum):
     A line that only passes something on tells a reader little, and a chain goes through it fast.
     """
 
-    DISPATCH = "dispatch", 3.0, 0.5
-    UNHANDLED = "dispatch of a message without effect", 1.5, 0.5
-    POLL = "poll without effect", 0.3, 1.0
-    WAIT = "wait", 3.0, 0.5
-    COPY = "copy", 3.0, 0.5
-    OUTPUT = "output", 3.0, 1.0
-    CALL = "call", 0.5, 0.7
-    JUMP = "jump", 0.5, 1.0
-    CONSTANT = "constant", 0.5, 1.0
-    SETUP = "setup", 0.5, 1.0
-    LOOP = "loop", 0.0, 1.0
+    DISPATCH = "dispatch", 3.5, 0.5
+    UNHANDLED = "dispatch of a message without effect", 0.9, 0.6
+    POLL = "poll without effect", 0.2, 1.2
+    WAIT = "wait", 3.1, 0.8
+    COPY = "copy", 2.9, 0.7
+    OUTPUT = "output", 3.4, 1.1
+    CALL = "call", 0.3, 0.8
+    JUMP = "jump", 0.0, 1.1
+    CONSTANT = "constant", 0.4, 1.0
+    SETUP = "setup", 1.1, 1.1
+    LOOP = "loop", 0.2, 1.0
     CONDITION = "condition", 0.0, 1.0
-    CHANGE = "change", 0.0, 1.0
-    SEND = "send", 0.0, 1.0
-    COMPUTATION = "computation", 0.0, 1.0
+    CHANGE = "change", 0.1, 0.9
+    SEND = "send", 0.6, 1.1
+    COMPUTATION = "computation", 0.1, 0.8
 
     def __init__(self, word: str, added: float, factor: float) -> None:
         self.added, self.factor = added, factor
