@@ -6,6 +6,7 @@ import pytest
 
 from benchmarks import why
 from benchmarks.changed_lines import chance, changed_lines, own_lines
+from emulators.grading.suites import suite
 
 RIGHT = '''\
 def f(a):
@@ -50,3 +51,11 @@ def test_only_lines_of_the_students_file_count():
     lines = [{"file": "a/exercise1.py", "line": 4}, {"file": "given.py", "line": 6}]
     case, file = {"text": text, "why": {"lines": lines}}, Path("exercise1.py")
     assert (why.lines_in_text(case, file), why.lines_of_why(case, file)) == ({3, 5}, {4})
+
+
+@pytest.mark.slow
+def test_the_mutants_of_a_solution_in_another_style_are_caught(tmp_path):
+    programs = [*why.planted(7, why.OTHER_STYLES, tmp_path)]
+    assert programs
+    for mutant, file, *_ in programs:
+        assert mutant.missed(suite(7), file.parent, mutant.seed) == []
