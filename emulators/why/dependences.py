@@ -49,6 +49,7 @@ class Link(Enum):
     ANSWERED = "answered", 2.6, 0.0
     RECEIVES = "receives", 2.9, 0.2
     LATELY = "lately", 3.4, 0.8
+    LAST_TIME = "last time", 3.5, 0.3
     WAITS = "waits", 2.0, 0.6
     SUBJECT = "further subject", 0.0, 1.4
 

@@ -329,6 +329,20 @@ class Leads:
             yield from edges([*filter(None, [sent.execution])], Link.FOLLOWS)
             yield from self._followed(sent.cause, lead)
         yield from self._lately(device)
+        yield from self._last_sends()
+
+    def _last_sends(self) -> Iterator[Edge]:
+        """Return the last send of each class of message, and its handling; the oldest first."""
+        last = {
+            sent.event[3][4]: sent
+            for sent in self._history.sends.values()
+            if sent.clock <= self._clock
+        }
+        for rank, sent in enumerate(sorted(last.values(), key=lambda sent: sent.number)):
+            receipt = self._history.receipt_of(sent.event[3][1])
+            refusals = self._refusals(receipt)[:2] if receipt else []
+            for execution in filter(None, [self._graph.behind(sent), *refusals]):
+                yield Edge(execution, Link.LAST_TIME, rank)
 
     def _lately(self, device: int | None, clock: int | None = None) -> Iterator[Edge]:
         """Return what a device has last changed or sent."""

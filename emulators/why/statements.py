@@ -27,6 +27,7 @@ _COMPUTING = (
     *(ast.BinOp, ast.BoolOp, ast.Compare, ast.UnaryOp, ast.IfExp, ast.AugAssign),
     *(ast.Subscript, ast.comprehension, ast.Lambda),
 )
+_COUNTED = (ast.Name, ast.Constant, ast.operator, ast.cmpop, ast.boolop, ast.unaryop)
 _WITHOUT_EFFECT = frozenset({"isinstance", "len", "max", "min", "range", "sorted", "sum", "type"})
 
 
@@ -142,6 +143,11 @@ class Statement:
     def is_endless(self) -> bool:
         """Whether it is a ``while True``."""
         return isinstance(self.nodes[0], ast.Constant) and self.is_while
+
+    @cached_property
+    def size(self) -> int:
+        """The number of its names, constants and operators."""
+        return sum(isinstance(node, _COUNTED) for node in _walk(self.nodes))
 
     @cached_property
     def computes(self) -> bool:
