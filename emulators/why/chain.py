@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import tokenize
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from msgspec import structs
 
@@ -26,19 +26,27 @@ from emulators.why.step_text import Steps, notes_on
 _MOST_FOLLOWED = 8
 """Subjects whose chains are followed."""
 _LONGEST_LINE = 160
-_OF_ONE_STEP = frozenset(
-    {Link.VARIABLE, Link.ARGUMENT, Link.RESULT, Link.CONTROL, Link.CALLER, Link.FILTER}
-)
-"""The links that the answer to a question follows. Whoever wants more asks again."""
-_NEAR = 4.0
+_OF_ONE_STEP = {
+    **dict.fromkeys((Link.CONTROL, Link.FILTER, Link.RESULT), 0.5),
+    **dict.fromkeys((Link.CALLER, Link.ARGUMENT), 1.5),
+    Link.VARIABLE: 2.0,
+}
+"""The links that the answer to a question follows, with their lengths. For more, one asks again."""
+_UNNAMED, _OF_VALUE = 1.0, 0.6
+"""How much farther a mere event of a violation is than its subjects, and how much nearer a value."""
 
 
-def chain(history: History, about: Sequence[Subject], is_given: IsGiven) -> Why:
-    """Return how some subjects have come about, up to the `moment` of a traced run."""
+def chain(
+    history: History, about: Sequence[Subject], is_given: IsGiven, named: Collection[Subject]
+) -> Why:
+    """Return how some subjects have come about, up to the `moment` of a traced run.
+
+    A property has `named` some of them.
+    """
     graph = _graph(history, about, is_given)
     finder = Leads(graph, about, history.moment)
     leads = [*map(finder.of, about[:_MOST_FOLLOWED]), *map(Lead, about[_MOST_FOLLOWED:])]
-    reached = nearest(graph, starts_of(leads))
+    reached = nearest(graph, starts_of(leads, named))
     decisive = (lead.decisive for lead in leads if lead.decisive)
     first = next((execution for execution in decisive if not is_given(execution.statement)), None)
     return _told(graph, leads, reached, chosen(graph, reached, first), history.moment)
@@ -55,9 +63,7 @@ def answer_to(history: History, subject: Subject, step: int | None) -> Why:
     starts = [Reached(0, execution) for execution in first]
     reached = nearest(graph, starts, _OF_ONE_STEP)
     causes = {execution.cause for execution in first}
-    reached = [
-        entry for entry in reached if entry.distance <= _NEAR and entry.execution.cause in causes
-    ]
+    reached = [entry for entry in reached if entry.execution.cause in causes]
     shown = chosen(graph, reached, first[0] if first else None)
     clock = first[0].number + 1 if first and subject.kind != subjects.DEVICE else history.moment
     why = _told(
@@ -71,11 +77,13 @@ def _graph(history: History, about: Sequence[Subject], is_given: IsGiven) -> Gra
     return Graph(history, [key for key in keys if isinstance(key, int)], is_given)
 
 
-def starts_of(leads: Sequence[Lead]) -> Iterator[Reached]:
+def starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterator[Reached]:
     """Return where the search begins; each further subject is a little farther away."""
     for place, lead in enumerate(lead for lead in leads if lead.starts):
+        offset = Link.SUBJECT.length(place) + _UNNAMED * (lead.subject not in named)
+        offset -= _OF_VALUE * (lead.subject.kind == subjects.VALUE)
         for execution, link, rank in lead.starts:
-            yield Reached(Link.SUBJECT.length(place) + link.length(rank), execution)
+            yield Reached(offset + link.length(rank), execution)
 
 
 def _told(

@@ -28,6 +28,7 @@ _FAR_BACK = 400
 """Executions that a search for the last one of some kind looks at."""
 _OF_FRAMEWORK = frozenset({"medium", "index", "number_of_devices", "id", "source", "destination"})
 _LATE = 40
+_FLATTENING = 0.7
 _MOST_OF_KIND = 4
 
 
@@ -37,47 +38,47 @@ class Link(Enum):
     The first ones lead from a subject to the program.
     """
 
-    DECIDES = "decides", 0.0, 0.8
-    WRITES_KEY = "writes the key", 0.3, 0.9
-    TURNS_AWAY = "turns away", 0.9, 0.3
-    LOOPS = "loops", 2.1, 0.8
-    LEAVES = "leaves as it is", 2.8, 0.9
-    HANDLES = "handles", 1.0, 0.1
-    FOLLOWS = "follows", 2.7, 0.7
-    BEHIND = "behind given code", 0.7, 0.0
+    DECIDES = "decides", 0.0, 1.3
+    WRITES_KEY = "writes the key", 0.8, 1.0
+    TURNS_AWAY = "turns away", 1.4, 0.2
+    LOOPS = "loops", 2.1, 0.6
+    LEAVES = "leaves as it is", 2.4, 1.3
+    HANDLES = "handles", 1.7, 0.1
+    FOLLOWS = "follows", 2.8, 0.9
+    BEHIND = "behind given code", 1.2, 0.0
     SENT = "sent the ignored message", 2.0, 0.0
-    ANSWERED = "answered", 2.6, 0.0
-    RECEIVES = "receives", 2.9, 0.2
-    LATELY = "lately", 3.4, 0.8
-    LAST_TIME = "last time", 3.5, 0.3
-    WAITS = "waits", 2.0, 0.6
-    SUBJECT = "further subject", 0.0, 1.4
+    ANSWERED = "answered", 2.4, 0.0
+    RECEIVES = "receives", 3.3, 0.6
+    LATELY = "lately", 3.3, 0.7
+    LAST_TIME = "last time", 4.3, 0.4
+    WAITS = "waits", 1.5, 0.4
+    SUBJECT = "further subject", 0.0, 0.8
 
-    VARIABLE = "variable", 1.9, 0.8
-    CONSTANT = "constant", 2.4, 0.0
+    VARIABLE = "variable", 2.2, 1.2
+    CONSTANT = "constant", 1.8, 0.0
     ARGUMENT = "argument", 0.9, 0.0
     RESULT = "result", 0.1, 0.4
-    ATTRIBUTE = "attribute", 1.5, 1.2
-    SAME_VALUE = "wrote the same value", 2.3, 1.3
+    ATTRIBUTE = "attribute", 1.7, 1.0
+    SAME_VALUE = "wrote the same value", 1.4, 1.2
     FIRST_VALUE = "first value", 2.4, 0.0
-    LOST = "lost in a restart", 0.2, 0.0
-    CONTROL = "control", 1.1, 0.1
-    CALLER = "caller", 2.5, 0.0
-    SENDER = "sender", 2.2, 1.0
+    LOST = "lost in a restart", 0.3, 0.0
+    CONTROL = "control", 0.9, 0.5
+    CALLER = "caller", 1.9, 0.0
+    SENDER = "sender", 1.8, 1.2
     TIMER = "timer", 2.0, 0.0
-    SKIPPED_HERE = "skipped in this call", 0.7, 0.8
-    SKIPPED = "skipped", 2.1, 0.5
-    FILTER = "filter", 0.5, 0.6
-    BEFORE = "before", 0.7, 0.2
-    AFTER = "after", 1.4, 0.5
-    CALLEE = "callee", 2.2, 0.3
+    SKIPPED_HERE = "skipped in this call", 0.6, 0.8
+    SKIPPED = "skipped", 1.9, 0.5
+    FILTER = "filter", 0.6, 0.7
+    BEFORE = "before", 0.8, 0.5
+    AFTER = "after", 2.2, 0.3
+    CALLEE = "callee", 1.9, 0.5
 
     def __init__(self, word: str, first: float, further: float) -> None:
         self._first, self._further = first, further
 
     def length(self, rank: int) -> float:
         """Return the length of a dependence that has so many nearer ones of its kind."""
-        return self._first + rank * self._further
+        return float(self._first + rank**_FLATTENING * self._further)
 
 
 class Edge(NamedTuple):

@@ -10,7 +10,7 @@ import ast
 import warnings
 from collections.abc import Sequence
 from functools import lru_cache
-from itertools import takewhile
+from itertools import count, takewhile
 from types import CodeType
 from typing import Any, NamedTuple, TypeVar
 
@@ -104,6 +104,7 @@ class _Rewriter:
         self.functions = [self._function]
         self._statement = Statement(Kind.PLAIN, self._function, (), range(0))
         self._depth, self._class = 0, ""
+        self._numbers = count()
 
     # -- hooks
 
@@ -405,8 +406,9 @@ class _Rewriter:
         if isinstance(node, (ast.Constant, ast.Starred)):
             return self._inside(node)
         statement, inside = self._statement, self._inside(node)
-        statement.parts.append(node)
-        return self._hook("value", node, len(statement.parts) - 1, inside)
+        number = next(self._numbers)
+        statement.parts[number] = node
+        return self._hook("value", node, number, inside)
 
     def _atoms(self, test: ast.expr) -> ast.expr:
         """Return a condition in which the value of each operand of and, or and not is noted."""

@@ -55,7 +55,8 @@ class _Line:
     def __init__(self, execution: Execution) -> None:
         self._execution, self._statement = execution, execution.statement
         parts = execution.statement.parts
-        noted = [(parts[part], value) for part, value in execution.values if isinstance(part, int)]
+        own = (pair for pair in execution.values if pair[0] in parts)  # not a generator's
+        noted = [(parts[int(part)], value) for part, value in own]
         self._values = dict(noted)
         self._varying = {part for part, value in noted if self._values[part] != value}
         self._said: set[ast.AST] = set()

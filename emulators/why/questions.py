@@ -67,7 +67,9 @@ def explain(
         tracer.is_enough = _completion(violation, tracer)
         tracer.may_stop = partial(_has_seen, tracer, about)
         _trace(tracer, repeat or _repetition(config, recording, about), program)
-        why = chain(tracer, _within_reach(tracer, violation, about), _given_code(config))
+        why = chain(
+            tracer, _within_reach(tracer, violation, about), _given_code(config), violation.about
+        )
         if tracer.is_cut and not tracer.is_stuck:
             cut = f"Only the first {tracer.steps:,} steps of this long run were traced."
             return structs.replace(why, notes=(*why.notes, cut))

@@ -9,9 +9,10 @@ from __future__ import annotations
 import ast
 import heapq
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum
 from itertools import combinations, count
+from math import inf
 from typing import NamedTuple
 
 from emulators.why.answer import MOST_FUNCTIONS, MOST_LINES
@@ -19,15 +20,15 @@ from emulators.why.dependences import Graph, Link, is_idle
 from emulators.why.executions import RESUME, Execution
 from emulators.why.statements import Function, Kind, Statement
 
-FARTHEST = 8.1
+FARTHEST = 9.2
 _MOST_VISITED = 300
 _VISITS = 3
 """Executions of one statement whose dependences are followed."""
-_THROUGH_GIVEN = 1.0
+_THROUGH_GIVEN = 0.9
 """Factor for the length of a dependence of given code."""
-_HALVING = 1.2
+_HALVING = 1.1
 """Distance at which a line counts half in the choice of functions."""
-_NOT_RUN = 1.7
+_NOT_RUN = 1.9
 """Distance from a condition to the first line that it has skipped."""
 _CANDIDATES = 7
 _WHOLE = 4
@@ -40,21 +41,21 @@ class Role(Enum):
     A line that only passes something on tells a reader little, and a chain goes through it fast.
     """
 
-    DISPATCH = "dispatch", 3.5, 0.5
-    UNHANDLED = "dispatch of a message without effect", 0.9, 0.6
-    POLL = "poll without effect", 0.2, 1.2
-    WAIT = "wait", 3.1, 0.8
-    COPY = "copy", 2.9, 0.7
-    OUTPUT = "output", 3.4, 1.1
-    CALL = "call", 0.3, 0.8
-    JUMP = "jump", 0.0, 1.1
-    CONSTANT = "constant", 0.4, 1.0
-    SETUP = "setup", 1.1, 1.1
-    LOOP = "loop", 0.2, 1.0
+    DISPATCH = "dispatch", 2.8, 0.8
+    UNHANDLED = "dispatch of a message without effect", 1.2, 0.6
+    POLL = "poll without effect", 0.9, 1.2
+    WAIT = "wait", 3.4, 0.5
+    COPY = "copy", 2.6, 0.5
+    OUTPUT = "output", 2.5, 1.1
+    CALL = "call", 0.6, 0.8
+    JUMP = "jump", 0.0, 1.2
+    CONSTANT = "constant", 0.2, 1.0
+    SETUP = "setup", 0.8, 1.1
+    LOOP = "loop", 0.6, 0.8
     CONDITION = "condition", 0.0, 1.0
-    CHANGE = "change", 0.1, 0.9
-    SEND = "send", 0.6, 1.1
-    COMPUTATION = "computation", 0.1, 0.8
+    CHANGE = "change", 0.0, 0.9
+    SEND = "send", 0.7, 1.1
+    COMPUTATION = "computation", 0.0, 0.8
 
     def __init__(self, word: str, added: float, factor: float) -> None:
         self.added, self.factor = added, factor
@@ -117,9 +118,12 @@ def _role_of_simple(execution: Execution, node: ast.AST) -> Role:
 def nearest(
     graph: Graph,
     starts: Iterable[Reached],
-    links: Collection[Link] = tuple(Link),
+    lengths: Mapping[Link, float] | None = None,
 ) -> list[Reached]:
-    """Return the executions within reach over some kinds of links, the nearest first (Dijkstra)."""
+    """Return the executions within reach, the nearest first (Dijkstra).
+
+    With `lengths`, only those links are followed.
+    """
     order = count()
     waiting = [(distance, next(order), execution) for distance, execution in starts]
     heapq.heapify(waiting)
@@ -135,8 +139,9 @@ def nearest(
             _THROUGH_GIVEN if graph.is_given(execution.statement) else 1
         )
         for other, link, rank in graph.dependences(execution):
-            further = distance + factor * link.length(rank)
-            if further <= FARTHEST and other not in found and link in links:
+            length = link.length(rank) if lengths is None else lengths.get(link, inf)
+            further = distance + factor * length
+            if further <= FARTHEST and other not in found:
                 heapq.heappush(waiting, (further, next(order), other))
     return [*found.values()]
 
@@ -187,7 +192,8 @@ def _statements(
             for _, other in entries
             if other.call is anchor.call and other.cause is anchor.cause
         )
-        distance = -1 if execution is first else distance + role_of(graph, execution).added
+        distance += role_of(graph, execution).added
+        distance = -1 if execution is first else max(distance, -0.5)
         execution = next(same, execution)
         if distance <= FARTHEST:
             yield [Shown(distance, line, execution) for line in _lines_of(statement)]

@@ -27,7 +27,7 @@ _COMPUTING = (
     *(ast.BinOp, ast.BoolOp, ast.Compare, ast.UnaryOp, ast.IfExp, ast.AugAssign),
     *(ast.Subscript, ast.comprehension, ast.Lambda),
 )
-_COUNTED = (ast.Name, ast.Constant, ast.operator, ast.cmpop, ast.boolop, ast.unaryop)
+ = (ast.Name, ast.Constant, ast.operator, ast.cmpop, ast.boolop, ast.unaryop)
 _WITHOUT_EFFECT = frozenset({"isinstance", "len", "max", "min", "range", "sorted", "sum", "type"})
 
 
@@ -109,8 +109,9 @@ class Function:
 class Statement:
     """A simple statement, the head of a compound one, or a condition of a comprehension.
 
-    `nodes` are its syntax, and `parts` the expressions whose values are noted. It runs only if its
-    `controls` let it. `branches` has the code that a condition skips, by its outcome.
+    `nodes` are its syntax, and `parts` the expressions whose values are noted, by numbers that
+    are unique in its file. It runs only if its `controls` let it.
+    `branches` has the code that a condition skips, by its outcome.
     """
 
     kind: Kind
@@ -120,7 +121,7 @@ class Statement:
     controls: tuple[Statement, ...] = ()
     binds: tuple[str, ...] = ()
     is_while: bool = False
-    parts: list[ast.expr] = field(default_factory=list)
+    parts: dict[int, ast.expr] = field(default_factory=dict)
     branches: dict[bool, list[ast.stmt]] = field(default_factory=dict)
 
     @cached_property
@@ -143,11 +144,6 @@ class Statement:
     def is_endless(self) -> bool:
         """Whether it is a ``while True``."""
         return isinstance(self.nodes[0], ast.Constant) and self.is_while
-
-    @cached_property
-    def size(self) -> int:
-        """The number of its names, constants and operators."""
-        return sum(isinstance(node, _COUNTED) for node in _walk(self.nodes))
 
     @cached_property
     def computes(self) -> bool:
