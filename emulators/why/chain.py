@@ -19,7 +19,7 @@ from emulators.why.history import History
 from emulators.why.leads import Lead, Leads
 from emulators.why.line_text import values_of
 from emulators.why.sentence import sentence_on
-from emulators.why.slicing import Reached, Shown, chosen, nearest
+from emulators.why.slicing import FARTHEST, Reached, Shown, chosen, nearest
 from emulators.why.statements import Function, Statement
 from emulators.why.step_text import Steps, notes_on
 
@@ -32,8 +32,8 @@ _OF_ONE_STEP = {
     Link.VARIABLE: 2.0,
 }
 """The links that the answer to a question follows, with their lengths. For more, one asks again."""
-_UNNAMED, _OF_VALUE = 1.0, 0.6
-"""How much farther a mere event of a violation is than its subjects, and how much nearer a value."""
+_UNNAMED, _OF_VALUE = 1.7, 0.6
+"""How much farther a mere event of a violation is than its subjects, and nearer a value."""
 
 
 def chain(
@@ -58,7 +58,7 @@ def answer_to(history: History, subject: Subject, step: int | None) -> Why:
     lead = Leads(graph, [subject], history.moment, step).of(subject)
     waiting = [edge.execution for edge in lead.starts if edge.link is Link.WAITS]
     first = [*waiting, *filter(None, [lead.decisive])] or [
-        edge.execution for edge in lead.starts[:1]
+        edge.execution for edge in lead.starts[:1] if edge.link is not Link.LATELY
     ]
     starts = [Reached(0, execution) for execution in first]
     reached = nearest(graph, starts, _OF_ONE_STEP)
@@ -90,7 +90,9 @@ def _told(
     graph: Graph, leads: list[Lead], reached: list[Reached], shown: list[Shown], clock: int
 ) -> Why:
     """Return the words for some leads and lines."""
-    steps = Steps(graph, clock).of(leads[:_MOST_FOLLOWED], [line.execution for line in shown])
+    steps = Steps(graph, clock).of(
+        leads[:_MOST_FOLLOWED], [line.execution for line in shown if line.distance < FARTHEST]
+    )
     places = {cause: place for place, cause in enumerate(steps, start=1)}
     marked = {lead.decisive.statement for lead in leads[:2] if lead.decisive}
     filters = [entry.execution for entry in reached if entry.execution.outer]
@@ -152,7 +154,7 @@ def _lines(
             if line.has_run
             else None
         )
-        values = values_of(told) if told else "" if line.has_run else "skipped"
+        values = values_of(told) if told else "skipped" if line.has_run is False else ""
         if values and execution.cause is not anchor and line.has_run:
             values += f" ({_when(execution.cause, anchor, places)})"
         is_marked = told is not None and (told.statement in marked or execution.statement in marked)

@@ -45,6 +45,8 @@ class Link(Enum):
     LEAVES = "leaves as it is", 2.4, 1.3
     HANDLES = "handles", 1.7, 0.1
     FOLLOWS = "follows", 2.8, 0.9
+    PASSES = "changes something on the way", 2.8, 0.3
+    SAME_FIELD = "stored the value of the field", 1.5, 0.7
     BEHIND = "behind given code", 1.2, 0.0
     SENT = "sent the ignored message", 2.0, 0.0
     ANSWERED = "answered", 2.4, 0.0

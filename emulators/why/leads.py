@@ -18,6 +18,7 @@ from emulators.why.watched_values import Change
 
 _MOST_CHANGES = 3
 _MOST_HOPS = 8
+_FAR_BACK = 20_000
 _MOST_LINES = 16
 _SENDS = frozenset({"send()", "broadcast()"})
 
@@ -132,6 +133,22 @@ class Leads:
         yield from self._behind(sent)
         if receipt := self._history.receipts.get(serial):
             yield from self._handling(receipt, Link.RECEIVES)
+        if sent is not None and len(lead.subject.path) > 1:
+            yield from edges(self._storing(sent, str(lead.subject.path[1])), Link.SAME_FIELD)
+
+    def _storing(self, sent: Happening, name: str) -> list[Execution]:
+        """Return the last executions that have stored the value which a field of a message has."""
+        fields = sent.event[3][5]
+        value = snapshot(fields.get(name, fields.get(f"_{name}")))
+        if value is None or type(value) is bool:  # nothing tells one of these from another
+            return []
+        earlier = reversed(self._history.executions[max(0, sent.clock - _FAR_BACK) : sent.clock])
+        found = (
+            other
+            for other in earlier
+            if other.writes and any(write.new == value != write.old for write in other.writes)
+        )
+        return _distinct(found)[:_MOST_CHANGES]
 
     def _behind(self, happening: Happening | None) -> Iterator[Edge]:
         if happening is not None and (execution := self._graph.behind(happening)):
@@ -199,12 +216,16 @@ class Leads:
     def _followed(self, cause: Cause, lead: Lead) -> Iterator[Edge]:
         """Follow what a device has sent for a cause, as far as each receiver sends something on."""
         level, rank = [cause], 0
-        for _ in range(_MOST_HOPS):
+        for hop in range(_MOST_HOPS):
             sent = [serial for earlier in level for serial in self._history.sent_for(earlier)]
             level = [*filter(None, map(self._history.receipt_of, sent[-_MOST_LINES:]))]
             for receipt in (receipt for receipt in level if not self._history.sent_for(receipt)):
                 for execution in [*self._refusals(receipt, _SENDS), *self._own_lines(receipt)[:2]]:
                     yield Edge(execution, Link.FOLLOWS, rank)
+            for receipt in level[:_MOST_CHANGES]:
+                changing = (other for other in self._own_lines(receipt) if other.writes)
+                for execution in [*islice(changing, 2), *self._refusals(receipt)[:1]]:
+                    yield Edge(execution, Link.PASSES, hop)
             rank += any(not self._history.sent_for(receipt) for receipt in level)
 
     def _event(self, lead: Lead) -> Iterator[Edge]:

@@ -11,7 +11,7 @@ import heapq
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum
-from itertools import combinations, count
+from itertools import combinations, count, islice, pairwise
 from math import inf
 from typing import NamedTuple
 
@@ -31,6 +31,7 @@ _HALVING = 1.1
 _NOT_RUN = 1.9
 """Distance from a condition to the first line that it has skipped."""
 _CANDIDATES = 7
+_WIDEST_GAP = 3
 _WHOLE = 4
 """Lines of a statement that are shown at most."""
 
@@ -69,12 +70,12 @@ class Reached(NamedTuple):
 
 
 class Shown(NamedTuple):
-    """A line of an execution; or, unless it `has_run`, one that this execution has skipped."""
+    """A line of an execution; one that it has skipped (False); or one beside it (None)."""
 
     distance: float
     line: int
     execution: Execution
-    has_run: bool = True
+    has_run: bool | None = True
 
 
 def role_of(graph: Graph, execution: Execution) -> Role:
@@ -168,7 +169,33 @@ def chosen(graph: Graph, reached: list[Reached], first: Execution | None) -> lis
         for functions in combinations(others[:_CANDIDATES], free)
     )
     best = max(choices, key=lambda choice: sum(map(_weight, choice)))
-    return [line for lines in best for line in lines]
+    shown = [line for lines in best for line in lines]
+    return [*shown, *islice(_gaps(shown), MOST_LINES - len(shown))]
+
+
+def _gaps(shown: list[Shown]) -> Iterator[Shown]:
+    """Return the lines between those of a function, so that it reads whole; small gaps first."""
+    functions: dict[Function, list[Shown]] = defaultdict(list)
+    for line in shown:
+        functions[_function_of([line])].append(line)
+    gaps = []
+    for function, lines in functions.items():
+        own = [known for known in function.statements if known.function is function and known.nodes]
+        for above, below in pairwise(sorted(lines, key=lambda line: line.line)):
+            between = [known for known in own if above.line < known.lines[0] < below.line]
+            if len(between) <= _WIDEST_GAP and not function.is_body:
+                gaps.append([_near(known, lines[0].execution) for known in between])
+    found = (line for gap in sorted(gaps, key=len) for line in gap)
+    return iter({(_function_of([line]), line.line): line for line in found}.values())
+
+
+def _near(statement: Statement, anchor: Execution) -> Shown:
+    """Return the first line of a statement as it has run in the call of an execution, or not."""
+    own = [
+        other for other in anchor.call.executions[-_MOST_VISITED:] if other.statement is statement
+    ]
+    closest = min(own, key=lambda other: abs(other.number - anchor.number), default=None)
+    return Shown(FARTHEST, statement.lines[0], closest or anchor, None if closest is None else True)
 
 
 def _statements(

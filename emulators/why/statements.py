@@ -27,7 +27,6 @@ _COMPUTING = (
     *(ast.BinOp, ast.BoolOp, ast.Compare, ast.UnaryOp, ast.IfExp, ast.AugAssign),
     *(ast.Subscript, ast.comprehension, ast.Lambda),
 )
- = (ast.Name, ast.Constant, ast.operator, ast.cmpop, ast.boolop, ast.unaryop)
 _WITHOUT_EFFECT = frozenset({"isinstance", "len", "max", "min", "range", "sorted", "sum", "type"})
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Hashable, Iterable
 from functools import partial
 from pathlib import Path
 from types import CodeType, FrameType
@@ -369,10 +369,13 @@ class Tracer(History, Observer):
         device = self.run.ports[index].device if self.run and index in self.run.ports else None
         for watched in self.values.values() if device is not None else ():
             if watched.subject.device == index and (new := watched.read(device)) != watched.value:
-                places = ((id(device), f"{mark}{watched.path[0]}") for mark in ("", "_"))
-                writers = (write.execution for write in map(self.attributes.get, places) if write)
-                writer = next(writers, None)
+                writer = self._first_writer(device, watched.path[0])
                 cause = restart or (writer.cause if writer else None)
                 clock, old, watched.value = len(self.executions), watched.value, new
                 change = Change(clock, old, new, cause, self.steps, writer, restart is not None)
                 watched.changes.append(change)
+
+    def _first_writer(self, device: Any, name: Hashable) -> Execution | None:
+        """Return the execution by which a constructor has set an attribute."""
+        writes = (self.attributes.get((id(device), f"{mark}{name}")) for mark in ("", "_"))
+        return next((write.execution for write in writes if write), None)
