@@ -17,7 +17,7 @@ from emulators.why.dependences import Graph, IsGiven, Link
 from emulators.why.executions import OUTSIDE, Cause, Execution
 from emulators.why.history import History
 from emulators.why.leads import Lead, Leads
-from emulators.why.line_text import values_of
+from emulators.why.line_text import effect_of, values_of
 from emulators.why.sentence import sentence_on
 from emulators.why.slicing import FARTHEST, Reached, Shown, chosen, nearest
 from emulators.why.statements import Function, Statement
@@ -155,6 +155,10 @@ def _lines(
             else None
         )
         values = values_of(told) if told else "skipped" if line.has_run is False else ""
+        if (
+            told and told is not execution and last[execution] == line.line
+        ):  # a filter, and the rest
+            values = "; ".join(filter(None, [values, effect_of(execution)]))
         if values and execution.cause is not anchor and line.has_run:
             values += f" ({_when(execution.cause, anchor, places)})"
         is_marked = told is not None and (told.statement in marked or execution.statement in marked)

@@ -49,6 +49,11 @@ def values_of(execution: Execution) -> str:
     return _Line(execution).text()
 
 
+def effect_of(execution: Execution) -> str:
+    """Return only what an execution has found or done."""
+    return "; ".join(_Line(execution).facts())
+
+
 class _Line:
     """The words for one execution. `_said` has the expressions whose values they show."""
 
@@ -62,7 +67,7 @@ class _Line:
         self._said: set[ast.AST] = set()
 
     def text(self) -> str:
-        fact = "; ".join(self._facts())
+        fact = "; ".join(self.facts())
         named: list[str] = []
         for pair in dict.fromkeys(self._named()):
             if len(named) < _MOST_NAMED and len(", ".join([*named, pair])) + len(fact) < _LONGEST:
@@ -70,7 +75,8 @@ class _Line:
         used = ", ".join(named)
         return f"with {used}: {fact}" if used and fact else fact or used
 
-    def _facts(self) -> Iterator[str]:
+    def facts(self) -> Iterator[str]:
+        """Return what the execution has found or done."""
         execution, statement = self._execution, self._statement
         node = statement.nodes[0] if statement.nodes else None
         if statement.kind is Kind.LOOP:
@@ -253,7 +259,13 @@ class _Line:
         }
         for node, value in self._values.items():
             is_new = node not in self._said and node not in self._varying and node not in inner
-            if is_new and isinstance(node, _VALUES) and _is_informative(node, value):
+            is_result = node is getattr(statement.nodes[-1], "value", None)  # shown as the target
+            if (
+                is_new
+                and not is_result
+                and isinstance(node, _VALUES)
+                and _is_informative(node, value)
+            ):
                 yield f"{_short(node)} = {text_of(value, 30)}"
 
 

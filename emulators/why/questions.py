@@ -31,6 +31,7 @@ from emulators.why.answer import Why
 from emulators.why.chain import answer_to, chain
 from emulators.why.dependences import IsGiven
 from emulators.why.history import Happening
+from emulators.why.line_text import message_text
 from emulators.why.statements import Statement
 from emulators.why.tracer import STEPS, Tracer
 from emulators.why.watched_values import ComputedValue
@@ -41,6 +42,7 @@ _ANOTHER_RUN = "the program does something else when the run is repeated"
 _FAILS = "no_failure"
 _OF_WAITING = ("deadlock", "termination")
 _MOST_EVENTS = 4
+_MOST_COMPARED = 200
 _OBJECTS = 5_000_000
 """New objects before a collection of garbage: all of the history is in use."""
 
@@ -162,17 +164,24 @@ def _within_reach(tracer: Tracer, violation: Violation, about: list[Subject]) ->
     if lacking or (violation.property == _FAILS and not any(tracer.events("fail"))):
         if not tracer.is_cut:
             raise Untraceable(_ANOTHER_RUN)
-        sends = [*map(subjects.event, [*tracer.events("send")][-1:])]
-        if not sends or not (
-            violation.at_end or (all(key[0] in STEPS for key in lacking) and lacking)
-        ):
+        is_flood = bool(lacking) and all(key[0] in STEPS for key in lacking)
+        like = _send_like(tracer, violation.events[-1:])
+        if like is None or not (violation.at_end or is_flood):
             raise Untraceable(_too_long(tracer))
-        return sends
+        return [subjects.event(like)]
     waiting = [*map(subjects.device, tracer.waiting)]
     if violation.property in _OF_WAITING:
         return [*dict.fromkeys([*about, *waiting])]
     changed = [] if violation.changed is None else [subjects.device(violation.changed)]
     return about or failures[:1] or changed or waiting or [*map(subjects.device, tracer.devices)]
+
+
+def _send_like(tracer: Tracer, events: Sequence[RawEvent]) -> RawEvent | None:
+    """Return the last traced send of a message with the content of some event's, or else any."""
+    sends = [*tracer.events("send")][::-1]
+    wanted = {message_text(event[3]) for event in events if event[0] in STEPS}
+    alike = (event for event in sends[:_MOST_COMPARED] if message_text(event[3]) in wanted)
+    return next(alike, sends[0] if sends else None)
 
 
 def _too_long(tracer: Tracer) -> str:

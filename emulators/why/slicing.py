@@ -20,7 +20,7 @@ from emulators.why.dependences import Graph, Link, is_idle
 from emulators.why.executions import RESUME, Execution
 from emulators.why.statements import Function, Kind, Statement
 
-FARTHEST = 9.2
+FARTHEST = 9.9
 _MOST_VISITED = 300
 _VISITS = 3
 """Executions of one statement whose dependences are followed."""
@@ -28,7 +28,7 @@ _THROUGH_GIVEN = 0.9
 """Factor for the length of a dependence of given code."""
 _HALVING = 1.1
 """Distance at which a line counts half in the choice of functions."""
-_NOT_RUN = 1.9
+_NOT_RUN = 2.0
 """Distance from a condition to the first line that it has skipped."""
 _CANDIDATES = 7
 _WIDEST_GAP = 3
@@ -42,21 +42,21 @@ class Role(Enum):
     A line that only passes something on tells a reader little, and a chain goes through it fast.
     """
 
-    DISPATCH = "dispatch", 2.8, 0.8
-    UNHANDLED = "dispatch of a message without effect", 1.2, 0.6
-    POLL = "poll without effect", 0.9, 1.2
-    WAIT = "wait", 3.4, 0.5
-    COPY = "copy", 2.6, 0.5
-    OUTPUT = "output", 2.5, 1.1
-    CALL = "call", 0.6, 0.8
-    JUMP = "jump", 0.0, 1.2
-    CONSTANT = "constant", 0.2, 1.0
-    SETUP = "setup", 0.8, 1.1
-    LOOP = "loop", 0.6, 0.8
+    DISPATCH = "dispatch", 3.2, 0.5
+    UNHANDLED = "dispatch of a message without effect", 1.1, 0.6
+    POLL = "poll without effect", 1.4, 1.2
+    WAIT = "wait", 3.8, 0.5
+    COPY = "copy", 2.4, 0.7
+    OUTPUT = "output", 2.7, 1.1
+    CALL = "call", 0.6, 0.7
+    JUMP = "jump", 0.0, 1.4
+    CONSTANT = "constant", 0.0, 1.1
+    SETUP = "setup", 1.0, 1.3
+    LOOP = "loop", 1.0, 0.5
     CONDITION = "condition", 0.0, 1.0
     CHANGE = "change", 0.0, 0.9
-    SEND = "send", 0.7, 1.1
-    COMPUTATION = "computation", 0.0, 0.8
+    SEND = "send", 1.4, 1.1
+    COMPUTATION = "computation", 0.0, 0.6
 
     def __init__(self, word: str, added: float, factor: float) -> None:
         self.added, self.factor = added, factor
@@ -140,6 +140,8 @@ def nearest(
             _THROUGH_GIVEN if graph.is_given(execution.statement) else 1
         )
         for other, link, rank in graph.dependences(execution):
+            if link is Link.CONSTANT and graph.is_given(execution.statement):
+                continue
             length = link.length(rank) if lengths is None else lengths.get(link, inf)
             further = distance + factor * length
             if further <= FARTHEST and other not in found:
@@ -225,7 +227,8 @@ def _statements(
         if distance <= FARTHEST:
             yield [Shown(distance, line, execution) for line in _lines_of(statement)]
         skipped = statement.branches.get(False) if execution.outcome == 0 else None
-        if skipped and statement.kind is Kind.TEST and distance + _NOT_RUN <= FARTHEST:
+        is_if = statement.kind is Kind.TEST and not statement.is_while
+        if skipped and is_if and distance + _NOT_RUN <= FARTHEST:
             yield [Shown(distance + _NOT_RUN, skipped[0].lineno, execution, has_run=False)]
 
 

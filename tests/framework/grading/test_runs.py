@@ -81,7 +81,7 @@ def test_a_played_run_has_code_and_variables_of_the_submission_and_none_of_the_s
 
 
 def test_the_line_at_which_a_device_fails_is_marked(tmp_path):
-    lines = failing(tmp_path, "{}[0]").trace().lines
+    lines = failing(tmp_path, "{}[0]").why.lines
     assert [line.code.strip() for line in lines if line.is_marked] == ["{}[0]"]
 
 
