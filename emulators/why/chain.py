@@ -136,11 +136,18 @@ def _lines(
     marked: set[Statement],
     places: dict[object, int],
 ) -> Iterator[tuple[Shown, WhyLine]]:
-    """Return the lines of a function in order; the values of a statement stand at its last line.
+    """Return the lines of a function in order; the values of a statement stand at its last line, or
+    at the first if it has a filter.
 
     Where they are of several steps, each says of which.
     """
     last = {line.execution: line.line for line in sorted(shown, key=_number) if line.has_run}
+    first = {line.execution: line.line for line in sorted(shown, key=_number)[::-1] if line.has_run}
+    last |= {
+        other.outer: max(first[other.outer], other.outer.statement.lines[0])
+        for other in filters
+        if other.outer in first
+    }
     anchor = shown[0].execution.cause
     for line in sorted(shown, key=_number):
         execution = line.execution

@@ -22,7 +22,7 @@ START, MESSAGE, BATCH, TIMER, RESUME, OUTSIDE = (
     "outside",
 )
 _MUTABLE = (*CONTAINERS, Timer)
-_MOST_NOTED = 40
+MOST_NOTED = 40
 """Values and reads that are kept of one execution: a comprehension has ever more."""
 
 
@@ -241,7 +241,7 @@ class Call:
     def value(self, part: int, value: Any) -> Any:
         """Note the value of a part of the statement."""
         values = self.now.values
-        if len(values) < _MOST_NOTED:
+        if len(values) < MOST_NOTED:
             values.append((part, value if type(value) in IMMUTABLE else self._taken(value)))
         return value
 
@@ -253,7 +253,7 @@ class Call:
         if identity in tracer.received:
             self.handles(tracer.received[identity])
             return OPAQUE
-        if identity in tracer.collections and len(self.now.reads) < _MOST_NOTED:
+        if identity in tracer.collections and len(self.now.reads) < MOST_NOTED:
             self.now.reads.append(("", tracer.collections[identity]))
         return snapshot(value, 6, 1)
 
@@ -264,7 +264,7 @@ class Call:
             thread.cause = cause
             if now is not None and not now.messages:
                 now.cause, now.step = cause, cause.step
-        if now is not None and cause not in now.messages and len(now.messages) < _MOST_NOTED:
+        if now is not None and cause not in now.messages and len(now.messages) < MOST_NOTED:
             now.messages += (cause,)
 
     def get(self, owner: Any, name: str) -> Any:
@@ -272,7 +272,7 @@ class Call:
         tracer, identity, reads = self._tracer, id(owner), self.now.reads
         if identity in tracer.received:
             self.handles(tracer.received[identity])
-        elif len(reads) < _MOST_NOTED:
+        elif len(reads) < MOST_NOTED:
             reads.append((name, tracer.attributes.get((identity, name))))
         return owner
 
@@ -282,11 +282,11 @@ class Call:
         tracer, identity = self._tracer, id(owner)
         if (write := tracer.collections.get(identity)) is not None:
             if _is_key(owner, key):
-                for _ in range(_MOST_NOTED):
+                for _ in range(MOST_NOTED):
                     if write is None or write.key is None or write.key == key:
                         break
                     write = write.before
-            if len(self.now.reads) < _MOST_NOTED:
+            if len(self.now.reads) < MOST_NOTED:
                 self.now.reads.append(("", write))
         elif identity in tracer.received:
             self.handles(tracer.received[identity])
@@ -328,7 +328,7 @@ class Call:
         return self.put_item(self.item(owner, key), key)
 
     def _note(self, write: Write) -> Write:
-        if len(self.now.writes) < _MOST_NOTED:
+        if len(self.now.writes) < MOST_NOTED:
             self.now.writes += (write,)
             self._unsettled += (write,)
         return write

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from emulators.inspection.syntax import called_name
-from emulators.why.executions import Execution, Write
+from emulators.why.executions import MOST_NOTED, Execution, Write
 from emulators.why.snapshots import (
     ABSENT,
     OPAQUE,
@@ -89,6 +89,7 @@ class _Line:
         else:
             yield from self._assigned()
             yield from self._returned(node)
+        yield from self._last_turn()
         yield from self._written()
         yield from self._sent()
 
@@ -112,6 +113,20 @@ class _Line:
             if facts and isinstance(test, (ast.BoolOp, ast.UnaryOp, ast.Compare))
             else str(outcome)
         )
+
+    def _last_turn(self) -> Iterator[str]:
+        """Return the last comparison in an ``all`` or ``any``: the one that has ended it."""
+        calls = (node for node in self._values if called_name(node) in ("all", "any"))
+        inside = {part for call in calls for part in ast.walk(call)}
+        parts, values = self._statement.parts, self._execution.values
+        tests = [
+            parts[part] for part, _ in values if isinstance(part, int) and parts.get(part) in inside
+        ]
+        last = next((test for test in reversed(tests) if isinstance(test, ast.Compare)), None)
+        if last is not None and len(values) < MOST_NOTED:
+            self._varying -= {last.left, *last.comparators}
+            if compared := self._compared(last, self._values[last] is True):
+                yield f"in the last turn {compared}"
 
     def _is_evaluated(self, node: ast.expr) -> bool:
         return any(part in self._values for part in ast.walk(node))
@@ -209,7 +224,8 @@ class _Line:
 
     def _name_of(self, write: Write, targets: list[ast.expr]) -> str:
         if write.is_attribute:
-            return str(write.key)
+            named = (target for target in targets if getattr(target, "attr", None) == write.key)
+            return next(map(self._path, named), str(write.key))
         owners = [target for target in targets if not _is_attribute_store(target)]
         others = [other for other in self._execution.writes if not other.is_attribute]
         if len(owners) != 1 and len(owners) != len(others):
@@ -326,7 +342,8 @@ def _is_informative(node: ast.expr, value: Any) -> bool:
         return False
     if isinstance(value, Word):
         return value is not OPAQUE and value.text != getattr(node, "attr", "")
-    return not isinstance(value, Record) or bool(value.fields)
+    parts = value.items if isinstance(value, Collection) else (value,)
+    return not any(isinstance(part, Record) and not part.fields for part in parts)
 
 
 def _is_attribute_store(node: ast.expr) -> bool:

@@ -257,9 +257,14 @@ def _weight(lines: list[Shown]) -> float:
 
 
 def _lines_of(statement: Statement) -> list[int]:
-    """Return the lines of a statement that have more than brackets; of a long one the first."""
+    """Return the lines of a statement that have more than brackets; of a long one the first.
+
+    An ``else`` just above it is one of them.
+    """
     source = statement.function.source
     code = (
         line for line in statement.lines if source[line - 1].partition("#")[0].strip(" \t()[]{}:,")
     )
-    return [*code][:_WHOLE] or [statement.lines[0]]
+    above = statement.lines[0] - 1
+    is_else = source[above - 1].partition("#")[0].strip() in ("else:", "finally:")
+    return [*[above] * is_else, *([*code][:_WHOLE] or statement.lines[:1])]

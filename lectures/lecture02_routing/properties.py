@@ -247,7 +247,7 @@ class ShortestRoutes(Property):
         for hop in network[start]:
             offers, told = self._offers.get((hop, start), {}), self._told.get((hop, start))
             if hop == to or _distance(offers.get(to)) == far - 1:
-                return _BETTER, [row, *map(about.ignored, filter(None, [told]))]
+                return "", [row, *map(about.ignored, filter(None, [told]))]
             if _distance(tables.get(hop, {}).get(to)) == far - 1:
                 changed = "the way is in its table, which has changed since it was sent"
                 hint = f"look at device {hop}: {changed if told else 'does it tell the way?'}"
@@ -278,7 +278,6 @@ def _row(device: int, to: Hashable) -> about.Subject:
 _NEXT_HOP = "the next hop is the neighbor that made the offer"
 _LOST = "a route that is lost has to go, or to get a distance that means infinity"
 _SHORT = "a route is one link longer than what its next hop offers"
-_BETTER = "an offer is better when its distance and one link more are less than the row has"
 
 
 def _distance(row: Any) -> Any:

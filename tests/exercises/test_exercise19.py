@@ -66,3 +66,9 @@ def test_a_blocked_commit_says_who_waits_for_whom():
     assert [found["holds"] for found in result["properties"] if found["name"] == "all_decide"] == [
         None
     ]
+
+
+def test_a_search_sees_what_the_accounts_do():
+    program = ("--lecture", 19, "--algorithm", "TwoPhaseCommit", "--exercises", SOLUTIONS)
+    said = command("explore", *program, "--states", 300, "--strategy", "dfs").out
+    assert "atomicity is not violated" in said

@@ -239,7 +239,6 @@ def complete_in_the_end(run):
             return run.wrong(
                 f"device {index_of(device)}: its table is complete, "
                 "but routing_table_complete() returns False",
-                hint="a table has a row for every other device; it need have none for itself",
                 about=about.call(index_of(device), rule),
             )
     return None
@@ -487,13 +486,13 @@ def test_messages_reach_far_devices(submission):
         nothing = "no RoutableMessage is sent by any device"
         if submission.is_original or submission.is_unfinished():
             raise NotYetImplemented(nothing)
-        raise made.blame(run, "in none of them", run.wrong(nothing, about=NO_ROUTABLE))
+        raise made.blame(run, "the other runs are alike", run.wrong(nothing, about=NO_ROUTABLE))
     if any(sent):
         raise CouldNotRun("every run was over while its RoutableMessage was still on its way")
     nobody = "no RoutableMessage is sent to a device that is not a neighbor"
     hint = "choose a device on the other side of the ring"
     near = [about.message(event, "last_node") for event, _ in what_was_sent_far(run)[:1]]
-    raise made.blame(run, "in none of them", run.wrong(nobody, hint=hint, about=near))
+    raise made.blame(run, "the other runs are alike", run.wrong(nobody, hint=hint, about=near))
 
 
 @case(

@@ -45,6 +45,7 @@ from emulators.simulation.timing.untimed import (
     FaultScope,
     representative,
 )
+from emulators.trace.console_and_log_files import log_line
 from emulators.trace.copies import all_immutable, copy_message_fields
 from emulators.trace.events import CALL, RawEnvelope, open_envelope
 
@@ -490,7 +491,7 @@ class IsolatedDevice(EmulatorStub):
 
     def log(self, index: int, text: str, name: str = "") -> None:
         """Record a line that the device prints."""
-        self.tell("log", text)
+        self.tell("log", log_line(text, name))
 
     def ask(self, index: int) -> None:
         """Record that the device has work to do."""

@@ -142,15 +142,15 @@ _SENTENCE = " " * (_RESULT + 4)
 
 
 def line(verdict: Verdict, stream: TextIO, in_full: bool = False) -> str:
-    """Return the result of one case with its points and its sentence; a pass takes one line.
+    """Return the result of one case with its points and its sentence, in one line.
 
-    `in_full` a pass also says what was looked at.
+    `in_full` it has all of its sentence, and a pass also says what was looked at.
     """
     word, color = str(verdict.outcome), _COLORS[verdict.outcome]
     words = " ".join(verdict.case.sentence.split()) + " (hidden)" * verdict.case.hidden
     has_passed = verdict.outcome is Outcome.PASSED
     lines = wrapped(words, _SENTENCE, _SENTENCE)
-    if has_passed and not in_full:
+    if not in_full:
         lines = [_in_one_line(words, stream)]
     elif has_passed and verdict.looked_at:
         lines += wrapped(f"({verdict.looked_at})", _SENTENCE, _SENTENCE)

@@ -263,3 +263,33 @@ def test_a_chain_has_twelve_lines_of_three_functions_on_one_screen(tmp_path):
 def test_an_answer_survives_json(largest):
     why = ask(largest, about.value(0, "best", 1))
     assert Why.from_dict(why.as_dict()) == why
+
+
+def test_all_is_shown_with_the_turn_that_has_ended_it_and_under_its_else(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.near = self.is_near([1, 5, 2])
+
+        def is_near(self, distances):
+            if not distances:
+                return False
+            else:
+                return all(far < 3 for far in distances)
+    """
+    why = ask(config_of(tmp_path, text), about.value(0, "near"))
+    assert line_with(why, "all(").values.endswith("returns False; in the last turn 5 >= 3")
+    assert line_with(why, "else:")
+
+
+def test_a_generator_leaves_no_values_in_the_line_that_consumes_it(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            doubled = (number * 2 for number in (3, 4))
+            first = 1
+            self.total = first + sum(doubled)
+    """
+    why = ask(config_of(tmp_path, text), about.value(0, "total"))
+    assert line_with(why, "self.total").values.endswith("total = 15")
+    assert "first = 1" in line_with(why, "self.total").values
