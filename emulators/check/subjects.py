@@ -36,7 +36,7 @@ def value(device: int, attribute: str, *keys: Hashable) -> Subject:
 
     Each key is an index, the key of a dictionary, or the name of an attribute.
     """
-    return Subject(VALUE, int(device), (attribute, *keys))
+    return Subject(VALUE, int(device), (attribute, *map(_hashable, keys)))
 
 
 def message(sent: Any, field: str = "") -> Subject:
@@ -63,7 +63,9 @@ def call(device: int | None, function: str, *arguments: Hashable) -> Subject:
 
     With `arguments`, in which lists are tuples, it is the last call that had these.
     """
-    return Subject(CALL, None if device is None else int(device), (function, *arguments))
+    return Subject(
+        CALL, None if device is None else int(device), (function, *map(_hashable, arguments))
+    )
 
 
 def missing(device: int | None, name: str) -> Subject:
@@ -95,3 +97,9 @@ def _serial_of(sent: Any) -> int:
         return sent
     envelope = sent[3] if isinstance(sent[0], str) else sent
     return int(envelope[1])
+
+
+def _hashable(key: Any) -> Hashable:
+    """Return a key with tuples for its lists; for one that still has no hash, its text."""
+    key = tuple(map(_hashable, key)) if isinstance(key, (list, tuple)) else key
+    return key if isinstance(key, Hashable) else repr(key)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 
-from emulators.base.errors import DEADLOCK, Failure, Unresponsive, group_reports, listed
+from emulators.base.errors import DEADLOCK, Failure, group_reports, listed
 from emulators.check.describe_violations import violation_lines
 from emulators.check.violation import Violation
 from emulators.runs.prepared_run import Result
@@ -85,12 +85,12 @@ def _violation_of(
     failure: Failure | None, violations: Sequence[Violation], run: Result
 ) -> Violation | None:
     """Return the violation that a failure is, or a deadlock without one; None if no line of the
-    program has caused it, or it would take seconds to meet it again.
+    program has caused it.
     """
     if failure is None or failure.problem == DEADLOCK:
         named = (violation for violation in violations if violation.property == "deadlock")
         return next(named, Violation("deadlock", "", DEADLOCK))
-    if failure.ours or failure.device is None or failure.problem.startswith(str(Unresponsive())):
+    if failure.ours or failure.device is None:
         return None
     if failure.when.startswith("in print_result"):  # a repetition of the run alone has no failure
         event = Event("fail", run.statistics.time, failure.device, failure)

@@ -12,15 +12,15 @@ from msgspec import structs
 from emulators.base.errors import legible, shown_path
 from emulators.check import subjects
 from emulators.check.subjects import Subject
-from emulators.why.answer import MOST_ROWS, Why, WhyLine
-from emulators.why.dependences import Graph, IsGiven, Link
+from emulators.why.answer import MOST_LINES, MOST_ROWS, Why, WhyLine
+from emulators.why.dependences import Graph, IsGiven, Link, may_have_effect
 from emulators.why.executions import OUTSIDE, Cause, Execution
 from emulators.why.history import History
 from emulators.why.leads import Lead, Leads
 from emulators.why.line_text import effect_of, values_of
 from emulators.why.sentence import sentence_on
 from emulators.why.slicing import FARTHEST, Reached, Shown, chosen, nearest
-from emulators.why.statements import Function, Statement
+from emulators.why.statements import Function, Kind, Statement
 from emulators.why.step_text import Steps, notes_on
 
 _MOST_FOLLOWED = 8
@@ -60,6 +60,9 @@ def answer_to(history: History, subject: Subject, step: int | None) -> Why:
     first = [*waiting, *filter(None, [lead.decisive])] or [
         edge.execution for edge in lead.starts[:1] if edge.link is not Link.LATELY
     ]
+    if subject.kind == subjects.IGNORED and lead.handled and graph.has_had_effect(lead.handled[0]):
+        lead.refusal = None
+        first = [*filter(may_have_effect, graph.done_for(lead.handled[0]))][:MOST_LINES] or first
     starts = [Reached(0, execution) for execution in first]
     reached = nearest(graph, starts, _OF_ONE_STEP)
     causes = {execution.cause for execution in first}
@@ -115,7 +118,7 @@ def _told(
 
 def _on_one_screen(why: Why, lines: dict[Shown, WhyLine]) -> Why:
     """Return an answer with its lines; the farthest lose values that need a row of their own."""
-    for shown in [*sorted(lines, key=lambda line: -line.distance), None]:
+    for shown in [*sorted(lines, key=_dispensable), None]:
         why = structs.replace(why, lines=tuple(lines.values()))
         rows = len(why.text())
         if rows <= MOST_ROWS or shown is None:
@@ -127,6 +130,10 @@ def _on_one_screen(why: Why, lines: dict[Shown, WhyLine]) -> Why:
         ):
             lines = bare
     return why
+
+
+def _dispensable(line: Shown) -> tuple[bool, float]:
+    return line.execution.statement.kind is Kind.TEST, -line.distance
 
 
 def _lines(
@@ -161,12 +168,12 @@ def _lines(
             if line.has_run
             else None
         )
-        values = values_of(told) if told else "skipped" if line.has_run is False else ""
+        values = values_of(told) if told else _skipped(line, shown)
         if (
             told and told is not execution and last[execution] == line.line
         ):  # a filter, and the rest
             values = "; ".join(filter(None, [values, effect_of(execution)]))
-        if values and execution.cause is not anchor and line.has_run:
+        if values and execution.cause is not anchor:
             values += f" ({_when(execution.cause, anchor, places)})"
         is_marked = told is not None and (told.statement in marked or execution.statement in marked)
         file, code = shown_path(function.file), _code_of(function.source[line.line - 1])
@@ -183,6 +190,16 @@ def _lines(
                 execution.step,
             ),
         )
+
+
+def _skipped(line: Shown, shown: list[Shown]) -> str:
+    """Return the word for a line that was skipped, unless others of its branch have values."""
+    if line.has_run is not False:
+        return ""
+    end = line.execution.statement.branches[False][-1].end_lineno or line.line
+    return (
+        "" if any(other.has_run and line.line < other.line <= end for other in shown) else "skipped"
+    )
 
 
 def _number(line: Shown) -> int:

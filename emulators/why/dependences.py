@@ -128,14 +128,9 @@ class Graph:
         return self._of_cause.get(cause, [])
 
     def _has_had_effect(self, cause: Cause) -> bool:
-        """Return whether a device has changed or sent something for a cause."""
-        done = self.done_for(cause)
-        changes = any(write.has_changed for execution in done for write in execution.writes)
-        return (
-            changes
-            or any(execution.events for execution in done)
-            or bool(self.history.sent_for(cause))
-        )
+        """Return whether a device may have changed or sent something for a cause."""
+        has_sent = bool(self.history.sent_for(cause))
+        return has_sent or cause.is_merged or any(map(may_have_effect, self.done_for(cause)))
 
     def executions_of(
         self, statement: Statement, device: int | None, before: int
@@ -213,6 +208,8 @@ class Graph:
             return False
         if execution.statement.kind is Kind.FILTER:
             return not self._keys.isdisjoint(scalars_in(execution.bound[:1]))
+        if (turn := turn_of(execution)) is not None and type(next(iter(turn.bound), None)) is int:
+            return turn.bound[0] in self._keys
         values = (value for _, value in execution.values if type(value) in (int, str))
         return self._keys <= {*values}
 
@@ -379,9 +376,39 @@ def is_idle(execution: Execution) -> bool:
     return names == {"medium"} or (execution.cause.kind == BATCH and not names)
 
 
+def may_have_effect(execution: Execution) -> bool:
+    """Return whether an execution writes, sends, calls untraced code, or sets a variable."""
+    statement = execution.statement
+    if execution.writes or execution.events:
+        return bool(execution.events) or any(write.has_changed for write in execution.writes)
+    if statement.kind is not Kind.PLAIN or not statement.nodes or is_idle(execution):
+        return False
+    if statement.binds:
+        is_older = execution.call.executions[0].cause is not execution.cause
+        return is_older and execution.bound != (OPAQUE,)
+    calls = {effect for effect in statement.effects if effect.endswith("()")} - {"print()"}
+    return bool(calls) and not execution.inner
+
+
 def has_turns(execution: Execution) -> bool:
     """Return whether an execution is a loop that has run its body."""
     return execution.statement.kind is Kind.LOOP and bool(execution.outcome)
+
+
+def turn_of(execution: Execution) -> Execution | None:
+    """Return the beginning of the turn of the ``for`` loop in which an execution lies."""
+    loop, done = execution.statement.loop, execution.call.executions
+    if loop is None or execution.statement.kind is Kind.LOOP:
+        return None
+    end = bisect_left(done, execution.number, key=_number) + 1
+    turns = (
+        other
+        for other in reversed(done[max(0, end - _LATE) : end])
+        if other.statement.kind is Kind.ITEM
+    )
+    return next(
+        (turn for turn in turns if turn.statement.loop == loop and not turn.statement.nodes), None
+    )
 
 
 def lost_by(write: Write | None) -> Write | None:

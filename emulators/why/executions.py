@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from typing import Any, Protocol
 
@@ -21,6 +22,7 @@ START, MESSAGE, BATCH, TIMER, RESUME, OUTSIDE = (
     "resume",
     "outside",
 )
+_ALL_LINES = range(sys.maxsize)
 _MUTABLE = (*CONTAINERS, Timer)
 MOST_NOTED = 40
 """Values and reads that are kept of one execution: a comprehension has ever more."""
@@ -31,6 +33,7 @@ class Cause(msgspec.Struct, eq=False):
 
     `OUTSIDE` is a call by a check. `number` orders causes and events. Its steps of the run are
     those from `first_step` to `step` so far. `origin` has set the timer, or started the thread.
+    A message `is_merged` if a comprehension has read it among others.
     """
 
     kind: str
@@ -42,6 +45,7 @@ class Cause(msgspec.Struct, eq=False):
     event: RawEvent | None = None
     origin: Execution | None = None
     batch: list[Cause] = []
+    is_merged: bool = False
 
 
 class Execution(msgspec.Struct, eq=False):
@@ -72,6 +76,7 @@ class Execution(msgspec.Struct, eq=False):
 class Write(msgspec.Struct, eq=False):
     """A write to an attribute or an item of an object; with the key None, to all of a collection.
 
+    `target` is the part of the statement that names the object.
     `before` is the previous write to that attribute, or to that collection. `restart` is the number
     of the one in which a constructor has made this write, and so the `old` value was lost.
     """
@@ -81,6 +86,7 @@ class Write(msgspec.Struct, eq=False):
     key: Any
     is_attribute: bool
     before: Write | None
+    target: int
     old: Any
     new: Any = OPAQUE
     restart: int = 0
@@ -99,6 +105,17 @@ class Thread:
         self.cause = cause
         self.batch: list[Cause] = []
         """The messages that it has received since it last waited."""
+        self.scope: tuple[Call, range] | None = None
+        """The call, and the lines of it, in which one of several messages is the cause."""
+
+    def begin_with(self, cause: Cause, now: Execution | None) -> None:
+        """Let a message be the cause, as long as the loop goes on in which the program takes it."""
+        self.cause = cause
+        if now is not None and len(self.batch) > 1:
+            whole = (now.outer or now).statement
+            lines = whole.lines if whole.repeats else whole.loop
+            self.scope = now.call, lines or _ALL_LINES
+            cause.is_merged |= whole.repeats
 
     @property
     def now(self) -> Execution | None:
@@ -120,6 +137,9 @@ class Tracing(Protocol):
 
     def resume(self, thread: Thread) -> Cause:
         """Give a thread that goes on after a wait its new cause."""
+
+    def join(self, thread: Thread) -> Cause:
+        """Let all messages that a thread has just received be its cause."""
 
 
 class Call:
@@ -154,14 +174,16 @@ class Call:
         """Begin the execution of a statement."""
         if self._unsettled or self.look:
             self.settle()
-        tracer, thread = self._tracer, self.thread
+        tracer, thread, statement = self._tracer, self.thread, self._statements[number]
         executions, cause = tracer.executions, thread.cause
         if not cause.number:
             cause = tracer.resume(thread)
+        elif (scope := thread.scope) and scope[0] is self and statement.lines[0] not in scope[1]:
+            cause = tracer.join(thread)
         count = len(executions)
         if count >= tracer.limit:
             tracer.at_limit()
-        self.now = now = Execution(count, self._statements[number], self, cause, cause.step, [], [])
+        self.now = now = Execution(count, statement, self, cause, cause.step, [], [])
         executions.append(now)
         self.executions.append(now)
         thread.top = self
@@ -179,7 +201,10 @@ class Call:
         self.settle()
         thread, caller = self.thread, self.caller
         thread.top = caller.call if caller else None
-        if caller and caller.cause.number < thread.cause.number and caller.statement.uses_result:
+        if thread.scope and thread.scope[0] is self:
+            self._tracer.join(thread)
+        is_later = caller is not None and caller.cause.number < thread.cause.number
+        if caller and is_later and caller.statement.uses_result and not caller.statement.repeats:
             caller.cause, caller.step = thread.cause, thread.cause.step
 
     def decided(self, outcome: bool) -> bool:
@@ -212,14 +237,6 @@ class Call:
         loops: Any = self._loops
         loops[statement if statement in loops else statement.controls[0]].outcome += 1
 
-    def exhausted(self, number: int) -> None:
-        """End a loop. After one over several messages, the device handles none of them alone."""
-        thread, loops = self.thread, self._loops or {}
-        cause = loops[self._statements[number]].cause
-        if cause.kind == BATCH and thread.cause in cause.batch:
-            cause.step = max(cause.step, thread.cause.step)
-            thread.cause = cause
-
     def filter(self, number: int, values: tuple[Any, ...]) -> None:
         """Begin a condition of a comprehension."""
         outer, unsettled, look = self.now, self._unsettled, self.look
@@ -235,6 +252,14 @@ class Call:
         self.now.outcome = outcome
         self.now = self.now.outer or self.now
         return outcome
+
+    def without_hooks(self, variables: Any) -> Any:
+        """Return the result of ``locals()`` without the variables that hooks need."""
+        if type(variables) is not dict:
+            return variables
+        return {
+            name: value for name, value in variables.items() if not str(name).startswith("__call")
+        }
 
     # -- reads
 
@@ -261,8 +286,9 @@ class Call:
         """Note that the program uses a message. If that has just come, it is handling it."""
         now, thread = self.now, self.thread
         if thread.cause is not cause and cause in thread.batch:
-            thread.cause = cause
-            if now is not None and not now.messages:
+            thread.begin_with(cause, now)
+            has_several = now is not None and now.statement.repeats and now.outer is None
+            if now is not None and not now.messages and not has_several:
                 now.cause, now.step = cause, cause.step
         if now is not None and cause not in now.messages and len(now.messages) < MOST_NOTED:
             now.messages += (cause,)
@@ -294,16 +320,16 @@ class Call:
 
     # -- writes
 
-    def put(self, owner: Any, name: str) -> Any:
+    def put(self, owner: Any, name: str, target: int) -> Any:
         """Note that an attribute is about to be written."""
         attributes, place = self._tracer.attributes, (id(owner), name)
         old = _value_at(owner, name, True)
         attributes[place] = self._note(
-            Write(self.now, owner, name, True, attributes.get(place), old)
+            Write(self.now, owner, name, True, attributes.get(place), target, old)
         )
         return owner
 
-    def put_item(self, owner: Any, key: Any) -> Any:
+    def put_item(self, owner: Any, key: Any, target: int) -> Any:
         """Note that an item is about to be written, or with None the whole collection."""
         self.key = key
         if issubclass(type(owner), _MUTABLE):
@@ -314,18 +340,19 @@ class Call:
                 key,
                 False,
                 collections.get(id(owner)),
+                target,
                 _value_at(owner, key, False),
             )
             collections[id(owner)] = self._note(write)
         return owner
 
-    def update(self, owner: Any, name: str) -> Any:
+    def update(self, owner: Any, name: str, target: int) -> Any:
         """Note that an attribute is read, and about to be written."""
-        return self.put(self.get(owner, name), name)
+        return self.put(self.get(owner, name), name, target)
 
-    def update_item(self, owner: Any, key: Any) -> Any:
+    def update_item(self, owner: Any, key: Any, target: int) -> Any:
         """Note that an item is read, and about to be written."""
-        return self.put_item(self.item(owner, key), key)
+        return self.put_item(self.item(owner, key), key, target)
 
     def _note(self, write: Write) -> Write:
         if len(self.now.writes) < MOST_NOTED:

@@ -105,6 +105,7 @@ class _Rewriter:
         self._statement = Statement(Kind.PLAIN, self._function, (), range(0))
         self._depth, self._class = 0, ""
         self._numbers = count()
+        self._loops: dict[Function, range | None] = {}
 
     # -- hooks
 
@@ -128,6 +129,7 @@ class _Rewriter:
     ) -> int:
         """Add a statement, whose expressions are rewritten next; return its number."""
         self._statement = Statement(kind, self._function, nodes, lines, controls)
+        self._statement.loop = self._loops.get(self._function)
         self._function.statements.append(self._statement)
         return len(self._function.statements) - 1
 
@@ -219,7 +221,11 @@ class _Rewriter:
         statements = self._function.statements
         for place, node in enumerate(code, start=1):
             first = len(statements)
+            around = self._loops.get(self._function)
+            if isinstance(node, (ast.For, ast.AsyncFor, ast.While)):
+                self._loops[self._function] = _lines(node)
             block += self._with_hooks(node, controls, [*code[place:], *later])
+            self._loops[self._function] = around
             own = (inner for inner in statements[first:] if inner.function is self._function)
             guards = [inner for inner in own if any(map(jumps_in, inner.branches.values()))]
             if guards and jumps_in([node]):
@@ -320,7 +326,7 @@ class _Rewriter:
         item = self._begin(Kind.ITEM, [], lines, (head,))
         turn = self._do("turn", node, item, self._values_of(_bound_by(node.target), node))
         body = self._block(node.body, (self._statement,), later)
-        orelse = [self._do("exhausted", node, number), *self._block(node.orelse, (head,), later)]
+        orelse = self._block(node.orelse, (head,), later)
         return [
             self._do("loop", node, number),
             _like(node, iter=items, body=[turn, *body], orelse=orelse),
@@ -429,9 +435,7 @@ class _Rewriter:
         if isinstance(node, (ast.Name, ast.Constant)):
             return node
         if isinstance(node, ast.Attribute):
-            hook = "get" if isinstance(node.ctx, ast.Load) else "put"
-            name = mangled(node.attr, self._class)
-            return _like(node, value=self._hook(hook, node, self._inside(node.value), name))
+            return self._attribute(node)
         if isinstance(node, ast.Subscript):
             return self._subscript(node)
         if isinstance(node, ast.Call):
@@ -450,37 +454,55 @@ class _Rewriter:
             node, **{name: self._field(getattr(node, name, None)) for name in node._fields}
         )
 
-    def _subscript(self, node: ast.Subscript) -> ast.expr:
-        is_read, owner = isinstance(node.ctx, ast.Load), self._inside(node.value)
-        if any(isinstance(part, (ast.Slice, ast.Starred)) for part in ast.walk(node.slice)):
-            whole = self._hook("item" if is_read else "put_item", node, owner, None)
-            return _like(node, value=whole, slice=self._inside(node.slice))
-        hook = self._hook(
-            "item" if is_read else "put_item", node, owner, self._expression(node.slice)
+    def _access(self, hook: str, node: ast.expr, owner: ast.expr, key: object) -> ast.expr:
+        """Return the hook for a part of an `owner`; that of a write also says which one it is."""
+        inside = self._inside(owner)
+        key = self._expression(key) if isinstance(key, ast.expr) else key
+        if hook in ("get", "item"):
+            return self._hook(hook, node, inside, key)
+        number = next(self._numbers)
+        self._statement.parts[number] = owner
+        return self._hook(hook, node, inside, key, number)
+
+    def _attribute(self, node: ast.Attribute) -> ast.expr:
+        hook = "get" if isinstance(node.ctx, ast.Load) else "put"
+        return _like(
+            node, value=self._access(hook, node, node.value, mangled(node.attr, self._class))
         )
-        return _like(node, value=hook, slice=self._member("key", node))
+
+    def _subscript(self, node: ast.Subscript) -> ast.expr:
+        hook = "item" if isinstance(node.ctx, ast.Load) else "put_item"
+        if any(isinstance(part, (ast.Slice, ast.Starred)) for part in ast.walk(node.slice)):
+            whole = self._access(hook, node, node.value, None)
+            return _like(node, value=whole, slice=self._inside(node.slice))
+        owner = self._access(hook, node, node.value, node.slice)
+        return _like(node, value=owner, slice=self._member("key", node))
 
     def _call_with_hooks(self, node: ast.Call) -> ast.expr:
         function, name = node.func, called_name(node)
-        if isinstance(function, ast.Attribute):
-            owner = self._inside(function.value)
-            arguments = self._field(node.args)
-            has_key = bool(arguments) and not isinstance(arguments[0], ast.Starred)
-            if name in _WITH_KEY and has_key:
-                owner = self._hook(_WITH_KEY[name], node, owner, arguments[0])
-                arguments[0] = self._member("key", node)
-            elif not isinstance(function.value, ast.Call) or called_name(function.value) != "super":
-                owner = self._hook("update_item" if name in MUTATORS else "item", node, owner, None)
-            function = _like(function, value=owner)
-        else:
-            function, arguments = self._inside(function), self._field(node.args)
-        if name in MUTATING_FUNCTIONS and arguments and not isinstance(arguments[0], ast.Starred):
-            arguments[0] = self._hook("update_item", node, arguments[0], None)
-        return _like(node, func=function, args=arguments, keywords=self._field(node.keywords))
+        first = next((part for part in node.args[:1] if not isinstance(part, ast.Starred)), None)
+        given: list[ast.expr] = []
+        if not isinstance(function, ast.Attribute):
+            function = self._inside(function)
+        elif name in _WITH_KEY and first:
+            function = _like(
+                function, value=self._access(_WITH_KEY[name], node, function.value, first)
+            )
+            given.append(self._member("key", node))
+        elif called_name(function.value) != "super":
+            hook = "update_item" if name in MUTATORS else "item"
+            function = _like(function, value=self._access(hook, node, function.value, None))
+        if name in MUTATING_FUNCTIONS and first:
+            given.append(self._access("update_item", node, first, None))
+        arguments = [*given, *self._field(node.args[len(given) :])]
+        call = _like(node, func=function, args=arguments, keywords=self._field(node.keywords))
+        is_locals = isinstance(function, ast.Name) and name in ("locals", "vars") and not arguments
+        return self._hook("without_hooks", node, call) if is_locals else call
 
     def _comprehension(self, node: Any) -> ast.expr:
         """Return a comprehension in which each condition is a statement of its own."""
         whole, generators = self._statement, []
+        whole.repeats = True
         names: list[str] = []
         for generator in node.generators:
             items, tests = self._expression(generator.iter), []
@@ -488,6 +510,7 @@ class _Rewriter:
             for test in generator.ifs:
                 number = self._begin(Kind.FILTER, [test], _lines(test), ())
                 start = self._hook("filter", test, number, self._values_of(names, test))
+                self._statement.repeats = True
                 tests.append(self._condition(test, start, "filtered"))
                 self._statement = whole
             generators.append(_like(generator, iter=items, ifs=tests))

@@ -193,7 +193,8 @@ class Leads:
                 not skipped.isdisjoint(effects) if effects else _has_effect(skipped, execution)
             )
             is_keyed = (is_filter or bool(skipped)) and graph.has_keys(execution)
-            if is_keyed or (matters and not is_idle(execution)):
+            goes_on = execution.statement.is_while and execution.outcome
+            if (is_keyed or (matters and not is_idle(execution))) and not goes_on:
                 found.append(execution)
         own = [execution for execution in found if not execution.statement.is_dispatch]
         own.sort(

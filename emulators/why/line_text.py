@@ -18,7 +18,7 @@ from emulators.why.snapshots import (
     of_message,
     text_of,
 )
-from emulators.why.statements import MUTATORS, Kind
+from emulators.why.statements import Kind
 
 _LONGEST = 84
 _MOST_NAMED = 4
@@ -64,6 +64,8 @@ class _Line:
         noted = [(parts[int(part)], value) for part, value in own]
         self._values = dict(noted)
         self._varying = {part for part, value in noted if self._values[part] != value}
+        if len(execution.values) >= MOST_NOTED:  # later turns of a comprehension are missing
+            self._varying.update(self._values)
         self._said: set[ast.AST] = set()
 
     def text(self) -> str:
@@ -152,6 +154,11 @@ class _Line:
         """Return a comparison with the values of its operands; unless it `holds`, its opposite."""
         operands = [test.left, *test.comparators]
         shown = [self._shown(operand, 30) for operand in operands]
+        values = [
+            self._values.get(operand, getattr(operand, "value", OPAQUE)) for operand in operands
+        ]
+        if shown[0] == shown[1] and (values[0] != values[1] or not is_whole(values[0])):
+            shown = [repr(value) if type(value) is float else "" for value in values]  # only alike
         if not all(shown[:2]):
             return ""
         self._said.update(operands)
@@ -210,34 +217,26 @@ class _Line:
             yield f"returns {shown}{because}"
 
     def _written(self) -> Iterator[str]:
-        targets = [*_targets(self._statement.nodes)]
-        writes = self._execution.writes
+        """Return the last write of each target."""
+        parts = self._statement.parts
+        writes = {write.target: write for write in self._execution.writes if write.target in parts}
         value = getattr(self._statement.nodes[-1], "value", None) if writes else None
-        for write in writes[:3] if len(writes) <= len(targets) else writes[-1:]:
+        for write in [*writes.values()][:3]:
             is_obvious = write.old is ABSENT and (write.new is ABSENT or _is_literal(value))
-            if (
-                write.new is not OPAQUE
-                and not is_obvious
-                and (name := self._name_of(write, targets))
-            ):
-                yield change_text(name, write.old, write.new)
+            if write.new is not OPAQUE and not is_obvious:
+                yield change_text(self._name_of(write, parts[write.target]), write.old, write.new)
 
-    def _name_of(self, write: Write, targets: list[ast.expr]) -> str:
+    def _name_of(self, write: Write, owner: ast.expr) -> str:
+        path = self._path(owner)
         if write.is_attribute:
-            named = (target for target in targets if getattr(target, "attr", None) == write.key)
-            return next(map(self._path, named), str(write.key))
-        owners = [target for target in targets if not _is_attribute_store(target)]
-        others = [other for other in self._execution.writes if not other.is_attribute]
-        if len(owners) != 1 and len(owners) != len(others):
-            return ""
-        target = owners[min(others.index(write), len(owners) - 1)]
-        is_item = isinstance(target, ast.Subscript) and not isinstance(target.ctx, ast.Load)
-        owner = self._path(
-            target.value if is_item and isinstance(target, ast.Subscript) else target
+            return f"{path}.{write.key}".removeprefix("self.")
+        items = (
+            node for node in ast.walk(self._statement.nodes[0]) if isinstance(node, ast.Subscript)
         )
-        if is_item and isinstance(target, ast.Subscript):
-            self._said.add(target.slice) if write.key is not None else None
-        return owner if write.key is None else f"{owner}[{write.key!r}]"
+        self._said.update(
+            item.slice for item in items if item.value is owner and write.key is not None
+        )
+        return path if write.key is None else f"{path}[{write.key!r}]"
 
     def _path(self, node: ast.expr) -> str:
         """Return an expression such as ``self.table[key]`` with the values of its keys."""
@@ -297,6 +296,8 @@ def change_text(name: str, old: Any, new: Any) -> str:
     if new is ABSENT:
         return f"{name} is removed, was {text_of(old)}"
     before, after = text_of(old, 36), text_of(new)
+    if before == after and type(old) is type(new) is float:
+        before, after = repr(old), repr(new)
     if before == after or "…" in after:
         return f"{name} {_difference(old, new)}" if _difference(old, new) else f"{name} = {after}"
     return f"{name} = {after}" if old is ABSENT else f"{name} = {after}, was {before}"
@@ -344,20 +345,3 @@ def _is_informative(node: ast.expr, value: Any) -> bool:
         return value is not OPAQUE and value.text != getattr(node, "attr", "")
     parts = value.items if isinstance(value, Collection) else (value,)
     return not any(isinstance(part, Record) and not part.fields for part in parts)
-
-
-def _is_attribute_store(node: ast.expr) -> bool:
-    return isinstance(node, ast.Attribute) and not isinstance(node.ctx, ast.Load)
-
-
-def _targets(nodes: Any) -> Iterator[ast.expr]:
-    """Return what some code assigns to, and the collections whose methods it changes them by."""
-    for node in (part for whole in nodes for part in ast.walk(whole)):
-        if isinstance(node, (ast.Attribute, ast.Subscript)) and not isinstance(node.ctx, ast.Load):
-            yield node
-        elif (
-            isinstance(node, ast.Call)
-            and isinstance(node.func, ast.Attribute)
-            and node.func.attr in MUTATORS
-        ):
-            yield node.func.value

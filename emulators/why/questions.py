@@ -14,6 +14,7 @@ from msgspec import structs
 
 from emulators.base.errors import Unresponsive, describe, is_library_file
 from emulators.check import subjects
+from emulators.check.property_interface import PropertyInterface
 from emulators.check.subjects import Subject
 from emulators.check.violation import Violation
 from emulators.course.catalog import current_course
@@ -72,7 +73,7 @@ def explain(
         why = chain(
             tracer, _within_reach(tracer, violation, about), _given_code(config), violation.about
         )
-        if tracer.is_cut and not tracer.is_stuck:
+        if tracer.is_cut and not _is_endless(violation):
             cut = f"Only the first {tracer.steps:,} steps of this long run were traced."
             return structs.replace(why, notes=(*why.notes, cut))
         return why
@@ -141,12 +142,9 @@ def _completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | N
     def is_complete(happening: Happening | None) -> bool:
         if happening is not None:
             awaited.discard(identity(happening.event))
-        if awaited or violation.at_end or tracer.run is None:
+        if awaited or violation.at_end:
             return False
-        judges = (
-            guard.judge for guard in tracer.run.properties if guard.name == violation.property
-        )
-        own = [judge for judge in judges if not isinstance(judge, RecordedViolation)]
+        own = _judges(tracer, violation)
         return any(judge.violation for judge in own) if own else is_of_events
 
     return is_complete
@@ -157,11 +155,17 @@ def _within_reach(tracer: Tracer, violation: Violation, about: list[Subject]) ->
 
     Raises `Untraceable` if it has not come to the violation. A flood shows in its beginning.
     """
-    if tracer.is_stuck:
+    if tracer.is_stuck and _is_endless(violation):
         return [subjects.device(tracer.executions[-1].cause.device or 0)]
+    if not tracer.is_cut and not _is_violated_alike(tracer, violation):
+        raise Untraceable(_ANOTHER_RUN)
     failures = [subjects.event(event) for event in tracer.events("fail") if event[2] is not None]
     lacking = set(map(identity, violation.events)).difference(map(identity, tracer.events()))
-    if lacking or (violation.property == _FAILS and not any(tracer.events("fail"))):
+    if (
+        lacking
+        or tracer.is_stuck
+        or (violation.property == _FAILS and not any(tracer.events("fail")))
+    ):
         if not tracer.is_cut:
             raise Untraceable(_ANOTHER_RUN)
         is_flood = bool(lacking) and all(key[0] in STEPS for key in lacking)
@@ -176,6 +180,25 @@ def _within_reach(tracer: Tracer, violation: Violation, about: list[Subject]) ->
     return about or failures[:1] or changed or waiting or [*map(subjects.device, tracer.devices)]
 
 
+def _is_endless(violation: Violation) -> bool:
+    return str(Unresponsive()) in violation.reason
+
+
+def _judges(tracer: Tracer, violation: Violation) -> list[PropertyInterface]:
+    """Return the properties of a replay that can find a violation themselves."""
+    guards = tracer.run.properties if tracer.run else []
+    named = (
+        guard.judge for guard in guards if guard.name == violation.property and not guard.fault
+    )
+    return [judge for judge in named if not isinstance(judge, RecordedViolation)]
+
+
+def _is_violated_alike(tracer: Tracer, violation: Violation) -> bool:
+    """Return whether a replay has the violation, as far as a property of it can tell."""
+    judges = _judges(tracer, violation) if violation.property not in _OF_WAITING else []
+    return not judges or any(judge.violation for judge in judges)
+
+
 def _send_like(tracer: Tracer, events: Sequence[RawEvent]) -> RawEvent | None:
     """Return the last traced send of a message with the content of some event's, or else any."""
     sends = [*tracer.events("send")][::-1]
@@ -185,7 +208,7 @@ def _send_like(tracer: Tracer, events: Sequence[RawEvent]) -> RawEvent | None:
 
 
 def _too_long(tracer: Tracer) -> str:
-    return f"it is too long, only its first {tracer.steps:,} steps can be"
+    return f"it executes more than {tracer.limit:,} statements before it comes to that"
 
 
 def _given_code(config: RunConfig) -> IsGiven:

@@ -41,11 +41,11 @@ def _of_handling(graph: Graph, lead: Lead, envelope: RawEnvelope) -> str:
     if not lead.handled:
         return f"{what} {fate_of(graph, serial)}."
     if graph.has_had_effect(lead.handled[0]):
-        skipped = f", but {_line(lead)} skipped some code" if lead.refusal else ""
-        return f"Device {receiver} acted on {what}{skipped}."
+        together = " together with others" * lead.handled[0].is_merged
+        return f"Device {receiver} handled {what}{together}."
     if lead.refusal is not None:
         return f"{_line(lead).capitalize()} of device {receiver} turned away {what}."
-    return f"No line of device {receiver} changed or sent anything for {what}."
+    return f"No line of the program of device {receiver} changed or sent anything for {what}."
 
 
 def _of_value(graph: Graph, lead: Lead) -> str:

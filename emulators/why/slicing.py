@@ -16,7 +16,7 @@ from math import inf
 from typing import NamedTuple
 
 from emulators.why.answer import MOST_FUNCTIONS, MOST_LINES
-from emulators.why.dependences import Graph, Link, is_idle
+from emulators.why.dependences import Graph, Link, is_idle, turn_of
 from emulators.why.executions import RESUME, Execution
 from emulators.why.statements import Function, Kind, Statement
 
@@ -216,20 +216,36 @@ def _statements(
         if is_text or statement.function.is_enumeration:
             continue
         anchor, (distance, execution) = calls[statement.function.shown], entries[0]
-        same = (
-            other
-            for _, other in entries
-            if other.call is anchor.call and other.cause is anchor.cause
-        )
         distance += role_of(graph, execution).added
         distance = -1 if execution is first else max(distance, -0.5)
-        execution = next(same, execution)
+        execution = execution if execution is first else _fitting(graph, entries, anchor)
         if distance <= FARTHEST:
             yield [Shown(distance, line, execution) for line in _lines_of(statement)]
         skipped = statement.branches.get(False) if execution.outcome == 0 else None
         is_if = statement.kind is Kind.TEST and not statement.is_while
         if skipped and is_if and distance + _NOT_RUN <= FARTHEST:
             yield [Shown(distance + _NOT_RUN, skipped[0].lineno, execution, has_run=False)]
+
+
+def _fitting(graph: Graph, entries: list[Reached], anchor: Execution) -> Execution:
+    """Return the execution of a statement that goes with an anchor: of its call, and its turn."""
+    statement = entries[0].execution.statement
+    done = (
+        anchor.call.executions[-_MOST_VISITED:]
+        if statement.loop
+        else [other for _, other in entries]
+    )
+    same = [
+        other
+        for other in done
+        if other.statement is statement
+        and other.call is anchor.call
+        and other.cause is anchor.cause
+    ]
+    turn = turn_of(anchor)
+    keyed = [other for other in same if (turn_of(other) is turn if turn else graph.has_keys(other))]
+    reached = [other for _, other in entries if other in same]
+    return (keyed or reached or [entries[0].execution])[0]
 
 
 def _filled(statements: list[list[Shown]], functions: set[Function]) -> list[list[Shown]]:

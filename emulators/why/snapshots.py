@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import deque
+from collections import OrderedDict, deque
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from enum import Enum
 from functools import lru_cache, partial
@@ -13,7 +13,7 @@ from typing import Any, cast
 import msgspec
 
 from emulators.Device import Device
-from emulators.inspection.attributes import IMMUTABLE, mangled, variables_of
+from emulators.inspection.attributes import IMMUTABLE, is_written_in_python, mangled, variables_of
 from emulators.Medium import Medium, Timer
 from emulators.trace.copies import all_immutable
 
@@ -77,7 +77,17 @@ def _taker_of(kind: Any) -> Callable[[Any, int, int], Any]:
         )
     if issubclass(kind, _COLLECTIONS):
         return partial(_collection, next(base for base in _COLLECTIONS if issubclass(kind, base)))
+    if base := next((base for base in kind.__mro__ if _is_plain_value(base)), None):
+        return lambda value, *size: Word(base.__str__(value))
+    if not is_written_in_python(kind):  # it may have state that no attribute shows
+        return lambda value, *size: Record(kind.__name__, (), is_whole=False)
     return lambda value, *size: _record(kind, variables_of(value).items(), *size)
+
+
+def _is_plain_value(kind: type) -> bool:
+    """Return whether a class of the standard library has no parts, and a text that says all."""
+    is_built_in = kind in (complex, range, bytearray)
+    return is_built_in or kind.__module__ in ("datetime", "decimal", "fractions", "uuid")
 
 
 def _word(value: Any, width: int, depth: int) -> Word:
@@ -108,7 +118,9 @@ def _collection(base: Any, value: Any, width: int, depth: int) -> Collection:
         return Collection(base, (), length)
     depth -= 1
     if base is dict:
-        pairs = islice(dict.items(value), width)
+        pairs = islice(
+            (OrderedDict if issubclass(type(value), OrderedDict) else dict).items(value), width
+        )
         items = [(snapshot(key), snapshot(item, width, depth)) for key, item in pairs]
     else:
         items = [
@@ -206,8 +218,12 @@ def text_of(taken: Any, most: int = _LONGEST) -> str:
         return _collection_text(taken, most)
     if isinstance(taken, int) and taken.bit_length() > 128:
         return f"a number of {taken.bit_length()} bits"
-    text = f"{taken:.6g}" if isinstance(taken, float) else repr(taken)
+    text = _rounded(taken) if isinstance(taken, float) else repr(taken)
     return text if len(text) <= max(most, 16) else f"{text[: max(most, 16) - 1]}…"
+
+
+def _rounded(number: float) -> str:
+    return repr(round(number, 6)).removesuffix(".0") if abs(number) >= 1 else f"{number:.6g}"
 
 
 def _collection_text(taken: Collection, most: int) -> str:

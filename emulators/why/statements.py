@@ -120,6 +120,10 @@ class Statement:
     controls: tuple[Statement, ...] = ()
     binds: tuple[str, ...] = ()
     is_while: bool = False
+    loop: range | None = None
+    """The lines of the innermost loop or comprehension that it is a part of."""
+    repeats: bool = False
+    """Whether it has a comprehension, or is a condition of one."""
     parts: dict[int, ast.expr] = field(default_factory=dict)
     branches: dict[bool, list[ast.stmt]] = field(default_factory=dict)
 

@@ -37,7 +37,7 @@ def cause_text(cause: Cause) -> str:
         copy = "a copy of " * (getattr(envelope, "original", envelope[1]) != envelope[1])
         return f"{who} gets {copy}{message_text(envelope)} from device {envelope[2]}"
     if cause.kind == BATCH:
-        return f"{who} gets {len(cause.batch)} messages at once"
+        return f"{who} has got {len(cause.batch)} messages at once"
     return {START: f"{who} starts", TIMER: f"A timer of device {cause.device} runs out"}.get(
         cause.kind, f"{who} goes on"
     )
@@ -99,10 +99,11 @@ class Steps:
             self._add_lead(lead, values)
         for execution in shown:
             self._add_execution(execution)
+        has_batch = any(cause.kind == BATCH and effects for cause, effects in self._effects.items())
         self._effects = {
             cause: effects
             for cause, effects in self._effects.items()
-            if effects or cause.kind in (MESSAGE, BATCH, TIMER)
+            if effects or cause.kind in (MESSAGE, TIMER) or (cause.kind == BATCH and not has_batch)
         }
         faults = self._faults()
         causes = [*self._effects][: MOST_STEPS - max(1, len(faults))]
@@ -217,7 +218,8 @@ class Steps:
         devices = {cause.device for cause in causes} | {
             happening.event[2] for happening, _ in self._events.values()
         }
-        serials = {cause.event[3][1] for cause in causes if cause.event}
+        original_of = self._history.original_of
+        serials = {original_of(cause.event[3][1]) for cause in causes if cause.event}
         found: dict[tuple[str, object], Happening] = {}
         for happening in reversed(self._history.happenings):
             kind, _, device, subject = happening.event
@@ -226,7 +228,7 @@ class Steps:
             if kind == "lose":
                 matters = not devices.isdisjoint(subject[2:4]) or not causes
             elif kind in MESSAGE_KINDS:
-                matters = subject[1] in serials and kind != "duplicate"
+                matters = original_of(subject[1]) in serials
             else:
                 matters = device is None or device in devices | senders or kind == "crash"
             if matters:
@@ -251,6 +253,13 @@ def notes_on(graph: Graph, leads: Sequence[Lead]) -> Iterator[str]:
         yield how_it_stands(graph, lead)
     if len(devices) > _MOST_WAITING:
         yield " ".join(_others_waiting(graph, devices[_MOST_WAITING:]))
+    for lead in leads[:1]:
+        if (
+            lead.subject in graph.history.values
+            and not lead.changes
+            and len(lead.subject.path) == 1
+        ):
+            yield f"Device {lead.subject.device} has never had a value for {lead.subject.path[0]}."
     for lead in leads[:2]:
         if lead.subject.kind == subjects.IGNORED and lead.happening and not lead.handled:
             envelope = lead.happening.event[3]
@@ -266,7 +275,11 @@ def _place(graph: Graph, lead: Lead) -> str:
     device, history = lead.subject.device, graph.history
     if device in history.waiting:
         waiting = history.waiting[device]
-        return f"waits in line {waiting.statement.lines[0]}" if waiting else "waits in given code"
+        if waiting is None:
+            has_begun = history.run is not None and history.run.ports[device].begun
+            return "waits in given code" if has_begun else "has not started"
+        is_busy = history.is_cut and waiting.call is history.executions[-1].call
+        return f"{'is busy' if is_busy else 'waits'} in line {waiting.statement.lines[0]}"
     own = (
         happening.event[0]
         for happening in reversed(history.happenings)

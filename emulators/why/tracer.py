@@ -186,6 +186,13 @@ class Tracer(History, Observer):
         thread.cause = self._cause(RESUME, thread.cause.device, time)
         return thread.cause
 
+    def join(self, thread: Thread) -> Cause:
+        """Let all messages that a thread has just received be its cause."""
+        last = thread.cause
+        thread.cause, thread.scope = self._cause(BATCH, last.device, last.time), None
+        thread.cause.batch = thread.batch
+        return thread.cause
+
     def _first_cause(self, scheduler: Any, owner: Port | None) -> Cause:
         if owner is None:
             return Cause(OUTSIDE, None, sys.maxsize, 0, 0, 0)
@@ -215,6 +222,7 @@ class Tracer(History, Observer):
             if device in self._looks:
                 self._look(device, thread.now, thread)
             thread.cause, thread.batch = Cause(RESUME, device, 0, 0, 0, 0), []
+            thread.scope = None
         self._check(None)
 
     # -- events
@@ -270,25 +278,14 @@ class Tracer(History, Observer):
         cause = self.receipts[envelope[1]] = self._cause(MESSAGE, device, time)
         cause.event = event
         thread.batch.append(cause)
-        thread.cause = cause
         if now is None:
+            thread.cause = cause
             return
-        if (
-            now.cause.kind == MESSAGE
-            and now.cause in now.messages
-            and now.cause in thread.batch
-            and now.number == len(self.executions) - 1
-        ):
-            first, now.cause = now.cause, self._cause(BATCH, device, time)
-            now.cause.batch.append(first)
-        if (
-            now.cause.kind == BATCH
-            and now.cause.batch[-1] in now.messages
-            and now.cause.time == time
-        ):
-            now.cause.batch.append(cause)
-            now.cause.step, thread.cause = self.steps, now.cause
+        is_further = now.number == len(self.executions) - 1 and len(thread.batch) > 1
+        if is_further and thread.batch[-2] in now.messages:
+            now.cause = self.join(thread)
         else:
+            thread.begin_with(cause, now)
             now.cause = cause
         now.step = self.steps
         now.messages = (*now.messages[-_MOST_MESSAGES:], cause)
@@ -342,10 +339,9 @@ class Tracer(History, Observer):
         if port is None or port.device is None or port.main is None:
             return
         for watched in self.values.values():
-            if (
-                watched.subject.device == index
-                and (new := watched.read(port.device)) != watched.value
-            ):
+            if watched.subject.device != index:
+                continue
+            if (new := watched.read(port.device)) != watched.value or watched.hides(execution):
                 cause = execution.cause if execution else (thread or self._thread()).cause
                 step = execution.step if execution else cause.step
                 watched.changes.append(

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from emulators.check.subjects import Subject
 from emulators.inspection.attributes import class_attribute, variables_of
 from emulators.why.executions import Cause, Execution
-from emulators.why.snapshots import ABSENT, CONTAINERS, Word, part_of, snapshot
+from emulators.why.snapshots import ABSENT, CONTAINERS, Word, is_whole, part_of, snapshot
 
 _WIDTH, _DEPTH = 200, 5
 
@@ -35,6 +35,7 @@ class WatchedValue:
         self.path = subject.path
         self.name = str(subject.path[0]) + "".join(f"[{key!r}]" for key in subject.path[1:])
         self.value: Any = ABSENT
+        self._object: object = None
 
     def read(self, device: Any) -> Any:
         """Return the snapshot of the value that a device has now."""
@@ -45,11 +46,22 @@ class WatchedValue:
             is_attribute = isinstance(key, str) and not is_collection
             if value is ABSENT or (not isinstance(key, str) and _is_object(value)):
                 break  # an object of the program's own is watched as a whole
-            name += f".{key}" if is_attribute else f"[{key!r}]"
+            if issubclass(type(value), (set, frozenset)):
+                name = f"({key!r} in {name.removeprefix('.')})"
+            else:
+                name += f".{key}" if is_attribute else f"[{key!r}]"
             value = part_of(value, key)
         if value is not ABSENT:
             self.name = name.removeprefix(".")
+        self._object = value
         return snapshot(value, _WIDTH, _DEPTH)
+
+    def hides(self, execution: Execution | None) -> bool:
+        """Return whether an execution has written to the value, beyond what its snapshot has."""
+        if execution is None or (self.changes and self.changes[-1].execution is execution):
+            return False
+        writes = any(write.owner is self._object for write in execution.writes)
+        return writes and not is_whole(self.value)
 
     def until(self, clock: int, step: int | None = None) -> list[Change]:
         """Return the changes before so many executions, and up to a step."""

@@ -1,7 +1,10 @@
 """Why and why not: the answers to questions about values, messages and devices."""
 
+from dataclasses import replace
+
 import pytest
 
+from emulators.base.errors import Unresponsive
 from emulators.check import subjects as about
 from emulators.check.violation import Violation
 from emulators.network.faults import Crash
@@ -213,7 +216,7 @@ def test_an_endless_loop_is_shown_without_waiting_for_it(tmp_path, monkeypatch):
             while tries >= 0:
                 tries += 1
     """
-    why = explain(config_of(tmp_path, text), Violation("no_failure", "", ""))
+    why = explain(config_of(tmp_path, text), Violation("no_failure", "", str(Unresponsive())))
     assert line_with(why, "while tries").values.endswith(">= 0 is True")
 
 
@@ -293,3 +296,77 @@ def test_a_generator_leaves_no_values_in_the_line_that_consumes_it(tmp_path):
     why = ask(config_of(tmp_path, text), about.value(0, "total"))
     assert line_with(why, "self.total").values.endswith("total = 15")
     assert "first = 1" in line_with(why, "self.total").values
+
+
+def receiver(folder, *lines, numbers=(5,)):
+    """The run in which device 0 sends some numbers, and device 1 runs some lines a round later."""
+    text = f"""
+    from decimal import Decimal
+    from queue import Queue
+
+    class Node(Device):
+        def run(self):
+            self.x, self.table, self.todo, self.queue = 0, {{}}, ["a", "b"], Queue()
+            for number in {numbers} * (self.index == 0):
+                self.medium.send(Note(0, 1, number))
+            if self.index == 0:
+                return
+            self.medium.wait_for_next_round()
+            {(chr(10) + " " * 12).join(lines)}
+    """
+    return config_of(folder, text)
+
+
+@pytest.mark.parametrize(
+    ("line", "values"),
+    [
+        (
+            "self.x = self.table[5] = self.todo.pop()",
+            "todo = ['a'], was ['a', 'b']; x = 'b', was 0",
+        ),
+        ("self.x = 0.1 + 0.2 != 0.3", "x = True, was 0"),
+        ("self.x = Decimal(5) / 2", "x = 2.5, was 0"),
+        ("self.x = len(locals())", "x = 1, was 0"),
+    ],
+)
+def test_a_write_has_its_own_name_and_its_true_value(line, values, tmp_path):
+    why = ask(receiver(tmp_path, line), about.value(1, "x"))
+    assert values in line_with(why, line).values
+
+
+def test_numbers_that_differ_do_not_look_alike(tmp_path):
+    why = ask(receiver(tmp_path, "if 0.1 + 0.2 != 0.3:", "    self.x = 1"), about.value(1, "x"))
+    assert line_with(why, "if 0.1").values == "0.30000000000000004 != 0.3 is True"
+
+
+@pytest.mark.parametrize("effect", ["count += 1", "self.queue.put(1)"])
+def test_a_message_that_may_have_had_an_effect_is_not_turned_away(effect, tmp_path):
+    lines = ("count = 0", "if self.medium.wait_for_message().number > 1:", f"    {effect}")
+    config = receiver(tmp_path, *lines, "else:", "    self.x = 1")
+    assert ask(config, about.ignored(1)).sentence.startswith("Device 1 handled Note(number=5)")
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ("numbers = [note.number for note in self.medium.receive_all()]",),
+        ("numbers = []", "while note := self.medium.receive():", "    numbers += [note.number]"),
+    ],
+)
+def test_work_after_several_messages_belongs_to_none_of_them(lines, tmp_path):
+    config = receiver(tmp_path, *lines, "self.x = numbers[0]", numbers=(5, 6, 7))
+    last = ask(config, about.value(1, "x")).steps[-1]
+    assert (last.text, last.effect) == ("Device 1 has got 3 messages at once.", "x = 5, was 0")
+
+
+def test_a_replay_without_the_violation_is_not_told_as_its_cause(largest):
+    violation = Violation("message_budget", "", "too many")
+    why = explain(replace(largest, checks=("message_budget=100",)), violation)
+    assert "does something else" in why.problem
+
+
+def test_a_long_computation_is_not_taken_for_a_wait(tmp_path, monkeypatch):
+    monkeypatch.setattr(tracer, "MOST_EXECUTIONS", 500)
+    config = receiver(tmp_path, "for _ in range(900):", "    self.x += 1")
+    why = explain(config, Violation("p", "", "", at_end=False, about=(about.value(1, "x"),)))
+    assert "more than 500 statements" in why.problem
