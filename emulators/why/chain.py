@@ -2,30 +2,26 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
-import tokenize
 from collections.abc import Collection, Iterator, Sequence
 
 from msgspec import structs
 
-from emulators.base.errors import legible, shown_path
+from emulators.base.errors import legible
 from emulators.check import subjects
 from emulators.check.subjects import Subject
-from emulators.why.answer import MOST_LINES, MOST_ROWS, Why, WhyLine
+from emulators.why.answer import MOST_LINES, Why
 from emulators.why.dependences import Graph, IsGiven, Link, may_have_effect
-from emulators.why.executions import OUTSIDE, Cause, Execution
+from emulators.why.executions import OUTSIDE
 from emulators.why.history import History
 from emulators.why.leads import Lead, Leads
-from emulators.why.line_text import effect_of, values_of
+from emulators.why.listing import listing_of, on_one_screen
 from emulators.why.sentence import sentence_on
 from emulators.why.slicing import FARTHEST, Reached, Shown, chosen, nearest
-from emulators.why.statements import Function, Kind, Statement
+from emulators.why.statements import Function
 from emulators.why.step_text import Steps, notes_on
 
 _MOST_FOLLOWED = 8
 """Subjects whose chains are followed."""
-_LONGEST_LINE = 160
 _OF_ONE_STEP = {
     **dict.fromkeys((Link.CONTROL, Link.FILTER, Link.RESULT), 0.5),
     **dict.fromkeys((Link.CALLER, Link.ARGUMENT), 1.5),
@@ -67,12 +63,22 @@ def answer_to(history: History, subject: Subject, step: int | None) -> Why:
     reached = nearest(graph, starts, _OF_ONE_STEP)
     causes = {execution.cause for execution in first}
     reached = [entry for entry in reached if entry.execution.cause in causes]
-    shown = chosen(graph, reached, first[0] if first else None)
+    shown = [
+        line
+        for line in chosen(graph, reached, first[0] if first else None)
+        if (line.execution in first and line.has_run is not None) or _is_telling(line)
+    ]
     clock = first[0].number + 1 if first and subject.kind != subjects.DEVICE else history.moment
     why = _told(
         graph, [lead], reached, shown, max([clock, *(change.clock for change in lead.changes)])
     )
     return structs.replace(why, sentence=legible(sentence_on(graph, lead)), notes=())
+
+
+def _is_telling(line: Shown) -> bool:
+    """Return whether a line is more than the surroundings of those that answer a question."""
+    is_near = line.has_run is True and line.distance < FARTHEST
+    return is_near and not line.execution.statement.is_dispatch
 
 
 def _graph(history: History, about: Sequence[Subject], is_given: IsGiven) -> Graph:
@@ -105,7 +111,7 @@ def _told(
     lines = {
         line: told
         for function, own in functions.items()
-        for line, told in _lines(function, own, filters, marked, places)
+        for line, told in listing_of(function, own, filters, marked, places)
     }
     why = Why(
         steps=tuple(steps.values()),
@@ -113,115 +119,7 @@ def _told(
         step=_step_of(graph.history, leads[0]) if leads else None,
         message=_message_behind(leads[0]) if leads else 0,
     )
-    return _on_one_screen(why, lines)
-
-
-def _on_one_screen(why: Why, lines: dict[Shown, WhyLine]) -> Why:
-    """Return an answer with its lines; the farthest lose values that need a row of their own."""
-    for shown in [*sorted(lines, key=_dispensable), None]:
-        why = structs.replace(why, lines=tuple(lines.values()))
-        rows = len(why.text())
-        if rows <= MOST_ROWS or shown is None:
-            break
-        bare = {**lines, shown: structs.replace(lines[shown], values="")}
-        if (
-            not lines[shown].is_marked
-            and len(structs.replace(why, lines=tuple(bare.values())).text()) < rows
-        ):
-            lines = bare
-    return why
-
-
-def _dispensable(line: Shown) -> tuple[bool, float]:
-    return line.execution.statement.kind is Kind.TEST, -line.distance
-
-
-def _lines(
-    function: Function,
-    shown: list[Shown],
-    filters: list[Execution],
-    marked: set[Statement],
-    places: dict[object, int],
-) -> Iterator[tuple[Shown, WhyLine]]:
-    """Return the lines of a function in order; the values of a statement stand at its last line, or
-    at the first if it has a filter.
-
-    Where they are of several steps, each says of which.
-    """
-    last = {line.execution: line.line for line in sorted(shown, key=_number) if line.has_run}
-    first = {line.execution: line.line for line in sorted(shown, key=_number)[::-1] if line.has_run}
-    last |= {
-        other.outer: max(first[other.outer], other.outer.statement.lines[0])
-        for other in filters
-        if other.outer in first
-    }
-    anchor = shown[0].execution.cause
-    for line in sorted(shown, key=_number):
-        execution = line.execution
-        inner = (
-            other
-            for other in filters
-            if other.outer is execution and other.statement.lines[-1] == line.line
-        )
-        told = (
-            next(inner, execution if last[execution] == line.line else None)
-            if line.has_run
-            else None
-        )
-        values = values_of(told) if told else _skipped(line, shown)
-        if (
-            told and told is not execution and last[execution] == line.line
-        ):  # a filter, and the rest
-            values = "; ".join(filter(None, [values, effect_of(execution)]))
-        if values and execution.cause is not anchor:
-            values += f" ({_when(execution.cause, anchor, places)})"
-        is_marked = told is not None and (told.statement in marked or execution.statement in marked)
-        file, code = shown_path(function.file), _code_of(function.source[line.line - 1])
-        yield (
-            line,
-            WhyLine(
-                file,
-                line.line,
-                function.title,
-                code,
-                legible(values),
-                is_marked,
-                execution.cause.device,
-                execution.step,
-            ),
-        )
-
-
-def _skipped(line: Shown, shown: list[Shown]) -> str:
-    """Return the word for a line that was skipped, unless others of its branch have values."""
-    if line.has_run is not False:
-        return ""
-    end = line.execution.statement.branches[False][-1].end_lineno or line.line
-    return (
-        "" if any(other.has_run and line.line < other.line <= end for other in shown) else "skipped"
-    )
-
-
-def _number(line: Shown) -> int:
-    return line.line
-
-
-def _when(cause: Cause, anchor: Cause, places: dict[object, int]) -> str:
-    if cause in places:
-        return f"see {places[cause]}."  # not "step": the stepper has other numbers
-    if cause.device != anchor.device and cause.device is not None:
-        return f"device {cause.device}"
-    return "earlier" if cause.number < anchor.number else "later"
-
-
-def _code_of(line: str) -> str:
-    """Return a line of the source without its comment."""
-    with contextlib.suppress(tokenize.TokenError, SyntaxError):  # it goes on in the next line
-        for token in tokenize.generate_tokens(io.StringIO(line).readline) if "#" in line else ():
-            if token.type == tokenize.COMMENT:
-                line = line[: token.start[1]]
-    code = line.rstrip().expandtabs(4)
-    return legible(code if len(code) <= _LONGEST_LINE else f"{code[: _LONGEST_LINE - 1]}…")
+    return on_one_screen(why, lines)
 
 
 def _step_of(history: History, lead: Lead) -> int | None:
