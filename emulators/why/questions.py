@@ -29,8 +29,18 @@ from emulators.why.replay import (
 )
 from emulators.why.statements import Statement
 from emulators.why.tracer import Tracer
-from emulators.why.violations import completion, has_seen, is_endless, subjects_of, within_reach
+from emulators.why.violations import (
+    completion,
+    has_seen,
+    is_endless,
+    shows_early,
+    subjects_of,
+    within_reach,
+)
 from emulators.why.watched_values import ComputedValue
+
+_OF_BEGINNING = 30_000
+"""Statements that are traced of a run that hangs or floods: it only repeats itself later."""
 
 
 def explain(
@@ -48,6 +58,8 @@ def explain(
     about = subjects_of(violation)
 
     def answer(tracer: Tracer) -> Why:
+        if shows_early(violation):
+            tracer.limit = min(tracer.limit, _OF_BEGINNING)
         tracer.is_enough = completion(violation, tracer)
         tracer.may_stop = partial(has_seen, tracer, about)
         trace(tracer, repeat or repetition_of(config, recording, about), program)

@@ -330,4 +330,4 @@ def fate_of(graph: Graph, serial: int) -> str:
     )
     if lost := next(losses, None):
         return f"was lost ({reason})" if (reason := getattr(lost[3], "reason", "")) else "was lost"
-    return "was not received"
+    return "was not received" + " so far" * history.is_cut

@@ -20,6 +20,7 @@ _FAILS = "no_failure"
 _OF_WAITING = ("deadlock", "termination")
 _MOST_EVENTS = 4
 _MOST_COMPARED = 200
+_FLOOD = 2_000
 
 
 def subjects_of(violation: Violation) -> list[Subject]:
@@ -83,12 +84,39 @@ def within_reach(tracer: Tracer, violation: Violation, about: list[Subject]) -> 
         like = _send_like(tracer, violation.events[-1:])
         if like is None or not (violation.at_end or is_flood):
             raise Untraceable(too_long(tracer))
-        return [subjects.event(like)]
+        return _so_far(tracer, about, like)
+    if tracer.is_cut and (like := _send_like(tracer, ())):
+        about = _so_far(tracer, about, like)
     waiting = [*map(subjects.device, tracer.waiting)]
     if violation.property in _OF_WAITING:
         return [*dict.fromkeys([*about, *waiting])]
     changed = [] if violation.changed is None else [subjects.device(violation.changed)]
     return about or failures[:1] or changed or waiting or [*map(subjects.device, tracer.devices)]
+
+
+def _so_far(tracer: Tracer, about: list[Subject], like: RawEvent) -> list[Subject]:
+    """Return the subjects of a run that was cut; a message `like` them stands for later ones."""
+    received = [*tracer.events("receive")][::-1][:_MOST_COMPARED]
+    receipt = next((event for event in received if event[3][4] is like[3][4]), like)
+    instead = {subjects.IGNORED: subjects.ignored(receipt)}
+
+    def is_later(subject: Subject) -> bool:
+        if subject.kind == subjects.EVENT:
+            return tracer.happening_of(subject) is None
+        is_of_message = subject.kind in (subjects.MESSAGE, subjects.IGNORED)
+        return is_of_message and subject.path[0] not in tracer.sends
+
+    found = (
+        instead.get(subject.kind, subjects.event(like)) if is_later(subject) else subject
+        for subject in about
+    )
+    return [*dict.fromkeys(found)]
+
+
+def shows_early(violation: Violation) -> bool:
+    """Return whether the beginning of a long run will do: it hangs, or floods the network."""
+    serials = (event[3][1] for event in violation.events if event[0] in STEPS)
+    return violation.at_end or max(serials, default=0) > _FLOOD
 
 
 def is_endless(violation: Violation) -> bool:
