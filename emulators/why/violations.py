@@ -20,6 +20,7 @@ _FAILS = "no_failure"
 _OF_WAITING = ("deadlock", "termination")
 _MOST_EVENTS = 4
 _MOST_COMPARED = 200
+_OF_MESSAGES = (subjects.MESSAGE, subjects.IGNORED)
 _FLOOD = 2_000
 
 
@@ -103,8 +104,7 @@ def _so_far(tracer: Tracer, about: list[Subject], like: RawEvent) -> list[Subjec
     def is_later(subject: Subject) -> bool:
         if subject.kind == subjects.EVENT:
             return tracer.happening_of(subject) is None
-        is_of_message = subject.kind in (subjects.MESSAGE, subjects.IGNORED)
-        return is_of_message and subject.path[0] not in tracer.sends
+        return subject.kind in _OF_MESSAGES and subject.path[0] not in tracer.sends
 
     found = (
         instead.get(subject.kind, subjects.event(like)) if is_later(subject) else subject
@@ -115,8 +115,14 @@ def _so_far(tracer: Tracer, about: list[Subject], like: RawEvent) -> list[Subjec
 
 def shows_early(violation: Violation) -> bool:
     """Return whether the beginning of a long run will do: it hangs, or floods the network."""
-    serials = (event[3][1] for event in violation.events if event[0] in STEPS)
-    return violation.at_end or max(serials, default=0) > _FLOOD
+    about = subjects_of(violation)
+    if about and about[0].kind == subjects.VALUE:  # it may be written late
+        return False
+    messages = [subject.path[0] for subject in about if subject.kind in _OF_MESSAGES]
+    serials = [*messages, *(event[3][1] for event in violation.events if event[0] in STEPS)]
+    return violation.at_end or any(
+        isinstance(serial, int) and serial > _FLOOD for serial in serials
+    )
 
 
 def is_endless(violation: Violation) -> bool:
