@@ -30,6 +30,7 @@ from emulators.why.replay import (
 from emulators.why.statements import Statement
 from emulators.why.tracer import Tracer
 from emulators.why.violations import (
+    OF_BEGINNING,
     completion,
     has_seen,
     is_endless,
@@ -38,9 +39,6 @@ from emulators.why.violations import (
     within_reach,
 )
 from emulators.why.watched_values import ComputedValue
-
-_OF_BEGINNING = 30_000
-"""Statements that are traced of a run that hangs or floods: it only repeats itself later."""
 
 
 def explain(
@@ -59,7 +57,7 @@ def explain(
 
     def answer(tracer: Tracer) -> Why:
         if shows_early(violation):
-            tracer.limit = min(tracer.limit, _OF_BEGINNING)
+            tracer.limit = min(tracer.limit, OF_BEGINNING)
         tracer.is_enough = completion(violation, tracer)
         tracer.may_stop = partial(has_seen, tracer, about)
         trace(tracer, repeat or repetition_of(config, recording, about), program)

@@ -21,6 +21,8 @@ _OF_WAITING = ("deadlock", "termination")
 _MOST_EVENTS = 4
 _MOST_COMPARED = 200
 _OF_MESSAGES = (subjects.MESSAGE, subjects.IGNORED)
+OF_BEGINNING = 30_000
+"""Statements that are traced of a run that hangs or floods: it only repeats itself later."""
 _FLOOD = 2_000
 
 
@@ -47,20 +49,31 @@ def has_seen(tracer: Tracer, about: Sequence[Subject]) -> bool:
 
 
 def completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | None], bool]:
-    """Return what tells that a replay has come to a violation: its property, or else its events."""
+    """Return what tells that a replay has come to a violation: its property, or else its events.
+
+    Of a long run, the part with the messages that it is about is enough.
+    """
     awaited = set(map(identity, violation.events))
     is_of_events = bool(awaited) and all(
         subject.kind in (subjects.MESSAGE, subjects.EVENT, subjects.IGNORED)
         for subject in violation.about
     )
 
+    is_of_messages = bool(violation.about) and all(
+        subject.kind in _OF_MESSAGES for subject in violation.about
+    )
+
     def is_complete(happening: Happening | None) -> bool:
         if happening is not None:
             awaited.discard(identity(happening.event))
-        if awaited or violation.at_end:
+        if awaited:
             return False
-        own = _judges(tracer, violation)
-        return any(judge.violation for judge in own) if own else is_of_events
+        if own := _judges(tracer, violation):
+            return not violation.at_end and any(judge.violation for judge in own)
+        if is_of_events and not violation.at_end:
+            return True
+        is_long = is_of_messages and len(tracer.executions) > OF_BEGINNING
+        return is_long and all(tracer.receipt_of(subject.path[0]) for subject in violation.about)
 
     return is_complete
 
