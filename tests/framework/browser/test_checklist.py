@@ -165,7 +165,7 @@ def test_a_failure_is_told_before_it_is_traced_and_stands_if_that_fails(write, m
         raise MemoryError
 
     write("1 / 0")
-    monkeypatch.setattr("emulators.why.questions._trace", trace)
+    monkeypatch.setattr("emulators.why.questions.trace", trace)
     request = json.dumps({"kind": "check", "lecture": 42, "cases": ["first"]})
     answer(request, lambda text: news.append(json.loads(text)))
     result = news[-1]["result"]

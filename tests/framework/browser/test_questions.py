@@ -93,7 +93,7 @@ def test_what_is_no_question_gets_an_answer_that_says_so(outcome, question):
 def test_stop_has_the_verdict_on_a_run_that_is_being_traced(course, monkeypatch):
     news, known = [], []
     (course / "exercises/exercise42.py").write_text(PROGRAM.replace(WRITES, "1 / 0"), "utf-8")
-    monkeypatch.setattr("emulators.why.questions._trace", lambda *given: known.extend(news))
+    monkeypatch.setattr("emulators.why.questions.trace", lambda *given: known.extend(news))
     answer(json.dumps({"kind": "command", "words": RUN.split()}), news.append)
     assert json.loads(known[-1])["kind"] == "if stopped"
     assert "ZeroDivisionError" in known[-1]
