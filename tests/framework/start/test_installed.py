@@ -102,7 +102,7 @@ def test_a_class_is_graded_without_exercises_and_a_failed_case_names_a_command_t
     next(mutants(1)).write(student.folder / "wrong")
     typed = "grade --lecture 1 --exercises wrong --seeds 1"
     report = student.run("exercise-runner", *typed.split(), status=1)
-    _, *typed = re.search(r"exercise-runner --replay .*", report)[0].split()
+    _, *typed = re.search(r"exercise-runner --replay .*(?= --gui)", report)[0].split()
     assert "Results" in student.run("exercise-runner", *typed, status=1)
 
 
