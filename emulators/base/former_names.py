@@ -314,6 +314,7 @@ MOVED = {
     "window.model.snapshot": "picture.description picture.telling.scene",
     "window.presenter_remote": "window.key_listener",
     "window.start.start_window": "window.start.run_view",
+    "window.views.footer": "window.views.timeline",
     "window.widgets": "window.widgets.basic",
     "workers.file_bundle": "",
 }

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 from functools import partial
 
-from PyQt6.QtCore import QEvent, QPointF, QRectF, Qt
-from PyQt6.QtGui import QAction, QMouseEvent, QPainter, QPaintEvent
+from PyQt6.QtCore import QEvent, Qt
+from PyQt6.QtGui import QAction
 from PyQt6.QtWidgets import (
     QComboBox,
     QCompleter,
     QHBoxLayout,
-    QLabel,
     QMenu,
-    QSlider,
+    QVBoxLayout,
     QWidget,
 )
 
@@ -24,16 +23,14 @@ from emulators.window.actions import Actions
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.panels import condition_field
+from emulators.window.views.timeline import TimelineRow
 from emulators.window.widgets.basic import FlatButton, changes_room, describe_widget
-from emulators.window.widgets.theme import MARGIN, color, draw_cross, pen, short
+from emulators.window.widgets.theme import MARGIN, short
 
 _SPEEDS = (0.5, 1.0, 2.0, 4.0, 8.0, 15.0, 30.0, 100.0, 300.0, 0.0)
-_REMARKABLE = {"enter": "inside", "crash": "bad", "fail": "bad", "lose": "bad", "partition": "bad"}
-_MOST_MARKED = 20_000
-_KNOB = 9
 _MOST_OFFERED = 30
 """Devices in the menu of the filter; any other can be selected first."""
-_LEAST_SLIDER, _LEAST_WIDTH, _GAP = 170, 720, 8
+_LEAST_WIDTH, _GAP = 720, 8
 _BUTTONS = {
     "back": "◀",
     "step": "Next",
@@ -44,84 +41,6 @@ _BUTTONS = {
     "why": "Why?",
     "avoid": "A run without it (W)",
 }
-
-
-class Timeline(QSlider):
-    """Slider over the run, with marks for its failure, for remarkable events, or for captions."""
-
-    def __init__(self, session: Session, parent: QWidget | None = None) -> None:
-        super().__init__(Qt.Orientation.Horizontal, parent)
-        self._session = session
-        describe_widget(self, "Timeline", "The position in this run; drag it to travel")
-        self.setToolTip("Drag through the run")
-        self.setPageStep(10)
-        self.setMaximum(0)
-        self.setMinimumHeight(30)
-
-    def x_of(self, position: int) -> float:
-        """Return where a step is on the slider."""
-        share = (position - self.minimum()) / max(1, self.maximum() - self.minimum())
-        return _KNOB + 1 + share * (self.width() - 2 * _KNOB - 2)
-
-    def marks(self) -> dict[int, str]:
-        """Return the color of each step that has a tick."""
-        story, events = self._session.story, self._session.events
-        if story is not None and story.captions:
-            return {caption.step: "inside" for caption in story.captions}
-        rows = events if len(events) <= _MOST_MARKED else ()
-        return {row.step: _REMARKABLE[row.kind] for row in rows if row.kind in _REMARKABLE}
-
-    @property
-    def failure(self) -> int | None:
-        """The step of the failure, if the slider reaches that far."""
-        snapshot = self._session.snapshot
-        step = -1 if snapshot is None else snapshot.failure_step
-        return step if self.minimum() <= step <= self.maximum() else None
-
-    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the line, the marks above it, the knob and the cross of a failure."""
-        theme, y = self._session.theme, self.height() / 2 + 2
-        start, here, end = map(self.x_of, (self.minimum(), self.sliderPosition(), self.maximum()))
-        with QPainter(self) as painter:
-            for x, name in {
-                round(self.x_of(at)): name for at, name in self.marks().items()
-            }.items():
-                painter.fillRect(QRectF(x - 2, y - 15, 4, 8), color(getattr(theme, name)))
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            for ink, until in ((theme.lane, max(end, self.width() - start)), (theme.muted, here)):
-                painter.setPen(pen(color(ink), 5))
-                painter.drawLine(QPointF(start, y), QPointF(until, y))
-            painter.setPen(pen(color(theme.inside if self.hasFocus() else theme.text), 2))
-            painter.setBrush(color(theme.surface))
-            painter.drawEllipse(QPointF(here, y), _KNOB - 1, _KNOB - 1)
-            if self.failure is not None:
-                center = QPointF(self.x_of(self.failure), y)
-                painter.setPen(Qt.PenStyle.NoPen)
-                painter.setBrush(color(theme.bad))
-                painter.drawEllipse(center, _KNOB, _KNOB)
-                painter.setPen(pen(color(theme.on_color), 2))
-                draw_cross(painter, center, 0.36 * _KNOB)
-
-    def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Go to where the click is; on the cross, to the failure."""
-        if event is None:
-            return
-        self.setSliderDown(True)
-        failure = self.failure
-        if failure is not None and abs(self.x_of(failure) - event.position().x()) <= _KNOB:
-            self.setValue(failure)
-        else:
-            self.mouseMoveEvent(event)
-
-    def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Follow the mouse."""
-        if event is not None and self.isSliderDown():
-            share = (event.position().x() - _KNOB - 1) / max(1, self.width() - 2 * _KNOB - 2)
-            self.setValue(self.minimum() + round(share * (self.maximum() - self.minimum())))
-
-    def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Let go of the knob."""
-        self.setSliderDown(False)
 
 
 class FilterMenu(QMenu):
@@ -177,7 +96,7 @@ class FilterMenu(QMenu):
 
 
 class Footer(QWidget):
-    """Line at the bottom: buttons to move, the position in the run, the filter and a condition.
+    """Lines at the bottom: the timeline, and buttons to move, the filter and a condition.
 
     Where room is scarce, what is needed least is left out; menus and keys have all of it.
     """
@@ -191,8 +110,8 @@ class Footer(QWidget):
         self.filter_menu = FilterMenu(session, actions["broadcasts"], self)
         self.filter = FlatButton("All steps ▾", "Choose at which steps the run stops", self)
         self.filter.setMenu(self.filter_menu)
-        self.slider = Timeline(session, self)
-        self.label = QLabel(self)
+        self.timeline = TimelineRow(session, self)
+        self.slider, self.label = self.timeline.slider, self.timeline.label
         self.speed = QComboBox(self)
         for speed in _SPEEDS:
             self.speed.addItem(f"{speed:g} / s" if speed else "fastest", speed)
@@ -201,14 +120,19 @@ class Footer(QWidget):
         self.speed.setToolTip("Steps in a second while running")
         self.speed.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
         self.until = condition_field("Run until")
-        self._is_asking = self._has_end = False
-        self._parts: list[QWidget] = [*self.buttons.values(), self.speed, self.slider, self.label]
+        self._is_asking = False
+        self._parts: list[QWidget] = [*self.buttons.values(), self.speed]
         self._parts += [self.filter, self.until, self.side]
-        layout = QHBoxLayout(self)
-        layout.setContentsMargins(MARGIN, 6, MARGIN, 6)
-        layout.setSpacing(_GAP)
+        row = QHBoxLayout()
+        row.setSpacing(_GAP)
         for part in self._parts:
-            layout.addWidget(part, int(part is self.slider))
+            row.addWidget(part)
+        row.insertStretch(self._parts.index(self.filter))
+        layout = QVBoxLayout(self)
+        layout.setContentsMargins(MARGIN, 0, MARGIN, 6)
+        layout.setSpacing(2)
+        layout.addWidget(self.timeline)
+        layout.addLayout(row)
         self.setMinimumWidth(_LEAST_WIDTH)
         self._connect()
         if session.story is not None:
@@ -223,7 +147,6 @@ class Footer(QWidget):
 
     def _connect(self) -> None:
         session = self.session
-        self.slider.valueChanged.connect(self._on_value)
         self.speed.activated.connect(lambda index: session.set_speed(_SPEEDS[index]))
         self.until.returnPressed.connect(self.run_until)
         self._actions["side"].toggled.connect(
@@ -246,10 +169,6 @@ class Footer(QWidget):
         self.until.clearFocus()
         self.session.request("run_until", self.until.text())
 
-    def _on_value(self, value: int) -> None:
-        self.session.request("go_to", value)
-        self._say(value)
-
     def _on_filter(self, stops: StepFilter) -> None:
         self._actions["broadcasts"].setChecked(stops.broadcasts)
         self.filter.is_lit = stops != StepFilter()
@@ -264,28 +183,7 @@ class Footer(QWidget):
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         self._offer_types({event.type for event in snapshot.events})
-        story, slider = self.session.story, self.slider
-        steps = next(view.steps for view in snapshot.branches if view.number == snapshot.branch)
-        if not slider.isSliderDown():
-            slider.blockSignals(True)
-            slider.setRange(story.steps[0].number if story else 0, max(steps, snapshot.position))
-            slider.setValue(snapshot.position)
-            slider.blockSignals(False)
-            self._has_end = snapshot.end == slider.maximum()
-            self._say(snapshot.position)
-        slider.update()
         self._fit()
-
-    def _say(self, position: int) -> None:
-        """Say how many steps there are where that is known: after the end, and after going back.
-
-        The end is a place of the slider, but no step.
-        """
-        most = self.slider.maximum() - self._has_end
-        is_known = self._has_end or self.session.story is not None or position < most
-        self.label.setText(
-            f"step {min(position, most)} of {most}" if is_known else f"step {position}"
-        )
 
     def event(self, event: QEvent | None) -> bool:
         """Show what there is room for, when the width or the type changes."""
@@ -315,10 +213,8 @@ class Footer(QWidget):
         widths = {
             part: part.sizeHint().width() + _GAP for part in self._parts if part not in hidden
         }
-        widths[self.slider] = _LEAST_SLIDER
         if self.until in widths:
             widths[self.until] = self.until.width() + _GAP
-        widths[self.label] = self.fontMetrics().horizontalAdvance("step 000 of 000")
         for part in needless:
             if sum(widths.values()) > self.width() - 2 * MARGIN and not needed.get(part):
                 widths.pop(part, None)
