@@ -9,15 +9,16 @@ from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.browser.handles import MOST_SHOWN, handle_of
-from emulators.browser.messages import Command, CommandNews, Options, Outcome, Row, Run, Table, Tell
+from emulators.browser.messages import Command, CommandNews, Options, Outcome, Row, Table, Tell
 from emulators.browser.site_host import SiteHost
-from emulators.browser.verdicts import Ending, ending_of, not_written, refusal, verdict_from
-from emulators.browser.wording import sentences
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.main import perform
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.run_request import RunRequest
+from emulators.feedback.results import Run
+from emulators.feedback.verdicts import Ending, ending_of, not_written, refusal, verdict_from
+from emulators.feedback.wording import sentences
 from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
 from emulators.runs.advice import advice_on

@@ -7,9 +7,12 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from msgspec import structs
+
 from emulators.browser.handles import handle_of
-from emulators.browser.messages import Run
 from emulators.check.violation import Violation
+from emulators.feedback.results import CaseResult, Run
+from emulators.feedback.wording import sentences
 from emulators.grading.evidence import MOST_PLAYED, described, is_costly
 from emulators.grading.graded_run import GradedRun, graded_run
 from emulators.grading.outcome import Evidence
@@ -19,6 +22,9 @@ from emulators.page.run_data import MOST_SEEN, RunRecorder
 from emulators.picture.description import STEPS
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.why.answer import Why
+from emulators.why.reporting import has_chain
+
+_OF_RUN = "Step back through the run to see what has led to it."
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -56,6 +62,19 @@ def evidence_of(run: GradedRun, context: str) -> Evidence:
     return _Repeatable(
         words, config=run.config, violation=violation, length=run.length, starts=starts
     )
+
+
+def with_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
+    """Return a failed result with its run and the chain of its failure, where there are any."""
+    why = evidence.trace() if evidence.trace else evidence.why
+    try:
+        run = failed_run(evidence, result.happened, file, why)
+    except Exception:  # a picture is not worth a verdict
+        run = None
+    usual = _OF_RUN if run and not has_chain(why) else ""
+    hint = sentences(result.hint or usual, why.problem if why else "")
+    chain = "\n".join(why.text()) if why and has_chain(why) and not run else ""
+    return structs.replace(result, hint=hint, run=run, chain=chain)
 
 
 def failed_run(evidence: Evidence, happened: str, file: Path, why: Why | None = None) -> Run | None:

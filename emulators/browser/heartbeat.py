@@ -8,9 +8,10 @@ from io import StringIO
 from types import FrameType
 
 from emulators.base.errors import SourceLocation, Unresponsive, is_library_file, location_of_frame
-from emulators.browser.messages import Ended, IfStopped, Place, ProgressNews, Verdict
+from emulators.browser.messages import Ended, IfStopped
 from emulators.check.judgement import BAD
 from emulators.cli.terminal.folded_output import FoldedOutput
+from emulators.feedback.results import Place, ProgressNews, Verdict
 from emulators.runs.stuck_code import ENDLESS
 from emulators.simulation import watchdog
 from emulators.start.progress import present_work

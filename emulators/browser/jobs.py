@@ -14,10 +14,11 @@ from emulators.browser.heartbeat import Heartbeat
 from emulators.browser.last_line import LastLine
 from emulators.browser.leftovers import Imports, put_files
 from emulators.browser.limits import Breakpoints
-from emulators.browser.messages import Outcome, Tainted, Verdict
+from emulators.browser.messages import Outcome, Tainted
 from emulators.browser.requests import as_json, outcome_of
-from emulators.browser.wording import sentences
 from emulators.check.judgement import BAD
+from emulators.feedback.results import Verdict
+from emulators.feedback.wording import sentences
 from emulators.runs.signal_handlers import handling
 from emulators.simulation.watchdog import strictly
 from emulators.stdlib import loader

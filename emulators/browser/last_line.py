@@ -9,7 +9,8 @@ from contextlib import contextmanager
 from types import CodeType
 from typing import Any
 
-from emulators.browser.messages import Place, Seen
+from emulators.browser.messages import Seen
+from emulators.feedback.results import Place
 
 _TOOL = 4
 """A number of `sys.monitoring` that debuggers and profilers do not use."""

@@ -13,13 +13,14 @@ from emulators.base.usage_error import UsageError
 from emulators.browser.assumptions import broken_assumptions, is_unforeseen
 from emulators.browser.continuation import Continuation
 from emulators.browser.handles import MOST_SHOWN, Deed, Handle
-from emulators.browser.messages import Act, IfStopped, Outcome, Run, Tell
-from emulators.browser.verdicts import Ending, ending_of, refusal, verdict_from
+from emulators.browser.messages import Act, IfStopped, Outcome, Tell
 from emulators.check.judgement import BAD
 from emulators.cli.commands.run_summary import print_report
 from emulators.cli.terminal.presenter import print_last
 from emulators.commands.configuration import prepare_data
 from emulators.commands.run_result import RunResult
+from emulators.feedback.results import Run
+from emulators.feedback.verdicts import Ending, ending_of, refusal, verdict_from
 from emulators.network.actions import LINK, Action
 from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder, about_run

@@ -9,8 +9,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.browser.failed_runs import watched
-from emulators.browser.messages import Run
 from emulators.check.judgement import BAD, GOOD
+from emulators.feedback.results import Run
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.graded_run import GradedRun
 from emulators.grading.submission import Submission

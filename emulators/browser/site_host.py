@@ -7,9 +7,9 @@ from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.browser.messages import IfStopped, Tell
-from emulators.browser.verdicts import ending_of, verdict_from
 from emulators.cli.host import Host
 from emulators.commands.result import CommandResult
+from emulators.feedback.verdicts import ending_of, verdict_from
 from emulators.runs.config import REAL
 from emulators.runs.schedule import SIMULATED
 

@@ -1,4 +1,4 @@
-"""Verdicts for the page, from the results of commands."""
+"""Verdicts for a student, from the results of commands."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ from typing import NamedTuple
 
 from emulators.base.errors import SourceLocation, is_library_file
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.browser.messages import Place, Verdict
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.commands.result import CommandResult
 from emulators.course.declaration import Score
+from emulators.feedback.results import Place, Verdict
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.program import UnloadableFile

@@ -1,4 +1,4 @@
-"""Wording for the page: whole sentences, where the command line has parts of a line."""
+"""Wording of feedback: whole sentences, where the command line has parts of a line."""
 
 from __future__ import annotations
 

@@ -3,22 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from pathlib import Path
-
-from msgspec.structs import replace
 
 from emulators.base.errors import SourceLocation, is_library_file
-from emulators.browser.failed_runs import failed_run
-from emulators.browser.messages import CaseResult, Place
-from emulators.browser.wording import sentence, sentences
+from emulators.feedback.results import CaseResult, Place
+from emulators.feedback.wording import sentence, sentences
 from emulators.grading.grader import Judging
-from emulators.grading.outcome import Evidence, Outcome
+from emulators.grading.outcome import Outcome
 from emulators.grading.verdict import Verdict
-from emulators.why.reporting import has_chain
 
 OF_COURSE = "This is a fault of the course, and not of your program: tell your instructor."
 _OF_FRAMEWORK = "This is a fault of the framework, and not of your program: tell your instructor."
-_OF_RUN = "Step back through the run to see what has led to it."
 _FAULTS = {Outcome.SUITE_ERROR: OF_COURSE, Outcome.FRAMEWORK_ERROR: _OF_FRAMEWORK}
 
 
@@ -44,21 +38,8 @@ def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
     return result
 
 
-def with_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
-    """Return a failed result with its run and the chain of its failure, where there are any."""
-    why = evidence.trace() if evidence.trace else evidence.why
-    try:
-        run = failed_run(evidence, result.happened, file, why)
-    except Exception:  # a picture is not worth a verdict
-        run = None
-    usual = _OF_RUN if run and not has_chain(why) else ""
-    hint = sentences(result.hint or usual, why.problem if why else "")
-    chain = "\n".join(why.text()) if why and has_chain(why) and not run else ""
-    return replace(result, hint=hint, run=run, chain=chain)
-
-
 def _place_of(location: SourceLocation | None) -> Place | None:
-    """Return a line as the page names it."""
+    """Return a line as a result names it."""
     return (
         Place(location.file, location.line)
         if location and not is_library_file(location.file)

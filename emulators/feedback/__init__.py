@@ -1,0 +1,1 @@
+"""Feedback on a student's program, which the web site and the start window both show."""
