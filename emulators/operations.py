@@ -24,6 +24,18 @@ class Invocation(NamedTuple):
             str(part) for part in (self.name, self.key, self.argument) if part is not None
         )
 
+    def within_step(self) -> Invocation:
+        """Return the same call as one that is no step of its own."""
+        return _WithinStep(*self)
+
+
+class _WithinStep(Invocation):
+    __slots__ = ()
+    is_step = False
+
+    def __repr__(self) -> str:
+        return repr(Invocation(*self))
+
 
 def invoke(client: Device, name: str, argument: Any = None, key: Hashable = None) -> None:
     """Record that `client` begins an operation; call it just before you send the request."""

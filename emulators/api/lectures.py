@@ -38,6 +38,7 @@ if TYPE_CHECKING:
     from emulators.kernel.time_units import ROUND, Limits, seconds, ticks
     from emulators.network.byzantine import Liar
     from emulators.network.scenario import Network
+    from emulators.network.workload import ClientRequest, Workload
     from emulators.simulation.given_code import draw, observe
     from emulators.simulation.run_view import RunView
     from emulators.trace.causality import happened_before
@@ -50,6 +51,7 @@ __all__ = [
     "Algorithm",
     "Assumptions",
     "CannotTell",
+    "ClientRequest",
     "Command",
     "Constant",
     "Declared",
@@ -70,6 +72,7 @@ __all__ = [
     "Score",
     "StudentError",
     "UsageError",
+    "Workload",
     "about",
     "attribute",
     "commands",

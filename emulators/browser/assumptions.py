@@ -9,19 +9,18 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from emulators.base.errors import devices
-from emulators.course.declaration import NO_LECTURE
 from emulators.kernel.time_units import seconds, ticks
 from emulators.network.actions import LINK, Action, sides_of
 from emulators.picture.description import EventRow
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result
+from emulators.runs.unpromised import beyond_model
 from emulators.stress.model import Model, models_of
 
 
 def is_unforeseen(config: RunConfig) -> bool:
     """Return whether an action in a run is a fault that its algorithm is not meant to survive."""
-    faults = {action.fault for action in config.actions} - {""}
-    return config.lecture != NO_LECTURE and not faults <= {*(config.declared.survives or ())}
+    return any(beyond_model(config, action) for action in config.actions)
 
 
 def broken_assumptions(result: Result, rows: Sequence[EventRow]) -> Iterator[str]:

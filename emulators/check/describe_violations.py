@@ -68,6 +68,8 @@ def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
         return f"{who} calls {name}({safe_str(repr(value))})"
     if kind == "log":
         return f"{who} logs: {safe_str(subject)}"
+    if kind == "request":
+        return f"{who} is asked to {safe_str(subject)}"
     if kind == "todo":
         return f"not implemented yet: {safe_str(subject[0])}"
     if kind == "cut":

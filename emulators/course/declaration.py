@@ -14,11 +14,14 @@ if TYPE_CHECKING:
     from emulators.check.factories import Declared
     from emulators.check.property import Property
     from emulators.Device import Device
+    from emulators.network.workload import Workload
     from emulators.trace.events import Trace
     from emulators.trace.statistics import Statistics
 
     Properties = Sequence[Declared] | Callable[[], Sequence[Declared]]
     """Properties, or a function that imports and returns them: a plain run needs none."""
+    DeclaredWorkload = Workload | Callable[[], Workload] | None
+    """A workload, or a function that imports and returns it."""
 
 Constant = Callable[[str, Any], Any]
 """Returns a constant of the exercise by its name, or else the second argument."""
@@ -72,7 +75,7 @@ class Algorithm(NamedTuple):
     """What a lecture says about a class of its exercise file. None means: as the lecture says.
 
     A class that extends it inherits `promises`, `survives`, `assumes`, `devices`, `in_rounds`,
-    `needs_clocks`, `properties` and `laws`. The other fields are about this very class.
+    `needs_clocks`, `properties`, `laws` and `workload`. The other fields are about this very class.
     """
 
     promises: tuple[str, ...] | None = None
@@ -101,6 +104,8 @@ class Algorithm(NamedTuple):
     """By measure, what the theory says for n devices: ``2(n - 1)``, ``at most n``, ``linear``."""
     needs_clocks: bool = False
     """Whether rounds distort it, so that it runs asynchronously unless rounds are asked for."""
+    workload: DeclaredWorkload = None
+    """Its requests and automatic clients."""
 
 
 class MeasuredRun(NamedTuple):
@@ -219,6 +224,8 @@ class Lecture(NamedTuple):
     """Its own measures. One with the name of a general measure takes its place."""
     needs_clocks: bool = False
     """Whether every algorithm `needs_clocks`."""
+    workload: DeclaredWorkload = None
+    """The requests that a person can make while stepping, and the automatic clients."""
 
     def __str__(self) -> str:
         return "this file" if self.number == NO_LECTURE else f"lecture {self.number}"
@@ -240,11 +247,12 @@ class Lecture(NamedTuple):
             survives=self.survives if declared.survives is None else declared.survives,
             devices=declared.devices or self.devices,
             assumes=declared.assumes or self.assumes,
+            workload=declared.workload or self.workload,
             needs_clocks=(declared.needs_clocks or self.needs_clocks) and not declared.in_rounds,
         )
 
 
 _INHERITED = (
     *("promises", "survives", "assumes", "devices", "in_rounds", "needs_clocks", "properties"),
-    "laws",
+    *("laws", "workload"),
 )

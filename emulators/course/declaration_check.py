@@ -108,6 +108,10 @@ _RULES: dict[str, Rule] = {
     ),
     **dict.fromkeys(("longest_outage", "faults_until"), _DURATION),
     "constants": (_are_values, 'a dictionary of tuples, as {"ENTRIES": (1, 2, 4)}'),
+    "workload": (
+        lambda value: callable(value) or hasattr(value, "requests"),
+        "a Workload(…), or a function that returns one",
+    ),
     "algorithms": _table_of(Algorithm),
     "commands": _table_of(Command),
     "measures": _table_of(Measure),

@@ -24,7 +24,7 @@ from emulators.kernel.coroutines import (
 from emulators.kernel.decisions import DecisionSource, ReplayDiverged
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.this_thread import in_this_thread
-from emulators.kernel.time_units import NEVER, ticks
+from emulators.kernel.time_units import NEVER, seconds, ticks
 
 _new = object.__new__
 _MOST_KILLS = 3
@@ -96,9 +96,14 @@ class Task:
 
 
 class Timer:
-    """Calls a function at a time of the virtual clock, outside every task."""
+    """Calls a function at a time of the virtual clock, outside every task.
 
-    __slots__ = ("resume",)
+    Only one that a program has set has an `owner`, and its `duration` in ticks.
+    """
+
+    __slots__ = ("duration", "owner", "resume")
+    duration: int
+    owner: Any
     started = False
 
     def __init__(self, function: Callable[[], Any]) -> None:
@@ -318,6 +323,11 @@ class Scheduler:
         """Return the clock of the code that is running."""
         return self.clocks.get(self.owner(), DriftingClock())
 
+    def advance_clock(self, owner: Any, duration: int) -> None:
+        """Put the clock of an owner forward."""
+        clock = self.clocks.get(owner, DriftingClock())
+        self.clocks[owner] = clock._replace(offset=seconds(ticks(clock.offset) + duration))
+
     def true_duration(self, duration: int) -> int:
         """Return how many ticks pass until the clock of the running task has gone on so far."""
         return self.own_clock().true_duration(self.now, duration) if self.clocks else duration
@@ -368,6 +378,16 @@ class Scheduler:
         self._serial = serial = self._serial + 1
         heappush(self.timers, (time, serial, timer))
         return timer
+
+    def call_for(self, owner: Any, time: int, function: Callable[[], Any]) -> Timer:
+        """Do the same for a timer that the program of an owner has set."""
+        timer = self.call_at(time, function)
+        timer.owner, timer.duration = owner, time - self.now
+        return timer
+
+    def call_soon(self, function: Callable[[], Any]) -> None:
+        """Call `function` outside every task, after those that are ready now."""
+        self.ready.append(Timer(function))
 
     def cancel(self, timer: Timer) -> None:
         """Cancel a timer of `call_at`."""

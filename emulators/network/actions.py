@@ -15,7 +15,10 @@ Word = bool | int | float | str | None
 """A value that can be put into a message, or given to a device."""
 LINK = 1_000_000
 """The link between devices 2 and 5 is the subject 2 * LINK + 5 of an action."""
-ACTIONS = ("pick", "swap", *OF_ACTION, "isolate", "release", "resume", "heal", "cue")
+ACTIONS = (
+    *("pick", "swap", *OF_ACTION, "isolate", "release", "resume", "heal"),
+    *("cue", "request", "live", "end"),
+)
 """The faults, what ends them, and the actions that are no fault."""
 _STORED = {*ACTIONS, "deliver"} - {"isolate"}
 """``deliver`` is the ``pick`` of a run that a search has found; ``isolate`` is a ``partition``."""
@@ -28,6 +31,8 @@ _DETAILS = {
     "pause": ("seconds",),
     "partition": ("groups", "seconds"),
     "cue": ("method", "arguments"),
+    "request": ("method", "arguments"),
+    "move": ("destination",),
 }
 
 
@@ -38,6 +43,7 @@ class Action:
     ``lose`` and ``hold`` without a subject are rules for what is sent from then on: by a `sender`,
     to a `destination`, of the class `message`. After `seconds` a fault ends by itself. A `field`
     may be the way to a part of one, as ``entries.0.term``.
+    The `method` of a ``request`` is its name.
     """
 
     step: int
@@ -130,3 +136,18 @@ def sides_of(groups: Iterable[Iterable[int]], devices: Iterable[int]) -> list[li
     if len(sides) == 1:
         sides.append([device for device in devices if device not in sides[0]])
     return sides
+
+
+def groups_of(splits: Iterable[Sequence[Sequence[int]]]) -> list[list[int]]:
+    """Return the groups that some partitions make together. A device that none names is in none."""
+    sides = [{device: at for at, side in enumerate(split) for device in side} for split in splits]
+    left, groups = sorted({device for side in sides for device in side}), []
+    while left:
+        group = [left.pop(0)]
+        for member in group:
+            own = [(side, side[member]) for side in sides if member in side]
+            near = {other for other in left if all(side.get(other, at) == at for side, at in own)}
+            group += near
+            left = [other for other in left if other not in near]
+        groups.append(sorted(group))
+    return groups

@@ -38,7 +38,7 @@ FAULT_KINDS = {kind.name: kind for kind in (
     FaultKind("delay", "a late message", "late messages", "delays",
               ("delay",), ("hold",), ("hold", "delay"), hits_message=True),
     FaultKind("partition", "a partition", "partitions", "partitions",
-              ("partition", "heal"), ("cut",), ("cut", "partition")),
+              ("partition", "heal"), ("cut",), ("cut", "partition", "move")),
     FaultKind("crash", "a crash", "crashes", "crashes",
               ("crash",), ("crash",), ("crash",), "crash"),
     FaultKind("restart", "a restart", "restarts", "restarts",
@@ -46,6 +46,8 @@ FAULT_KINDS = {kind.name: kind for kind in (
     FaultKind("byzantine", "a lie", "lies", "liars",
               ("corrupt",), ("change", "shorten"), ("change",), hits_message=True),
     FaultKind("pause", "a pause", "pauses", "pauses", ("pause", "resume"), actions=("pause",)),
+    FaultKind("timeout", "an early timeout", "early timeouts", "early timeouts",
+              ("timeout",), actions=("timeout",)),
 )}
 # fmt: on
 

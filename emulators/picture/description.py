@@ -1,7 +1,8 @@
 """Description of a step: all that a painter shows of it, as immutable values.
 
-A step is a message that is sent or received; step 0 is the beginning of a run, and its end is one
-more. A step shows the acting device as it is when it next stops: at its next step, when it waits,
+A step is a message that is sent or received, an operation of a client, a person's request or
+timeout, or the waiting of a live run. Step 0 is the beginning of a run, and its end is one more.
+A step shows the acting device as it is when it next stops: at its next step, when it waits,
 or when it enters the critical section. Only what changes between two sends belongs to the second.
 Of messages that are received in a row, each shows the device as it is when it has handled that one.
 player/src/description.ts has the same types.
@@ -15,7 +16,7 @@ from emulators.course.declaration import Score
 from emulators.picture.block_tree import Block
 
 STEPS = ("send", "receive", "undeliverable")
-"""Kinds of events that are steps of the run."""
+"""Kinds of the events of messages that are steps. Any other step has a row that `begins_step`."""
 NOBODY = -1
 
 
@@ -131,6 +132,7 @@ class EventRow(Struct, frozen=True):
 
     `message` is the number of the message that it is about, 0 for none; `type` is its class.
     `line` is where the program's main file stands, or 0. An answer has its `operation`.
+    What a person has done is `by_person`.
     """
 
     row: int
@@ -146,6 +148,34 @@ class EventRow(Struct, frozen=True):
     type: str = ""
     marks: tuple[Mark, ...] = ()
     operation: str = ""
+    begins_step: bool = False
+    by_person: bool = False
+
+
+def is_step_row(row: EventRow) -> bool:
+    """Return whether an event is the one that its step is about."""
+    return row.begins_step or row.kind in STEPS
+
+
+class RunningTimer(Struct, frozen=True):
+    """A timer or a timeout of a device, with the ticks at which it `began` and is `due`."""
+
+    device: int
+    began: int
+    due: int
+
+
+class RequestView(Struct, frozen=True):
+    """A request that a device takes. Its `words` have its `fields` in braces; `values` are the
+    suggestions for them. One `of_client` can be made even after the device has ended.
+    """
+
+    device: int
+    name: str
+    words: str
+    fields: tuple[str, ...] = ()
+    values: tuple[str, ...] = ()
+    of_client: bool = False
 
 
 class Light(Struct, frozen=True):
@@ -209,6 +239,7 @@ class Step(Struct, frozen=True):
     The headline of the end does not repeat it; the `verdict` is the whole sentence, for reports.
     Where nobody has looked at the devices, a sentence says what is `left_out`.
     A game has its `score` so far. Messages that are shown as one have their rows so far in `batch`.
+    `time` is in ticks. A run that `is_live` waits for the person, who can make `requests`.
     """
 
     number: int
@@ -234,6 +265,10 @@ class Step(Struct, frozen=True):
     verdict: str = ""
     score: Score | None = None
     batch: tuple[int, ...] = ()
+    time: int = 0
+    timers: tuple[RunningTimer, ...] = ()
+    requests: tuple[RequestView, ...] = ()
+    is_live: bool = False
 
     def rows_at_hand(self, together: bool) -> tuple[int, ...]:
         """Return the row of its message or those of its batch; `together`, of its broadcast."""

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from emulators.kernel.time_units import seconds
-from emulators.picture.description import STEPS, EventRow
+from emulators.picture.description import STEPS, EventRow, is_step_row
 from emulators.trace import causality
 
 NETWORK_EVENTS = frozenset(
@@ -110,7 +110,7 @@ class EventIndex:
         kind, device = row.kind, row.device
         if device is not None and kind not in NETWORK_EVENTS:
             self.lane(device).append(at)
-        if kind in STEPS:
+        if is_step_row(row):
             self.steps.append(at)
         if kind in ("send", "duplicate", "undeliverable"):
             self._sent(at, row)

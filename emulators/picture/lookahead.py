@@ -15,7 +15,7 @@ from types import ModuleType
 
 from msgspec import structs
 
-from emulators.picture.description import NOBODY, STEPS, EventRow, Step
+from emulators.picture.description import NOBODY, EventRow, Step
 from emulators.picture.failure.findings import Findings, findings_of, judged
 from emulators.picture.step_filter import StepFilter
 from emulators.picture.telling.batch import LONGEST
@@ -27,7 +27,7 @@ from emulators.runs.prepared_run import Result, Run
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stdlib.output_capture import without_output
-from emulators.trace.events import Trace
+from emulators.trace.events import Trace, is_step
 
 _BEFORE = 24
 """Steps before the one asked for that are described too, for who goes back from there."""
@@ -144,7 +144,7 @@ class Lookahead:
             narrator.watch(emulator, config.declaration.picture)
             narrator.scene.selected = self._selected
         with narrator:
-            while narrator.settled < number and not emulator.ended:
+            while narrator.settled < number and not (emulator.ended or emulator.is_waiting):
                 emulator.advance(max(number, emulator.steps) + 1)
         with emulator.watchdog:
             self._keep(replace(config, actions=tuple(stepper.branch.actions)), narrator, emulator)
@@ -158,6 +158,9 @@ class Lookahead:
         if emulator.ended and not self._is_over:
             self._is_over = True
             narrator.end()
+        elif emulator.is_waiting and not self._is_over:
+            self._is_over = True
+            narrator.wait()
         if len(narrator.rows) >= len(self.rows) and self.findings.verdict is None:
             self.rows = narrator.rows
             self.findings = findings_of(result_so_far(config, emulator), narrator)
@@ -189,7 +192,7 @@ def _before_batch(stepper: Stepper, number: int) -> int:
     if number > step + LONGEST:
         return number - LONGEST
     events = (trace[place] for place in range(len(trace) - 1, -1, -1))
-    steps = islice((event for event in events if event.kind in STEPS), max(0, step - number), None)
+    steps = islice((event for event in events if is_step(event)), max(0, step - number), None)
     own = next(groupby(steps, key=lambda event: (event.device, event.time)), (None, ()))[1]
     are_sends = [event.kind != "receive" for event in own]
     sends = len([*takewhile(bool, are_sends)])

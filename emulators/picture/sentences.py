@@ -45,6 +45,10 @@ SENTENCES = {
     "round": "{text}",
     "pick": "{message} from {from} to {to} comes next",
     "swap": "the network is {text} from here on",
+    "request": "you ask {device} to {text}",
+    "timeout": "you let {device} time out",
+    "live": "{text}",
+    "idle": "{text}",
 }
 """By kind of event. A `{device}` is the one at which it happens; a failure is that of all."""
 
@@ -62,6 +66,8 @@ def event_text(kind: str, subject: Any) -> str:
         return safe_str(subject.problem)
     if kind in ("partition", "heal"):
         return groups_as_text(subject)
+    if kind == "live":
+        return "the automatic clients are off" if subject else "the run goes on to its end"
     if kind == "todo":
         return safe_str(subject[0])
     if kind == "invoke":

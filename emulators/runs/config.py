@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from emulators.check.factories import ChosenProperty, PropertyFactory
     from emulators.network.actions import Action
     from emulators.network.attack import Attack
+    from emulators.network.workload import Workload
     from emulators.simulation.timing.untimed import ScheduleOptions
     from emulators.trace.header_shape import Finding
 
@@ -66,7 +67,9 @@ class RunConfig(ConfigOptions):
     A class that `stands_for` a published one has the promises and properties of that one.
     `template` is what the file rests on, ``ours`` or ``original``; by default it is looked at.
     An `attack` is what an adversary has done to the run. A `finding` is what a case or a search has
-    found wrong with exactly this run. It has the fields of `ConfigOptions`, too.
+    found wrong with exactly this run. With `operation_steps` an operation of a client is a step;
+    by default that is so unless `actions` or `steps` are given, which then count messages.
+    It has the fields of `ConfigOptions`, too.
     """
 
     lecture: int
@@ -93,6 +96,7 @@ class RunConfig(ConfigOptions):
     attack: Attack | None = None
     third_release: bool = False
     finding: Finding | None = None
+    operation_steps: bool | None = None
 
     @property
     def declaration(self) -> Lecture:
@@ -112,6 +116,24 @@ class RunConfig(ConfigOptions):
     def promises(self) -> tuple[str, ...]:
         """The names of the properties that the algorithm must satisfy."""
         return self.declared.promises or ()
+
+    def workload(self) -> Workload:
+        """Return the requests and the automatic clients that the lecture declares."""
+        from emulators.course.workloads import workload_of
+
+        return workload_of(self.declared)
+
+    @property
+    def is_live(self) -> bool:
+        """Whether a person has switched off the automatic clients."""
+        return any(action.kind == "live" for action in self.actions)
+
+    @property
+    def counts_operations(self) -> bool:
+        """Whether an operation of a client is a step."""
+        if self.operation_steps is None:
+            return not self.actions and self.steps is None
+        return self.operation_steps
 
     @property
     def is_unasked(self) -> bool:
@@ -159,7 +181,8 @@ class RunConfig(ConfigOptions):
     def in_steps(self) -> RunConfig:
         """Return the configuration of the same run, seen step by step."""
         synchronous = self.synchronous if self.type == "stepping" else self.type == "sync"
-        return replace(self, type="stepping", synchronous=synchronous)
+        counts = self.counts_operations
+        return replace(self, type="stepping", synchronous=synchronous, operation_steps=counts)
 
     def options(self) -> dict[str, Any]:
         """Return the arguments for the constructor of the emulator."""

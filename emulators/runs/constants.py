@@ -19,6 +19,12 @@ def apply_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> No
         count_roles_anew(modules)
 
 
+def apply_where_defined(settings: Mapping[str, Any], modules: list[ModuleType]) -> None:
+    """Do the same for those of some constants that the exercise has."""
+    known = (name for name in settings if any(any(owners_of(module, name)) for module in modules))
+    apply_settings({name: settings[name] for name in known}, modules)
+
+
 def _set(modules: list[ModuleType], name: str, value: Any) -> None:
     """Change a constant of the exercise, in all modules and classes that define it."""
     owners = [owner for module in modules for owner in owners_of(module, name) if name[:2] != "__"]

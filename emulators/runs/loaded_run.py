@@ -84,6 +84,8 @@ class LoadedRun:
             **options,
         )
         emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
+        emulator.operation_steps = config.counts_operations
+        emulator.declared_workload = config.workload
         return emulator
 
 

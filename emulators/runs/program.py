@@ -31,7 +31,7 @@ from emulators.inspection.source import source_of_file, syntax_tree
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.runs.config import RunConfig, check_options, exercise_file
-from emulators.runs.constants import apply_settings, owners_of
+from emulators.runs.constants import apply_settings, apply_where_defined, owners_of
 from emulators.simulation import watchdog
 from emulators.stdlib.loader import Loader, Program
 from emulators.stdlib.output_capture import capture_output
@@ -170,6 +170,8 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
             what += "; nobody can answer input() here: write the value into the file"
         raise UnloadableFile(f"{where}: the file cannot be loaded: {what}", place) from None
     apply_settings(config.settings, loader.modules())
+    if config.is_live:
+        apply_where_defined(config.workload().constants, loader.modules())
     kind = getattr(module, config.algorithm, None)
     if kind is None:
         raise UnknownAlgorithm(_unknown(config, find_algorithms(path)))

@@ -39,6 +39,7 @@ def header_of(config: RunConfig) -> Header:
 
     limits = config.limits
     order = {"fifo": _KEPT} if config.fifo and config.type == "stepping" else {}
+    names_steps = bool(config.actions) or config.steps is not None
     return Header(
         lecture=config.lecture,
         algorithm=config.algorithm,
@@ -57,6 +58,7 @@ def header_of(config: RunConfig) -> Header:
             **({"plan": config.plan.plain()} if config.plan else {}),
             **({"attack": config.attack.plain()} if config.attack else {}),
             **_changed_options(config),
+            **({"operation_steps": True} if names_steps and config.counts_operations else {}),
             **({"follow": True} if config.decisions or config.real_run else {}),
             **({"finding": config.finding} if config.finding else {}),
         },
@@ -173,6 +175,7 @@ def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
         first_release=options.get("first_release", False),
         second_release=options.get("second_release", False),
         third_release=options.get("third_release", False),
+        operation_steps=options.get("operation_steps"),
         must_end=options.get("must_end", False),
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
+from typing import TYPE_CHECKING
 
 from emulators.base.errors import listed
-from emulators.course.declaration import NO_LECTURE
+from emulators.course.declaration import NO_LECTURE, Algorithm
 from emulators.network.fault_kinds import FAULT_KINDS, OF_ATTACK, OF_EVENT
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
 from emulators.trace.statistics import Statistics
+
+if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.network.actions import Action
 
 
 def unpromised(
@@ -27,12 +31,31 @@ def unpromised(
     late = {OF_EVENT[kind].name for kind in too_late if kind in OF_EVENT}
     late.discard("byzantine")  # a liar may have lied before without changing a message
     happened -= {*(declared.survives or ()), *late}
+    if "timeout" in actions - late and _needs_timely_messages(declared):
+        happened.add("timeout")
     words = [kind.cause for name, kind in FAULT_KINDS.items() if name in happened]
     parts = [f"is not meant to survive {listed(words)}"] if words else []
     in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)
     if declared.in_rounds and (not in_rounds or "swap" in actions):
         parts.append("is meant for rounds only (--type sync)")
     return f"{config.algorithm} {', and '.join(parts)}" if parts else ""
+
+
+def beyond_model(config: RunConfig, action: Action) -> str:
+    """Return in words that an action is outside the model of an algorithm, or an empty text."""
+    if config.lecture == NO_LECTURE or not action.fault:
+        return ""
+    declared, name = config.declared, action.fault
+    is_beyond = name not in (declared.survives or ())
+    if name == "timeout":
+        is_beyond = _needs_timely_messages(declared)
+    return f"{config.algorithm} is not meant to survive {FAULT_KINDS[name].cause}" * is_beyond
+
+
+def _needs_timely_messages(declared: Algorithm) -> bool:
+    """Return whether an algorithm counts on bounds for delays and clocks."""
+    is_bounded = declared.assumes is not None and declared.assumes.longest_delay is not None
+    return declared.in_rounds or is_bounded or "delay" not in (declared.survives or ())
 
 
 def _faults(config: RunConfig, counted: Statistics) -> Iterator[str]:

@@ -37,6 +37,7 @@ _OPTIONS_OF_LIMITS = {
     "seconds": "--max-time",
     "messages": "--max-messages",
 }
+_BY_HAND = "the automatic clients were switched off"
 
 
 @dataclass(frozen=True)
@@ -116,15 +117,16 @@ def _verdict_of_properties(
         notes = [*hit, *_cut_off(result) * is_missing, *also, *exempt, *beyond]
         return Verdict(BAD, f"{ending}, {word} {reason}", notes, judgements, short, hit)
     hit = _setback_notes(result) if ending.startswith("Not") else []
+    beyond = beyond if config.actions else []  # who has acted wants to know, however it ends
     if not judgements:
-        notes = [*hit, f"nothing was checked ({_why_unchecked(config)})"]
+        notes = [*hit, f"nothing was checked ({_why_unchecked(config)})", *beyond]
         return Verdict(OPEN, ending, notes, (), short, hit)
     ordered = sorted(judgements, key=lambda judgement: judgement.tone != GOOD)
     if blocked := [found for found in judgements if found.outcome == BLOCKED]:
         notes = [str(found) for found in ordered if found.outcome != BLOCKED]
-        return Verdict(OPEN, f"Blocked: {blocked[0].detail}", notes, judgements)
+        return Verdict(OPEN, f"Blocked: {blocked[0].detail}", [*notes, *beyond], judgements)
     is_good = ordered[-1].tone == GOOD and not (ending.startswith("Not") or _is_cut(result))
-    notes = [*hit, *map(str, ordered), *exempt]
+    notes = [*hit, *map(str, ordered), *exempt, *beyond]
     return Verdict(GOOD if is_good else OPEN, ending, notes, judgements, short, hit)
 
 
@@ -177,7 +179,11 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:
     stuck = is_stuck(result)
     is_deadlocked = stuck or any(failure.problem == DEADLOCK for failure in result.failures)
 
+    waived = ("termination", *result.config.workload().waives) if result.config.is_live else ()
+
     def fair(judgement: Judgement) -> Judgement:
+        if judgement.name.partition("=")[0] in waived:
+            return Judgement(judgement.name, judgement.sentence, NOT_JUDGED, _BY_HAND)
         violation, why = judgement.violation, reason if judgement.tone == GOOD else ""
         if judgement.name == "deadlock" and stuck and not todos:
             waiting = violation or Violation("deadlock", judgement.sentence, _waiting(result))
@@ -266,7 +272,7 @@ def _ending(result: Result) -> str:
     number, _, unit = result.ended.removeprefix("limit: ").partition(" ")
     config = result.config
     must_end = config.must_end or "termination" in config.promises
-    stopped = "Not finished: stopped" if must_end else "Stopped"
+    stopped = "Not finished: stopped" if must_end and not config.is_live else "Stopped"
     shown = f"{int(number):,}" if number.isdecimal() else number
     option = _OPTIONS_OF_LIMITS[unit.split()[0]]
     return f"{stopped} after {shown} {unit} ({option} sets another limit)"

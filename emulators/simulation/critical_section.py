@@ -17,13 +17,16 @@ class CriticalSection:
     """The critical section of a run. `requests` is None until a device asks for it.
 
     `is_low_load` means one request at a time; `has_load` tells whether that makes a difference.
+    `given` has the work of a person by device: what to call when it is found. While all work
+    `is_by_hand`, there is no other.
     """
 
     def __init__(self, observers: Observers) -> None:
         self._observers = observers
         self.inside: set[int] = set()
         self.requests: OpenRequests | None = None
-        self.is_low_load = self.has_load = False
+        self.is_low_load = self.has_load = self.is_by_hand = False
+        self.given: dict[int, Callable[[], object]] = {}
 
     def offers_work(self, draw: Callable[[int], int], devices: int) -> bool:
         """Return whether an idle device gets work, by a number that it draws."""

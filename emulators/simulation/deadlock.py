@@ -127,17 +127,19 @@ class DeadlockDetector:
         self.next = scheduler.now + (_TWO_WAITS if self._before else self._interval)
         return False
 
-    def state(self, serial: int | None = None) -> tuple[int, bytes] | None:
+    def state(self, serial: int | None = None, is_live: bool = False) -> tuple[int, bytes] | None:
         """Return a value that is equal for equal states of all devices; None if a change is
         expected.
 
-        `serial` is the number of the moment: what is planned later has a higher one.
+        `serial` is the number of the moment: what is planned later has a higher one. In a run that
+        `is_live`, a message that is held back may be held for ever.
         """
         run, scheduler = self._run, self._run.scheduler
-        if (
-            any(type(item) is not Task for _, _, item in scheduler.timers)
-            or self._expects_message()
-        ):
+        timers = (item for _, _, item in scheduler.timers if type(item) is not Task)
+        if is_live:
+            if not all(timer.is_void for timer in timers):
+                return None
+        elif any(timers) or self._expects_message():
             return None
         frames = [
             frame for task in scheduler.tasks if task.coroutine for frame in _frames(task.coroutine)

@@ -71,6 +71,7 @@ class DeviceLifecycle:
         self.places: dict[int, type] = {}
         self.before_restart: Callable[[Port], object] = lambda port: None
         self.on_others_left: Callable[[], object] = lambda: None
+        self.stays_open = False  # whether the run goes on although its devices have ended
         self._returning = 0
         self.is_cut_short = False  # whether a device is crashing in the middle of a step
         self._stable: dict[int, dict[str, Any]] = {}
@@ -131,7 +132,7 @@ class DeviceLifecycle:
             self._timers.pop(function, None)
             scheduler.spawn(call, "timer", port)
 
-        self._timers[function] = scheduler.call_at(time, ring)
+        self._timers[function] = scheduler.call_for(port, time, ring)
 
     def cancel(self, callback: Callable[[], Any]) -> None:
         """Cancel the last `call_later` of a function."""
@@ -201,6 +202,8 @@ class DeviceLifecycle:
 
     def stop_when_all_ended(self) -> None:
         """Stop the run if all devices have ended."""
+        if self.stays_open:
+            return
         if self.all_ended():
             self._simulation.timing.all_ended()
         else:
@@ -226,10 +229,11 @@ class DeviceLifecycle:
         port.disconnect_medium()
         port.ended, port.main = True, None  # so that the end of its task is not its own end
         port.waiters = []
-        for task in [task for task in simulation.scheduler.tasks if task.owner is port]:
-            simulation.scheduler.kill(task)
-        self._dequeue_killed_tasks()
+        self._kill_tasks(port)
         self.crashes[port.index] += 1
+        for timer in self._timers.values():
+            if timer.owner is port:  # it rings in vain
+                timer.owner = None
         simulation.critical_section.inside.discard(port.index)
         simulation.observers.emit("crash", port.index)
 
@@ -274,6 +278,16 @@ class DeviceLifecycle:
         port.main = simulation.scheduler.spawn(port.work, f"device {port.index}", port)
         simulation.timing.join_round(port)
 
+    def replace_main_task(self, port: Port, function: Callable[[], object]) -> None:
+        """End `run` of a device that waits or has ended, and let a function take its place."""
+        simulation = self._simulation
+        if not port.ended:
+            simulation.leave_round(port)
+        port.ended, port.main, port.waiters = False, None, []
+        self._kill_tasks(port)
+        port.main = simulation.scheduler.spawn(function, f"device {port.index}", port)
+        simulation.timing.join_round(port)
+
     def _keep_stable(self, port: Port) -> None:
         kept = self._stable[port.index] = {}
         for name in stable_attributes(port.device):
@@ -284,9 +298,11 @@ class DeviceLifecycle:
                 place = location_of_function(type(port.device).run)
                 self._simulation.findings.report_error(port, unfit, place=place)
 
-    def _dequeue_killed_tasks(self) -> None:
-        """Remove the tasks of crashed devices from the queues of the scheduler."""
+    def _kill_tasks(self, port: Port) -> None:
+        """End the tasks of a device, and remove them from the queues of the scheduler."""
         scheduler = self._simulation.scheduler
+        for task in [task for task in scheduler.tasks if task.owner is port]:
+            scheduler.kill(task)
         queued = [item for _, _, item in scheduler.timers] + [*scheduler.ready]
         dead = {item for item in queued if isinstance(item, Task) and not item.alive}
         if dead:

@@ -13,6 +13,9 @@ from emulators.trace.events import CALL
 class MediumCalls(Transport):
     """The part of a simulation that passes each call of a medium on to whoever answers it."""
 
+    operation_steps = True
+    """Whether an operation that a client invokes is a step, as a message is."""
+
     # -- messages and time
 
     def queue(self, index: int, message: MessageStub) -> None:
@@ -29,8 +32,14 @@ class MediumCalls(Transport):
 
     def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
         """Wait until a message arrives, for at most `timeout` rounds or virtual seconds."""
-        duration = None if timeout is None else self.timing.duration(timeout)
-        return self.timing.await_message(self.ports[index], duration)
+        port = self.ports[index]
+        if timeout is None:
+            return self.timing.await_message(port, None)
+        port.timeout = self.scheduler.now + port.ahead, (duration := self.timing.duration(timeout))
+        try:
+            return self.timing.await_message(port, duration)
+        finally:
+            port.timeout = None
 
     def await_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
         """Wait for a message from one of `sources`; messages from others stay in the inbox."""
@@ -57,6 +66,8 @@ class MediumCalls(Transport):
     def note(self, index: int, kind: str, subject: Any) -> None:
         """Record an event of a device: an operation that begins or ends, or a snapshot."""
         self.check_thread()
+        if kind == "invoke" and not self.operation_steps:
+            subject = subject.within_step()
         self.observers.emit(kind, index, subject)
 
     def report_call(self, name: str, value: Any) -> None:
@@ -84,7 +95,11 @@ class MediumCalls(Transport):
 
     def finds_work(self) -> bool:
         """Return whether an idle device that looks for work now gets some."""
-        return self.critical_section.offers_work(self.draw, len(self._ids))
+        section = self.critical_section
+        if section.given and (owner := self.scheduler.owner()) and owner.index in section.given:
+            section.given.pop(owner.index)()
+            return True
+        return not section.is_by_hand and section.offers_work(self.draw, len(self._ids))
 
     def ask(self, index: int) -> None:
         """Record that a device wants to enter the critical section."""

@@ -133,6 +133,7 @@ class Port:
     """Connection of one device to the network: it copies, numbers and reports messages."""
 
     __slots__ = (
+        "ahead",
         "arriving",
         "begun",
         "device",
@@ -153,6 +154,7 @@ class Port:
         "reachable",
         "scheduler",
         "simulation",
+        "timeout",
         "timing",
         "transmit",
         "waiters",
@@ -176,6 +178,8 @@ class Port:
         self.begun = self.ended = False
         self.polls = 0  # how often the inbox was found empty in this round
         self.polled_at = -1  # when it was last found empty, where there are no rounds
+        self.ahead = 0  # ticks that have passed for this device alone, in early timeouts
+        self.timeout: tuple[int, int] | None = None  # of `wait_for_message`: beginning, duration
         self.waiters: list[Task] = []
         self.last: RawEnvelope | None = None
         self.connect_medium()

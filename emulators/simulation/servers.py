@@ -68,7 +68,7 @@ class Servers(Observer):
 
     def _look(self) -> None:
         scheduler = self._run.scheduler
-        if not self.are_alone:  # one of the others was restarted
+        if not self.are_alone or self._run.lifecycle.stays_open:  # a restart, or a live run
             self._is_looking = False
             return
         in_transit = self._in_transit()

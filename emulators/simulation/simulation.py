@@ -8,11 +8,16 @@ from __future__ import annotations
 
 import sys
 import time
+from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from emulators.kernel.time_units import ticks
 from emulators.simulation import notebook_hook
 from emulators.simulation.building import Building
 from emulators.simulation.watchdog import rare_garbage_collection
+
+if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.network.workload import Workload
 
 _SPARE_COROUTINES = 32
 
@@ -28,6 +33,19 @@ class Simulation(Building):
     """Whether the code is looked through for slips when the run is over."""
     is_altered = False
     """Whether a person has acted in the run, beyond what its configuration says."""
+    is_acting = False
+    """Whether the events of this moment come from the action of a person."""
+    is_live = False
+    """Whether the run waits for a person when nothing happens, and does not end by itself."""
+    requests_made: tuple[str, ...] = ()
+    """The names of the requests that a person has made."""
+    declared_workload: Callable[[], Workload | None] | None = None
+
+    def workload(self) -> Workload:
+        """Return what the lecture declares of requests and automatic clients."""
+        from emulators.network.workload import Workload
+
+        return (self.declared_workload and self.declared_workload()) or Workload()
 
     def run(self) -> None:
         """Run all devices until they have ended or a limit is reached. A run can be done once."""

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import cached_property
 from heapq import heapify
+from math import inf
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
@@ -27,11 +28,14 @@ from emulators.trace.events import Envelope, RawEvent
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.network.actions import Action
     from emulators.simulation.faults.interventions import Interventions
+    from emulators.simulation.live.live_run import LiveRun
+    from emulators.simulation.live.person import Person
 
 _MOST_HELD = 10_000
 _LONGEST_HELD = 20 * ROUND
 """How often, and for how long, others are held back for a device that was sent a picked message."""
-_HARMLESS = ("pick", "delay", "swap", "cue")
+_OF_PERSON = ("request", "timeout", "live", "end")
+_HARMLESS = ("pick", "delay", "swap", "cue", "request")
 """After any other action, a program is not blamed for polling for ever."""
 
 
@@ -60,6 +64,9 @@ class _SentMessages:
 class SteppingEmulator(Simulation):
     """Runs devices step by step: each message sent or received is a step.
 
+    So are a person's requests and timeouts, the waiting of a live run, and with `operation_steps`
+    the operations of clients.
+
     `actions` are done when their steps come, each after a call of `before_planned`. `run` goes to
     the end, or `steps` steps far; `advance` goes to a step. `synchronous` chooses the timing at the
     beginning; `timing` makes the asynchronous one.
@@ -67,6 +74,7 @@ class SteppingEmulator(Simulation):
 
     name = "stepping"
     in_steps = True
+    operation_steps = False
 
     def __init__(
         self,
@@ -92,6 +100,8 @@ class SteppingEmulator(Simulation):
         self._held_until = 0
         self._planned = sorted(actions, key=lambda action: action.step)
         self._started = False
+        self._person: Person | None = None
+        self._open_operations: set[int] = set()
         self._sent = _SentMessages()
         options["observers"] = [*options.get("observers", ()), self._sent]
 
@@ -108,6 +118,25 @@ class SteppingEmulator(Simulation):
         """Whether the run is synchronous now."""
         return self.timing.in_rounds
 
+    @property
+    def _live_run(self) -> LiveRun | None:
+        return None if self._person is None else self._person.live_run
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the present step is one at which a live run has stopped for the person."""
+        return self._live_run is not None and self._live_run.idle_at == self.steps
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether nothing can happen in a live run until the person acts."""
+        return self._live_run is not None and self._live_run.is_waiting
+
+    @property
+    def awaits_effect(self) -> bool:
+        """Whether a request or a timeout of the person has yet to show."""
+        return self._person is not None and self._person.awaits_effect
+
     # -- going on
 
     def stepped(self, receiver: Port | None) -> None:
@@ -121,21 +150,23 @@ class SteppingEmulator(Simulation):
     def advance(self, target: float = float("inf"), *, once: bool = False) -> None:
         """Run up to step `target`, to the end, or until `stop_condition` returns True.
 
-        With `once`, only planned actions that are due are done.
+        With `once`, only planned actions that are due are done. A live run stops where it waits,
+        and on its way to no step in particular also where it is idle.
         """
         with self.active_run(), self.watchdog:
             self.scheduler.attach_to_current_greenlet()
             if not self._started:
                 self._start()
             self._act_as_planned()
-            while self.steps < target and not self.ended and not once:
+            while self.steps < target and not (self.ended or once or self.is_waiting):
                 self.target = min(target, self._planned[0].step if self._planned else target)
                 self.scheduler.run()
                 broke = self.scheduler.interrupted
                 if not broke:
                     self._finish()
                 self._act_as_planned()
-                if broke and self.steps < self.target:
+                has_goal = self.stop_condition is None and (target < inf or bool(self._planned))
+                if broke and self.steps < self.target and not (self.is_idle and has_goal):
                     break
 
     def _start(self) -> None:
@@ -164,6 +195,10 @@ class SteppingEmulator(Simulation):
             self.deadlock_detector.report()
 
     def _run(self) -> None:
+        if self.most_steps == inf and self._planned:
+            self.advance(self._planned[-1].step)
+            if self.is_live and not self.ended:  # nobody is there to act
+                self.carry_out("end", 0)
         self.advance(self.most_steps)
 
     def close(self) -> None:
@@ -204,6 +239,7 @@ class SteppingEmulator(Simulation):
         with self.active_run():
             self.scheduler.attach_to_current_greenlet()
             self._start()
+            action = self.person.completed(action) if kind == "request" else action
             self._do(action)
             self._events.person_acted(self.steps)
         self.is_altered = True
@@ -213,17 +249,34 @@ class SteppingEmulator(Simulation):
         """Carry out one of `ACTIONS` that a schedule has decided on."""
         from emulators.network.actions import Action
 
-        self._do(Action(self.steps, kind, subject))
+        self._do(Action(self.steps, kind, subject), is_persons=False)
 
-    def _do(self, action: Action) -> None:
-        if action.kind in ("pick", "deliver", "swap"):
-            getattr(self, f"_do_{action.kind}")(action.subject)
-        else:
-            getattr(self._interventions, action.kind)(action)
+    def _do(self, action: Action, is_persons: bool = True) -> None:
+        self.is_acting = is_persons
+        try:
+            if action.kind in ("pick", "deliver", "swap"):
+                getattr(self, f"_do_{action.kind}")(action.subject)
+            else:
+                doer = self.person if action.kind in _OF_PERSON else self._interventions
+                getattr(doer, action.kind)(action)
+        finally:
+            self.is_acting = False
+        if (live_run := self._live_run) is not None:
+            self.is_live = live_run.is_on
+            live_run.attend()
         if action.kind in ("drop", "delay", "hold"):
             self._unpick(action.subject)
         if action.kind not in _HARMLESS:
             self.looks_for_deadlock = False
+
+    @property
+    def person(self) -> Person:
+        """The part that carries out requests and timeouts, and keeps a live run open."""
+        if self._person is None:
+            from emulators.simulation.live.person import Person
+
+            self._person = Person(self, lambda: self.steps, self._open_operations)
+        return self._person
 
     @cached_property
     def _interventions(self) -> Interventions:
@@ -373,16 +426,42 @@ class SteppingEmulator(Simulation):
         port = self.ports[index]
         left = None if timeout is None else self.timing.duration(timeout)
         while True:
-            timing, began = self.timing, self.timing.clock()
-            message = timing.await_message(port, left)
-            if message is not None or (left is not None and timing.clock() - began >= left):
+            timing, began = self.timing, self.timing.clock() + port.ahead
+            message = self._await_once(port, left)
+            passed = timing.clock() + port.ahead - began
+            if message is not None or (left is not None and passed >= left):
                 return message
             if timing is self.timing:  # it was held back; or else the timing was exchanged
                 if left is not None and self._has_timed_out_early(port):
                     return None
                 port.wait_for_next_round()
             if left is not None:
-                left = max(0, left - (timing.clock() - began))
+                left = max(0, left - (timing.clock() + port.ahead - began))
+
+    def _await_once(self, port: Port, duration: int | None) -> MessageStub | None:
+        port.timeout = None if duration is None else (self.scheduler.now + port.ahead, duration)
+        try:
+            return self.timing.await_message(port, duration)
+        finally:
+            port.timeout = None
+
+    def now(self) -> float:
+        """Return the time of the running device, which an early timeout has put forward."""
+        owner = self.scheduler.owner() if self.in_rounds else None
+        return super().now() + (0 if owner is None else owner.ahead // ROUND)
+
+    def note(self, index: int, kind: str, subject: Any) -> None:
+        """Record an event of a device. An operation is a step, unless a person has asked for it."""
+        is_requested = False
+        if kind == "respond":
+            self._open_operations.discard(index)
+        elif kind == "invoke":
+            if self._person is not None:
+                is_requested = self._person.clients.begins_operation(self.ports[index])
+            self._open_operations.add(index)
+        super().note(index, kind, subject.within_step() if is_requested else subject)
+        if kind == "invoke" and self.operation_steps and not is_requested:
+            self.stepped(None)
 
     def _has_timed_out_early(self, port: Port) -> bool:
         """Return whether a wait has ended without a message, as a fast clock lets it."""

@@ -112,6 +112,12 @@ class Transport(PortHost):
         port = self.ports.get(index)
         return None if port is None else port.device
 
+    def port_at(self, index: int) -> Port:
+        """Return the port of a device that a person has named. Raises `UsageError`."""
+        if index not in self.ports:
+            raise UsageError(f"there is no device {index}; there are 0 to {self._ids[-1]}")
+        return self.ports[index]
+
     def unfinished(self) -> list[Port]:
         """Return the ports of the devices that have not ended."""
         return [port for port in self.ports.values() if not port.ended]

@@ -58,7 +58,7 @@ def block(waiters: Waiters, timeout: float | None, what: str) -> bool:
     timer = None
     if timeout is not None:
         end = scheduler.time_after(ticks(max(0.0, timeout)))
-        timer = scheduler.call_at(end, lambda: _expire(scheduler, waiters, waiter))
+        timer = scheduler.call_for(task.owner, end, lambda: _expire(scheduler, waiters, waiter))
     scheduler.park(what)
     if timer is not None:
         timer.cancel()

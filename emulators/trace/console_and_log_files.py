@@ -8,7 +8,7 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import TextIO
 
-from emulators.base.errors import safe_str
+from emulators.base.errors import legible, safe_str
 from emulators.base.usage_error import UsageError
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import Observer, RawEnvelope, RawEvent, open_envelope
@@ -25,6 +25,7 @@ DEVICE_EVENTS = {
     "restart": "starts again",
     "pause": "stands still",
     "resume": "goes on",
+    "timeout": "times out",
 }
 """What a device does at events that concern no message."""
 
@@ -72,20 +73,30 @@ class Console(Observer):
 
     Without `messages` only log lines, missing parts and failures are printed, without `logs` no log
     lines. Without `reports` a failure of a device is one line, for programs that print the reports
-    at the end. The `liars` are marked.
+    at the end. The `liars` are marked. The `operations` of clients are printed where they are steps.
     """
 
     liars: Collection[int] = ()
 
-    def __init__(self, messages: bool = True, reports: bool = True, logs: bool = True) -> None:
+    def __init__(
+        self,
+        messages: bool = True,
+        reports: bool = True,
+        logs: bool = True,
+        operations: bool = False,
+    ) -> None:
         self._reports = reports
+        if messages and operations:
+            self.on_invoke = self.on_respond = self._on_operation
         if logs:
             self.on_log = self._on_log
         if messages:
             self.on_send = self.on_receive = self.on_pick = self.on_delay = self._on_message
             self.on_lose = self.on_duplicate = self.on_corrupt = self._on_message
             self.on_enter = self.on_leave = self.on_crash = self.on_restart = self._on_device
-            self.on_pause = self.on_resume = self._on_device
+            self.on_pause = self.on_resume = self.on_timeout = self._on_device
+            self.on_request, self.on_idle = self._on_request, self._on_idle
+            self.on_live = self._on_live
             self.on_round = self._on_round
             self.on_partition = self.on_heal = self._on_groups
             self.on_swap = self._on_swap
@@ -103,6 +114,21 @@ class Console(Observer):
     def _on_device(self, event: RawEvent) -> None:
         kind, _, device, how = event
         _say(device, f"{self._who(device)} {f'is {how}' if how else DEVICE_EVENTS[kind]}")
+
+    def _on_operation(self, event: RawEvent) -> None:
+        kind, _, device, subject = event
+        result = "is done" if subject is None else f"gets the result {safe_str(subject)}"
+        deed = f"invokes {safe_str(subject)}" if kind == "invoke" else result
+        _say(device, f"{self._who(device)} {deed}")
+
+    def _on_request(self, event: RawEvent) -> None:
+        _say(event[2], f"{self._who(event[2])} is asked to {legible(event[3])}")
+
+    def _on_idle(self, event: RawEvent) -> None:
+        print(f"\t{event[3][:1].upper()}{event[3][1:]}")
+
+    def _on_live(self, event: RawEvent) -> None:
+        print(colored("## LIVE ##" if event[3] else "## ON TO THE END ##", "bold", sys.stdout))
 
     def _on_cut(self, event: RawEvent) -> None:
         _say(event[2], f"{self._who(event[2])} records its state for snapshot {event[3]}")

@@ -148,6 +148,9 @@ KINDS = (
     "pick",  # a person chooses the next message; subject: its envelope
     *OF_EVENT,  # a fault begins or ends: see below
     "swap",  # the timing model changes; subject: sync or async
+    "request",  # a device begins with the request of a person; subject: what it is asked to do
+    "live",  # a person switches the automatic clients off, or ends that run; subject: True, False
+    "idle",  # a live run waits for the person; subject: why
 )
 """The kinds of events. Those of faults come from the table of fault kinds, and have these subjects:
 
@@ -157,6 +160,7 @@ delay              the envelope
 corrupt            the envelope, with the field that was replaced
 partition, heal    the groups of devices
 pause              how slow the device is, or None if it stands still
+timeout            None
 """
 CALL = "call"
 """Kind of a method call of a device that a property wants to see, as `Observer.on_call` gets it.
@@ -173,6 +177,15 @@ FAULTS_OF_CHANNELS = frozenset(
 """The kinds of events that happen to a message on its way, and that no device takes part in."""
 MESSAGE_KINDS = FAULTS_OF_CHANNELS | {"send", "receive", "undeliverable"}
 """The kinds of events whose subject is an envelope."""
+
+
+_STEP_KINDS = frozenset({"send", "receive", "undeliverable", "request", "timeout", "idle"})
+
+
+def is_step(event: RawEvent) -> bool:
+    """Return whether an event begins a step: a message, an operation, or a person's turn."""
+    kind = event[0]
+    return kind in _STEP_KINDS or (kind == "invoke" and getattr(event[3], "is_step", True))
 
 
 class Event(NamedTuple):

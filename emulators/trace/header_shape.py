@@ -90,6 +90,7 @@ class _Options(msgspec.Struct):
     second_release: bool = False
     third_release: bool = False
     must_end: bool = False
+    operation_steps: bool = False
     file: str = ""
     course: str = ""
     finding: Finding | msgspec.UnsetType = msgspec.UNSET

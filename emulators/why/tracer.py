@@ -20,7 +20,7 @@ from emulators.Medium import Timer
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import RewrittenProgram
-from emulators.trace.events import Observer, RawEnvelope, RawEvent
+from emulators.trace.events import Observer, RawEnvelope, RawEvent, is_step
 from emulators.why.executions import (
     BATCH,
     MESSAGE,
@@ -235,7 +235,7 @@ class Tracer(History, Observer):
                 Happening(event, self._number, self.steps, len(self.executions), None, None)
             )
             return
-        self.steps += kind in STEPS
+        self.steps += is_step(event)
         self._number += 1
         thread = self._thread()
         is_own = device is not None and thread.cause.device == device
@@ -244,6 +244,8 @@ class Tracer(History, Observer):
             self._receive(event, thread, now)
         elif kind in STEPS and is_own:
             self._move_changes_to_this_send(thread.cause)
+            thread.cause.step = self.steps
+        elif is_own and is_step(event):
             thread.cause.step = self.steps
         if now is not None and kind != "receive":
             now.step = now.cause.step if now.cause is thread.cause else now.step

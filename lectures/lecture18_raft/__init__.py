@@ -9,7 +9,7 @@ from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Meas
 from lectures.lecture18_raft.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
@@ -30,6 +30,18 @@ def _properties() -> Sequence[Declared]:
         progress.FewMessages,
         progress.ShortLogs,
     )
+
+
+def _workload() -> Workload:
+    from lectures.lecture18_raft.workload import OF_LOG
+
+    return OF_LOG
+
+
+def _workload_of_store() -> Workload:
+    from lectures.lecture18_raft.workload import OF_STORE
+
+    return OF_STORE
 
 
 def _election_time(run: MeasuredRun) -> float | None:
@@ -64,8 +76,15 @@ LECTURE = Lecture(
         ),
         "Replication": Algorithm(_REPLICATION, (*_NETWORK, "crash")),
         "Recovery": Algorithm(_PERSISTENCE),
-        "Store": Algorithm(_STORE, devices=(5, 11), assumes=_WITH_CLIENTS),
-        "CompactStore": Algorithm((*_STORE, "short_logs"), devices=(5, 11), assumes=_WITH_CLIENTS),
+        "Store": Algorithm(
+            _STORE, devices=(5, 11), assumes=_WITH_CLIENTS, workload=_workload_of_store
+        ),
+        "CompactStore": Algorithm(
+            (*_STORE, "short_logs"),
+            devices=(5, 11),
+            assumes=_WITH_CLIENTS,
+            workload=_workload_of_store,
+        ),
     },
     promises=_PERSISTENCE,
     survives=(*_NETWORK, "restart"),
@@ -78,6 +97,7 @@ LECTURE = Lecture(
         *("PROPOSERS", "COMMANDS", "CLIENTS", "OPERATIONS"),
     ),
     picture=PICTURE,
+    workload=_workload,
     measures={
         "election_time": Measure(_election_time, "time until the first leader (s)"),
         "election_terms": Measure(_election_terms, "term of the first leader"),

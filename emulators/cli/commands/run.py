@@ -7,6 +7,7 @@ import contextlib
 import sys
 import time
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -39,6 +40,8 @@ def show(options: argparse.Namespace) -> CommandResult | int:
 
 def present(request: RunRequest, options: argparse.Namespace) -> CommandResult | int:
     """Do a run in steps, twice or at once, and print it as the `options` of its output say."""
+    if options.live:
+        request = _in_steps(request, options)
     _check_together(options)
     _warn_of_unused(options)
     if options.check_determinism:
@@ -142,6 +145,14 @@ _VIRTUAL = {
     "check_determinism": "of which no two runs are the same",
 }
 """Options that need virtual time."""
+
+
+def _in_steps(request: RunRequest, options: argparse.Namespace) -> RunRequest:
+    """Return the request of a live run, which is always one in steps."""
+    if options.replay or options.check_determinism or options.type not in (None, "stepping"):
+        raise UsageError("--live begins a new run in steps: use it with --type stepping, or alone")
+    options.type = "stepping"
+    return replace(request, type="stepping")
 
 
 def _check_together(options: argparse.Namespace) -> None:

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from emulators.cli.options.parser import Options
 
 STATUSES = "0 done; 1 a failure, a deadlock or a violated property"
-OF_ONE_RUN = ("replay", "gui", "remote", "check_determinism", "pace", "list")
+OF_ONE_RUN = ("replay", "gui", "live", "remote", "check_determinism", "pace", "list")
 """Options that a command with many runs refuses …"""
 UNUSED_BY_MANY = ("log", "show_all", "hosts", "index")
 """… and those that it ignores."""
@@ -108,6 +108,7 @@ def _add_output(group: Options) -> None:
         action=argparse.BooleanOptionalAction,
         help="step in a window or the terminal (--type stepping: a window if there is a display)",
     )
+    add("--live", action="store_true", help="step without automatic clients: you make the requests")
     add("--remote", action="store_true", help="step with a presenter remote, too")
     add("--html", type=values.output_path, metavar="FILE", help="write a page that plays the run")
     add_json(group, "the result")

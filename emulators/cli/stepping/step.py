@@ -14,6 +14,7 @@ from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.run import opened
 from emulators.commands.run_request import RunRequest
 from emulators.kernel.decisions import draw_seed
+from emulators.network.actions import Action
 from emulators.runs.default_checks import with_promises
 from emulators.runs.run import RunConfig, check
 from emulators.start.status_line import hidden
@@ -25,15 +26,17 @@ def run_stepped(request: RunRequest, options: argparse.Namespace) -> int:
         status = _run_in_window(request, options)
         if status is not None:
             return status
-    return run_in_terminal(options, lambda: with_promises(_config(request)))
+    return run_in_terminal(options, lambda: with_promises(_config(request, options)))
 
 
-def _config(request: RunRequest) -> RunConfig:
+def _config(request: RunRequest, options: argparse.Namespace) -> RunConfig:
     """Return the configuration of the run to step through, from the options or a recording."""
     with opened(request) as recorded:
         config = config_for(request.without("type") if recorded else request, recorded)
     prepare_data(config)
     check(config)
+    if options.live:
+        config = replace(config, actions=(Action(0, "live"),), operation_steps=True)
     return replace(config, seed=draw_seed() if config.seed is None else config.seed)
 
 
@@ -51,7 +54,7 @@ def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | No
     except ImportError as error:
         print(f"No window, stepping in the terminal: {error}", file=sys.stderr)
         return None
-    config = _config(request)
+    config = _config(request, options)
     if not options.replay:
         run_summary.announce(config, None)
     warn_of_ignored(options, ("record",), "in the window, where Save writes the run to a file")

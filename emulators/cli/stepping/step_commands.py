@@ -15,17 +15,20 @@ from pathlib import Path
 
 from emulators.base.errors import UsageError, safe_str
 from emulators.base.usage_error import closest_match
+from emulators.check.describe_violations import describe_event
 from emulators.cli.stepping.step_teller import Teller
 from emulators.cli.stepping.step_why import Answers
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.kernel.time_units import seconds
 from emulators.picture.asking.questions import device_in, names_in
 from emulators.picture.description import NOBODY
+from emulators.picture.offers import offers
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.run import RunConfig, save_recording
 from emulators.runs.stepping.action_syntax import SYNTAX, Syntax, describe_action
 from emulators.runs.stepping.breakpoints import parse_condition
 from emulators.runs.stepping.stepper import Stepper, check_message_class
+from emulators.runs.unpromised import beyond_model
 from emulators.simulation.stepping_emulator import PendingMessage
 from emulators.start.progress import Progress
 from emulators.stdlib.output_capture import without_output
@@ -33,6 +36,7 @@ from emulators.trace.console_and_log_files import from_liar
 
 _MOST_SHOWN = 50
 OVER = "The run is over"
+WAITS = "The run waits for you: menu lists what a device can do, exit (c) lets the run end"
 
 
 class Walk:
@@ -60,6 +64,9 @@ class Walk:
         stepper = self.stepper
         if self.stepper.ended:
             print(f"{OVER}; back (b) goes back, exit (c) shows the results")
+            return False
+        if stepper.is_waiting:
+            print(WAITS)
             return False
         if to_change or self._is_filtered:
             self._jump(range(stepper.position + 1, sys.maxsize), to_change)
@@ -173,7 +180,9 @@ class Walk:
         last = stepper.last
         at = f"step {stepper.position}" if stepper.position else "the beginning"
         what = OVER if stepper.ended else stepper.emulator.when()
-        if last is not None and not stepper.ended:
+        if last is not None and last.envelope is None and not stepper.ended:
+            what += f": {describe_event(last)}"
+        elif last is not None and not stepper.ended:
             what += f": {last.kind.capitalize()} {safe_str(last.message)}"
             what += from_liar(last.subject, stepper.emulator.liars)
         print(f"{how} {at}, {what}{why}" if stepper.position else f"{how} {at}{why}")
@@ -273,8 +282,27 @@ class Walk:
         """Carry out a typed action. The run prints its events; without any, it is confirmed."""
         events = len(self.stepper.trace)
         action = self.stepper.do(line)
+        for remark in filter(None, (self.stepper.remark, beyond_model(self.config, action))):
+            print(remark)
+        with self._folded():
+            self.stepper.follow()
         if len(self.stepper.trace) == events:
             print(f"Done: {describe_action(action)}")
+
+    def undo(self) -> None:
+        """Take back the last action."""
+        with self._progress():
+            action = self.stepper.undo()
+        self._say_where(f"Undone: {describe_action(action)}. Now at")
+
+    def menu(self, device: int) -> None:
+        """Print what can be done to a device, and how to type it."""
+        self._check_device(device)
+        with self._progress():
+            found = offers(self.teller.step(), device)
+        width = max(len(offer.line) for offer in found)
+        for offer in found:
+            print(f"  {offer.line:{width}}  {offer.title}")
 
     # -- devices
 
@@ -347,7 +375,7 @@ def _help(walk: Walk, text: str) -> None:
     print("An empty line makes one step. Commands:")
     for command in COMMANDS.values():
         does = command.does.replace("\n", "\n" + " " * 25)
-        print(f"  {f'{command.word} {command.takes}':23}{does}")
+        print(f"  {f'{command.word} {command.takes} ':23}{does}")
 
 
 COMMANDS = {
@@ -398,6 +426,14 @@ COMMANDS = {
             "pick 5",
         ),
         *(_action(syntax) for syntax in SYNTAX.values() if syntax.word != "pick"),
+        Command("undo", "", "take back your last action", lambda walk, text: walk.undo()),
+        Command(
+            "menu",
+            "[D]",
+            "the requests of device D, and what else you can do to it",
+            lambda walk, text: walk.menu(_number(text) if text else walk.acting_device()),
+            "menu 2",
+        ),
         Command(
             "state",
             "[D]",

@@ -116,12 +116,13 @@ def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, S
     """
     if not options.replay:
         run_summary.announce(config, None)
-        return in_steps(config, quiet=options.quiet)
+        return in_steps(config, quiet=options.quiet, operations=True)
     config, stepper = open_recording(
         options.replay,
         options.exercises,
         quiet=options.quiet,
         checks=config.checks,
+        operations=True,
     )
     with contextlib.closing(Recorded(options.replay)) as recorded:
         run_summary.announce(config, recorded)

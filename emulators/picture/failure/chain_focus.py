@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from emulators.picture.description import STEPS, EventRow, Step
+from emulators.picture.description import EventRow, Step, is_step_row
 from emulators.picture.failure.failures import DEADLOCK
 from emulators.picture.failure.focus import Clue, Past, focus_on
 from emulators.picture.sentences import shown
@@ -29,7 +29,7 @@ def with_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
     clues = [
         Clue(row, shown(effects[row.step, row.device]))
         for row in past.rows
-        if row.kind in STEPS and (row.step, row.device) in effects
+        if is_step_row(row) and (row.step, row.device) in effects
     ]
     focus = focus_on(past, [], clues, failure.devices, is_missing=True)
     return replace(step, failure=replace(failure, focus=focus or failure.focus))

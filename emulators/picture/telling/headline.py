@@ -8,7 +8,7 @@ from fnmatch import fnmatchcase
 from typing import NamedTuple
 
 from emulators.base.errors import listed
-from emulators.picture.description import STEPS, DeviceView, EventRow, Mark, Part, Sentence
+from emulators.picture.description import DeviceView, EventRow, Mark, Part, Sentence, is_step_row
 from emulators.picture.marks import NO_VALUE
 from emulators.picture.sentences import Names, filled, named, sentence_of, with_devices
 from emulators.picture.telling.reasons import NO_ANSWER
@@ -19,7 +19,7 @@ _ASKS = "{device} asks {to} to let it enter: {message}"
 _HANDLES = "while it handles {message} from {from}"
 _RESUMES = "it takes {message} from {from} out of its queue"
 _FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
-OUTCOMES = (*_FAULTS, "enter", "respond", "cut", "todo", "swap")
+OUTCOMES = (*_FAULTS, "enter", "respond", "cut", "todo", "swap", "live")
 """Events that make the headline of a step, if they follow its message."""
 _STATE = re.compile(r"\bits state is \w+")
 _WISHES = {"inside": "it is inside", "waiting": "it wants to enter itself"}
@@ -59,11 +59,17 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
     events = [event for event in draft.events if event.kind not in ("round", "pick")]
     if not events:
         return (), ()
-    main = max(events, key=lambda event: (event.kind in (*STEPS, *OUTCOMES), event.row))
+    main = max(events, key=lambda event: (is_step_row(event) or event.kind in OUTCOMES, event.row))
     names, batch = draft.names, draft.batch
-    outcome = outcome_of(draft) if main.kind in STEPS else ()
+    if main.kind == "respond":  # it names its operation
+        events = [
+            event for event in events if (event.kind, event.device) != ("invoke", main.device)
+        ]
+    outcome = outcome_of(draft) if is_step_row(main) and main.kind != "invoke" else ()
     others = [event for event in events if (outcome or event is not main) and event not in batch]
-    others = sorted(others, key=lambda event: event.kind in (*STEPS, *_FAULTS))[-_MOST_TOLD:]
+    others = sorted(others, key=lambda event: is_step_row(event) or event.kind in _FAULTS)[
+        -_MOST_TOLD:
+    ]
     above = [_told(event, draft) for event in sorted(others, key=lambda event: event.row)]
     sentence = outcome or _told(main, draft)
     if main in batch[:-1]:

@@ -29,6 +29,7 @@ from emulators.picture.description import (
     Step,
 )
 from emulators.picture.telling.batches import Batches
+from emulators.picture.telling.controls import Controls
 from emulators.picture.telling.headline import Draft, headline
 from emulators.picture.telling.looks import Look, Looks
 from emulators.picture.telling.program_text import forget_programs
@@ -47,7 +48,7 @@ from emulators.picture.telling.student_calls import (
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.start.file_locations import IN_BROWSER
-from emulators.trace.events import FAULTS_OF_CHANNELS, Observer, RawEvent
+from emulators.trace.events import FAULTS_OF_CHANNELS, Observer, RawEvent, is_step
 
 _MOST_HANDLED = 40
 """Steps of one device in a row up to which it is traced."""
@@ -121,6 +122,7 @@ class Narrator(Observer):
         self._rule = (Part(rule),) if rule else ()
         forget_programs()
         self._batches = Batches(run, self.scene, self._rows, self._layout, self._untraced)
+        self._controls = Controls(run)
         self.sightings.watch(run)
         run.scheduler.after_step.append(self._after_task)
         if not self._skipped:
@@ -173,6 +175,11 @@ class Narrator(Observer):
         """Describe the step at hand now, although its device has not stopped."""
         self._close()
 
+    def wait(self) -> None:
+        """Describe all steps so far, because a live run waits for the person."""
+        self._close()
+        self._end_handling()
+
     # -- listening
 
     def on_event(self, event: RawEvent) -> None:
@@ -187,13 +194,15 @@ class Narrator(Observer):
 
     def _hear(self, run: Simulation, event: RawEvent) -> None:
         kind, _, device, _ = event
-        if kind in STEPS:
+        begins_step = is_step(event)
+        if begins_step:
             self._close(
                 kind == "send" and self._open is not None and self._open.event.device == device
             )
             self.count += 1
-            if not (self._is_followed() and self._batches.goes_on(event)):
+            if not (kind in STEPS and self._is_followed() and self._batches.goes_on(event)):
                 self._end_batch()
+        self._controls.note(kind)
         if type(device) is int and kind not in FAULTS_OF_CHANNELS:
             self.scene.note(kind, device)
         if self._skipped:
@@ -202,13 +211,13 @@ class Narrator(Observer):
         if len(self.rows) >= self._most:
             self.left_out += kind != "round"
             return
-        number = self.count + (kind not in STEPS and self._open is None)
+        number = self.count + (not begins_step and self._open is None)
         frames = of_program(stack(sys._getframe())) if self.wanted(number) else []
         lines = (frame.f_lineno for frame in frames if frame.f_code.co_filename == self.main_file)
         with beside_run(run.scheduler):
-            self._rows.add(event, number, next(lines, 0))
+            self._rows.add(event, number, next(lines, 0), run.is_acting)
             row = self.rows[-1]
-            if kind in STEPS:
+            if begins_step:
                 self._open = self._opened(row, frames)
         if row.device is not None and kind not in FAULTS_OF_CHANNELS:
             self._last[row.device] = row
@@ -247,6 +256,9 @@ class Narrator(Observer):
         if run is None or device is None or not (self.wanted(number) and self.closely(number)):
             return _Open(event)
         place, reason = self.looks.place_of(frames), ""
+        if event.kind not in STEPS:
+            self._end_handling()
+            return _Open(event, place)
         if event.kind == "receive":
             giving = call_of(Port.deliver, stack(sys._getframe()))
             if giving is not None and frames:
@@ -327,6 +339,10 @@ class Narrator(Observer):
             blocks=scene.blocks if is_seen else (),
             left_out="" if is_close else _MARKS_ONLY if is_seen else _LEFT_OUT,
             score=scene.score if is_seen else self._layout.score(run.devices),
+            time=run.scheduler.now if event is None else event.time,
+            timers=self._controls.timers() if is_seen else (),
+            requests=self._controls.requests(),
+            is_live=run.is_live,
         )
 
     def _with_actor(self, draft: Draft, actor: int, step: _Open | None) -> Draft:

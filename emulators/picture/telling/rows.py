@@ -18,7 +18,7 @@ from emulators.picture.sentences import event_text, shown
 from emulators.picture.telling.looks import Looks
 from emulators.picture.telling.student_calls import StudentCalls
 from emulators.trace.copies import copy_message_fields
-from emulators.trace.events import MESSAGE_KINDS, RawEnvelope, RawEvent, open_envelope
+from emulators.trace.events import MESSAGE_KINDS, RawEnvelope, RawEvent, is_step, open_envelope
 
 
 class EventRows:
@@ -36,8 +36,14 @@ class EventRows:
         self._calls: dict[int | None, tuple[str, bool]] = {}
         """The operation of each client, and whether it has no argument: then None is a result."""
 
-    def add(self, event: RawEvent, step: int, line: int) -> None:
-        """Add an event of a step, which has happened at a line of the program."""
+    def add(self, event: RawEvent, step: int, line: int, is_acting: bool = False) -> None:
+        """Add an event of a step, which has happened at a line, perhaps while a person acts."""
+        self._add(event, step, line)
+        is_sequel = event[0] == "lose" and hasattr(event[3], "reason")  # of a crash or a partition
+        if event[0] in ("request", "timeout") or (is_acting and not is_sequel):
+            self.rows[-1] = replace(self.rows[-1], by_person=True)
+
+    def _add(self, event: RawEvent, step: int, line: int) -> None:
         kind, time, device, subject = event
         rows, device = self.rows, device if type(device) is int else None
         if kind in MESSAGE_KINDS:
@@ -50,7 +56,9 @@ class EventRows:
                 operation, only_asks = self._calls.get(device, ("operation", False))
                 text = "None" if subject is None and only_asks else text
             where = len(rows), kind, time, device, step
-            rows.append(EventRow(*where, text, line, operation=operation))
+            rows.append(
+                EventRow(*where, text, line, operation=operation, begins_step=is_step(event))
+            )
         elif rows and rows[-1].kind == kind and rows[-1].step == step:
             rows[-1] = replace(rows[-1], time=time, text=f"Rounds {self._first_round} to {subject}")
         else:

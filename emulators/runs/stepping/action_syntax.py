@@ -13,8 +13,14 @@ from emulators.trace.console_and_log_files import groups_as_text
 
 _Parts = dict[str, Any]
 """The subject and the details of an action."""
-_WORD = re.compile(r"""'[^']*'|"[^"]*"|\([^()]*\)|\||[^\s|]+""")
+_WORD = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|'[^']*'|"[^"]*"|\([^()]*\)|\||[^\s|]+""")
 _ENDS = {"from": "sender", "to": "destination"}
+_PHRASES = {
+    "timeout": "time out device {}",
+    "move": "move device {} to the side of device {}",
+    "live": "automatic clients off",
+    "end": "end the live run",
+}
 
 
 class Syntax(NamedTuple):
@@ -119,6 +125,18 @@ def _cue(words: list[str]) -> _Parts:
     return {"subject": _number(device), "method": method, "arguments": [*map(_value, arguments)]}
 
 
+def _request(words: list[str]) -> _Parts:
+    """Read a request. Only quotes are resolved: the lecture says of which type a value is."""
+    device, name, *values = words
+    texts = [str(_value(word)) if word[0] in "'\"" else word for word in values]
+    return {"subject": _number(device), "method": name, "arguments": texts}
+
+
+def _move(words: list[str]) -> _Parts:
+    device, other = (word for word in words if word != "to")
+    return {"subject": _number(device), "destination": _number(other)}
+
+
 # fmt: off
 SYNTAX = {syntax.word: syntax for syntax in (
     Syntax("pick", "N", "message N is received next", "pick 5", _subject),
@@ -143,7 +161,16 @@ SYNTAX = {syntax.word: syntax for syntax in (
     Syntax("partition", "GROUPS", "no message goes between groups, such as 0 1 | 2 3 4",
            "partition 0 1 | 2", _lasting(_groups)),
     Syntax("isolate", "DEVICES", "cut devices off from all others", "isolate 2", _lasting(_group)),
+    Syntax("move", "D to E", "device D joins the side of device E in a partition", "move 3 to 1",
+           _move),
     Syntax("heal", "", "end all partitions and rules; held messages go on", "heal", _nothing),
+    Syntax("timeout", "D", "time passes for device D alone, until it does something", "timeout 2",
+           _subject),
+    Syntax("request", "D NAME [VALUES]", "device D carries out a request of its lecture",
+           "request 1 submit X", _request),
+    Syntax("live", "", "no automatic clients: the run waits for you, and does not end", "live",
+           _nothing),
+    Syntax("end", "", "let a live run come to its end", "end", _nothing),
     Syntax("cue", "D METHOD [VALUES]", "device D calls a method of its own", "cue 0 submit 'A'",
            _cue),
     Syntax("swap", "", "from sync to async, or back", "swap", _nothing),
@@ -174,6 +201,10 @@ def describe_action(action: Action) -> str:
     kind, subject = action.kind, action.subject
     if kind == "cut":
         return "link {} – {}".format(*divmod(subject, LINK))
+    if kind == "request":
+        return " ".join([f"ask device {subject}:", action.method, *map(str, action.arguments)])
+    if kind in _PHRASES:
+        return _PHRASES[kind].format(subject, action.destination)
     if kind == "partition":
         groups = groups_as_text([[*group] for group in action.groups])
         words = f"{'partition' if action.groups[1:] else 'isolate'} {groups}"

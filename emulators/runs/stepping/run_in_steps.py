@@ -18,6 +18,7 @@ from emulators.runs.recording_reader import check_damage, following, read_record
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import capture_output
+from emulators.trace.console_and_log_files import Console
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.network.actions import Action
@@ -39,19 +40,27 @@ class OtherProgram(UsageError):
 
 
 def in_steps(
-    config: RunConfig, *, quiet: bool = True, source_lines: bool = True, to_limit: bool = False
+    config: RunConfig,
+    *,
+    quiet: bool = True,
+    source_lines: bool = True,
+    to_limit: bool = False,
+    operations: bool = False,
 ) -> tuple[RunConfig, Stepper]:
     """Return a stepper for a run, and the configuration with its random seed.
 
     A configuration of a sync or async run is taken as such a run seen step by step. Unless it is
     `quiet`, every message is printed when it is stepped over for the first time. Without
     `source_lines` a violation names no lines of code. With `to_limit` the configured run, but no
-    other branch, waits for its limit in a deadlock, as a recording may have it.
+    other branch, waits for its limit in a deadlock, as a recording may have it. With `operations`
+    those of clients are steps too, as in the terminal and the window.
     Raises `UsageError` as `prepared` does.
     """
     from emulators.runs.stepping.stepper import Stepper
 
     check(config)
+    if config.operation_steps is None and not operations:
+        config = replace(config, operation_steps=False)
     config, seed = with_seed(config.in_steps())
 
     def make(
@@ -63,7 +72,10 @@ def in_steps(
         except UsageError:
             program.clear()  # mended, the file is read again
             raise
-        emulator = loaded.emulator(observers, quiet=quiet, source_lines=source_lines)
+        console = Console(not quiet, reports=False, operations=branch.counts_operations)
+        emulator = loaded.emulator(
+            observers, quiet=quiet, console=console, source_lines=source_lines
+        )
         assert isinstance(emulator, SteppingEmulator)
         emulator.is_altered = (branch.seed, branch.actions) != (config.seed, config.actions)
         if to_limit and not emulator.is_altered:
@@ -98,8 +110,9 @@ def open_recording(
     quiet: bool = True,
     checks: tuple[str, ...] = (),
     source_lines: bool = True,
+    operations: bool = False,
 ) -> tuple[RunConfig, Stepper]:
-    """Return a stepper for a recorded run, at the end of the recording.
+    """Return a stepper for a recorded run, at the end of the recording; options as `in_steps`.
 
     Raises `OtherProgram` if the program does not make that run, and `UsageError`.
     """
@@ -109,7 +122,11 @@ def open_recording(
         to_limit = recorded.ended == "limit"
         with capture_output():
             config, stepper = in_steps(
-                config, quiet=quiet, source_lines=source_lines, to_limit=to_limit
+                config,
+                quiet=quiet,
+                source_lines=source_lines,
+                to_limit=to_limit,
+                operations=operations,
             )
             if config.steps is not None:
                 stepper.go_to(config.steps)

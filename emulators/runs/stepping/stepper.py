@@ -20,7 +20,7 @@ from emulators.runs.stepping.value_text import attributes
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import without_output
-from emulators.trace.events import Event, Trace
+from emulators.trace.events import Event, Trace, is_step
 
 Maker = Callable[[int, list[Action], list[object], Program], SteppingEmulator]
 """Builds the run anew from a seed, the actions to come, the observers to tell and its program."""
@@ -52,7 +52,8 @@ class Branch:
         return describe_action(own[0])
 
 
-_STEPS = frozenset({"send", "receive", "undeliverable"})
+_MOST_FOLLOWED = 10_000
+BEGUN_AGAIN = "The run begins again, without the work that its program makes for itself"
 
 
 def check_message_class(name: str | None, emulator: SteppingEmulator) -> None:
@@ -64,12 +65,14 @@ def check_message_class(name: str | None, emulator: SteppingEmulator) -> None:
 class Stepper:
     """Moves through a run step by step, forwards and backwards.
 
-    `make` builds it; it is called again whenever a run has to begin anew.
+    `make` builds it; it is called again whenever a run has to begin anew. `remark` tells what else
+    the last action has made necessary, if anything.
     """
 
     def __init__(self, make: Maker, seed: int, actions: list[Action] | None = None) -> None:
         self._make = make
         self._count = 0
+        self.remark = ""
         self.root = self.branch = self._new_branch(None, 0, seed, list(actions or []))
         self._build()
 
@@ -95,7 +98,7 @@ class Stepper:
 
     @property
     def position(self) -> int:
-        """Number of steps so far: messages sent or received, and the end of the run."""
+        """Number of steps so far; the end of the run is one."""
         return self.emulator.steps + self.emulator.ended
 
     @property
@@ -104,11 +107,26 @@ class Stepper:
         return self.emulator.ended
 
     @property
+    def is_live(self) -> bool:
+        """Whether the run waits for the person when nothing happens, and does not end by itself."""
+        return self.emulator.is_live
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether a live run has stopped for the person at this step."""
+        return self.emulator.is_idle and not self.ended
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether a live run can make no step until the person acts."""
+        return self.emulator.is_waiting
+
+    @property
     def last(self) -> Event | None:
-        """The last event in which a message was sent or received, or None."""
+        """The event of the present step, such as a message that is sent or received, or None."""
         for number in range(len(self.trace) - 1, -1, -1):
             event = self.trace[number]
-            if event.kind in _STEPS:
+            if is_step(event):
                 return event
         return None
 
@@ -124,7 +142,7 @@ class Stepper:
     # -- moving
 
     def step(self) -> bool:
-        """Make one step; return False when the run was over before."""
+        """Make one step; return False if the run was over before, or waits for the person."""
         before = self.position
         if not self.ended:
             self._advance(self.emulator.steps + 1)
@@ -151,13 +169,28 @@ class Stepper:
 
     def finish(self) -> None:
         """Continue to the end of the run or its limit."""
+        self.let_end()
         self._advance()
         self._reached()
+
+    def let_end(self) -> None:
+        """Give a live run an end, after the last action of its branch, if it has none."""
+        turns = [action for action in self.branch.actions if action.kind in ("live", "end")]
+        if turns and turns[-1].kind == "live" and not self.ended:
+            self.go_to(max(self.position, *(action.step for action in self.branch.actions)))
+            if self.is_live and not self.ended:
+                self.act("end")
+
+    def follow(self) -> None:
+        """Go on to the step that shows a request or a timeout that is about to happen."""
+        if self.emulator.awaits_effect:
+            self.run_until(lambda event: not self.emulator.awaits_effect, _MOST_FOLLOWED)
 
     def run_until(self, condition: Callable[[Event], bool], most: int = 1_000_000) -> bool:
         """Continue until `condition` is true for the last event; return whether it became true.
 
-        It is asked after every step, and once more at the end of the run.
+        It is asked after every step, and once more at the end of the run. A live run stops where it
+        is idle.
         """
         seen = False
 
@@ -185,22 +218,72 @@ class Stepper:
     # -- acting
 
     def do(self, line: str) -> Action:
-        """Carry out an action as it is typed in the terminal, such as ``cut 0 1 | 2``."""
-        action = parse_action(line)
-        return self.act(action.kind, action.subject, **action.details)
+        """Carry out an action as it is typed in the terminal, such as ``cut 0 1 | 2``.
+
+        At the end of the run, that is done at the step before.
+        """
+        action, end = parse_action(line), self.position if self.ended else 0
+        if end:
+            self.back()
+        try:
+            return self.act(action.kind, action.subject, **action.details)
+        except UsageError:
+            with without_output():
+                self.go_to(end or self.position)
+            raise
 
     def act(self, kind: str, subject: int = 0, **details: Any) -> Action:
         """Carry out an action at this position, as `SteppingEmulator.act` does, and return it.
 
-        It opens a new branch if the present one goes on from here.
+        It opens a new branch if the present one goes on from here. A request that needs a live run
+        makes it one. A run that can only be live from its beginning starts again, in a new branch.
         """
+        from emulators.simulation.live.clients import NeedsLiveRun
+
         if self.ended:
             raise UsageError("the run is over; go back before you act")
+        self.remark = ""
+        if kind == "live" and not self._has_been_live() and self.emulator.workload().needs_start:
+            self.remark = BEGUN_AGAIN * bool(self.position)
+            self._fork(0, [Action(0, kind)])
+            return self.branch.actions[0]
+        try:
+            return self._act(kind, subject, **details)
+        except NeedsLiveRun:
+            self.act("live")
+            self.remark = self.remark or "The automatic clients are switched off"
+            return self._act(kind, subject, **details)
+
+    def _has_been_live(self) -> bool:
+        return any(action.kind == "live" for action in self._actions_so_far())
+
+    def _actions_so_far(self) -> list[Action]:
+        return [action for action in self.branch.actions if action.step <= self.position]
+
+    def undo(self) -> Action:
+        """Take back the last action: go to its step, in a branch without it. Return the action."""
+        if not (actions := self._actions_so_far()):
+            raise UsageError("you have done nothing to this run so far")
+        self._fork(actions[-1].step, actions[:-1])
+        return actions[-1]
+
+    def _fork(self, position: int, actions: list[Action]) -> None:
+        """Move to a position of the branch that has some actions, which may be a new one."""
+        here = self.branch
+        way = here.seed, actions, here.program
+        known = (old for old in self.branches() if (old.seed, old.actions, old.program) == way)
+        branch = next((old for old in known if old.steps >= position), None)
+        if branch is None:
+            branch = self._new_branch(here, position, here.seed, actions)
+            branch.program = here.program
+        self.travel(branch, position)
+
+    def _act(self, kind: str, subject: int, **details: Any) -> Action:
         check_message_class(details.get("message"), self.emulator)
         action = self.emulator.act(kind, subject, **details)
         position = self.position
         if self.branch.steps > position:
-            kept = [one for one in self.branch.actions if one.step <= position]
+            kept = self._actions_so_far()
             self.branch = self._new_branch(self.branch, position, self.branch.seed, kept)
             self.emulator.forget_plans()
         self.branch.actions.append(action)
@@ -212,15 +295,19 @@ class Stepper:
 
     # -- other ways
 
-    def restart(self, seed: int | None = None) -> None:
-        """Start again from the beginning, with the same random seed or another one."""
+    def restart(self, seed: int | None = None, live: bool | None = None) -> None:
+        """Start again from the beginning, with the same random seed or another one.
+
+        By default the new run is `live` if this one has been.
+        """
         seed = self.branch.seed if seed is None else seed
+        actions = [Action(0, "live")] if (self._has_been_live() if live is None else live) else []
         self.close()
         known = [self.root, *self.root.children]
-        self.branch = new = self._new_branch(self.root, 0, seed, [])
+        self.branch = new = self._new_branch(self.root, 0, seed, actions)
         self._build()
         for one in known:  # a run that is there already is no new branch
-            if (one.at, one.seed, one.actions, one.program) == (0, seed, [], new.program):
+            if (one.at, one.seed, one.actions, one.program) == (0, seed, actions, new.program):
                 self.root.children.remove(new)
                 self.branch = one
                 break

@@ -14,7 +14,7 @@ from operator import itemgetter
 
 from emulators.base.errors import UsageError
 from emulators.kernel.time_units import ROUND, ticks
-from emulators.network.actions import LINK, Action, sides_of
+from emulators.network.actions import LINK, Action, groups_of, sides_of
 from emulators.network.attack import Cue
 from emulators.network.message_parts import parts_of, with_part
 from emulators.simulation.faults import cues
@@ -144,7 +144,7 @@ class Interventions:
     def _add_rule(self, rule: Action) -> None:
         for device in (rule.sender, rule.destination):
             if device is not None:
-                self._port(device)
+                self._run.port_at(device)
         self._end_later(rule, partial(self._end, rule))
         self._intercept()
         self._rules.append(rule)
@@ -192,7 +192,7 @@ class Interventions:
 
     def crash(self, action: Action) -> None:
         """Crash a device. It loses its inbox, and all that is sent to it until it restarts."""
-        port = self._port(action.subject)
+        port = self._run.port_at(action.subject)
         if port.ended:
             raise UsageError(f"device {port.index} is not running")
         if action.seconds is not None:
@@ -205,7 +205,7 @@ class Interventions:
 
     def restart(self, action: Action) -> None:
         """Restart a device from its beginning. A running one crashes, and loses no message."""
-        port, lifecycle = self._port(action.subject), self._run.lifecycle
+        port, lifecycle = self._run.port_at(action.subject), self._run.lifecycle
         if not port.ended:
             lifecycle.crash_and_go_on(port)
         self._reopen()
@@ -213,7 +213,7 @@ class Interventions:
 
     def pause(self, action: Action) -> None:
         """Let a device stand still from its next use of the medium on, as a scenario does."""
-        port, network = self._port(action.subject), self._run.fault_injector
+        port, network = self._run.port_at(action.subject), self._run.fault_injector
         if port.ended or (network is not None and port.index in network.halted):
             raise UsageError(f"device {port.index} is not running")
         self._end_later(action, lambda: self._network.resume(port.index))
@@ -223,14 +223,14 @@ class Interventions:
 
     def resume(self, action: Action) -> None:
         """Let a paused device go on."""
-        port, network = self._port(action.subject), self._run.fault_injector
+        port, network = self._run.port_at(action.subject), self._run.fault_injector
         if network is None or port.index not in network.halted:
             raise UsageError(f"you have not paused device {port.index}")
         network.resume(port.index)
 
     def cue(self, action: Action) -> None:
         """Let a device call a public method of its class, as a task of its own."""
-        run, port, name = self._run, self._port(action.subject), action.method
+        run, port, name = self._run, self._run.port_at(action.subject), action.method
         if port.main is None:
             raise UsageError(f"device {port.index} is down")
         method = cues.cued_method(port.device, name)
@@ -248,14 +248,14 @@ class Interventions:
 
     def cut(self, action: Action) -> None:
         """Cut the link between two devices, or mend it."""
-        one, other = (self._port(index).index for index in divmod(action.subject, LINK))
+        one, other = (self._run.port_at(index).index for index in divmod(action.subject, LINK))
         if one == other:
             raise UsageError(f"device {one} has no link to itself")
         self._network.switch_link(one, other)
 
     def partition(self, action: Action) -> None:
         """Lose all messages between groups of devices; one group is cut off from all others."""
-        named = [self._port(device).index for group in action.groups for device in group]
+        named = [self._run.port_at(device).index for group in action.groups for device in group]
         sides = sides_of(action.groups, self._run.ids)
         if len({*named}) < len(named):
             raise UsageError("a device stands in one group only")
@@ -263,6 +263,24 @@ class Interventions:
             raise UsageError("a partition needs a device on each side")
         self._end_later(action, lambda: self._network.heal(split))
         split = self._network.split(sides)
+
+    def move(self, action: Action) -> None:
+        """Move a device to the side of the partition on which another one is."""
+        run, network = self._run, self._run.fault_injector
+        device, other = (
+            run.port_at(end or 0).index for end in (action.subject, action.destination)
+        )
+        groups = groups_of(() if network is None else network.splits)
+        if not any(other in group for group in groups):
+            raise UsageError(f"device {other} is on no side of a partition")
+        if any(device in group and other in group for group in groups):
+            raise UsageError(f"device {device} is on the side of device {other} already")
+        sides = [
+            sorted({*group, device} if other in group else {*group} - {device}) for group in groups
+        ]
+        self._network.heal_all()
+        if len(sides := [*filter(None, sides)]) > 1:
+            self._network.split(sides)
 
     def heal(self, action: Action) -> None:
         """End all partitions and all rules about messages, and let the held messages go on."""
@@ -277,12 +295,6 @@ class Interventions:
     @property
     def _network(self) -> FaultInjector:
         return self._run.faulty_network()
-
-    def _port(self, index: int) -> Port:
-        port = self._run.ports.get(index)
-        if port is None:
-            raise UsageError(f"there is no device {index}; there are 0 to {self._run.ids[-1]}")
-        return port
 
     def _end_later(self, action: Action, end: Callable[[], object]) -> int:
         """Plan the end of a fault that lasts for some seconds; return its time in ticks."""

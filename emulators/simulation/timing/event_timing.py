@@ -121,8 +121,9 @@ class EventTiming(Timing):
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
         """Wait until a message arrives, for at most `duration` ticks."""
         scheduler, task, inbox = self.scheduler, port.own_task(), port.inbox
-        end = None if duration is None else scheduler.time_after(duration)
+        own_end = None if duration is None else scheduler.time_after(duration) + port.ahead
         while not inbox or inbox[0][0] > scheduler.now:
+            end = None if own_end is None else own_end - port.ahead
             if end is not None and scheduler.now >= end:
                 if self.short_timeouts:
                     return None

@@ -122,6 +122,16 @@ class Timing:
     def join_round(self, port: Port) -> None:
         """Expect a device in this round that was restarted."""
 
+    def until_next_round(self, port: Port) -> int | None:
+        """Return the ticks for which a device still waits for a synchronous round, if it does."""
+        return None
+
+    def pass_time(self, port: Port, duration: int) -> None:
+        """Let time pass for one device alone, which then looks whether its wait is over."""
+        port.ahead += duration
+        if port.timeout is not None:
+            port.wake()
+
     # -- what devices ask for
 
     def wait(self, port: Port, task: Task) -> None:

@@ -45,6 +45,10 @@ class OwnClocks(Scheduler):
         """Return the time on the clock of the running device."""
         return self.now - self._lag[self.turn or self.owner()]
 
+    def advance_clock(self, owner: Any, duration: int) -> None:
+        """Put the clock of an owner forward."""
+        self._lag[owner] -= duration
+
     def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
         """Set a timer of the device that has the turn, or that is being constructed."""
         if self._has_begun:

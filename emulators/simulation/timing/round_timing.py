@@ -351,8 +351,10 @@ class RoundTiming(Timing):
             self.ports_with_mail.append(port)
 
     @calls_program
-    def _run_hooks(self, name: str) -> None:
+    def _run_hooks(self, name: str, only: Port | None = None) -> None:
         for port, hooked in self._hooked:
+            if only is not None and port is not only:
+                continue
             if hooked == name and not port.ended and not self._stands_still(port):
                 self.scheduler.callback_owner = port
                 try:
@@ -361,6 +363,23 @@ class RoundTiming(Timing):
                     self.simulation.findings.report_error(port, error, f"in {name}")
                 finally:
                     self.scheduler.callback_owner = None
+
+    def until_next_round(self, port: Port) -> int | None:
+        """Return the ticks for which a device still waits for the next round, if it does."""
+        waits = any(task.owner is port for task in (*self.waiting_tasks, *self.waiting_threads))
+        return ROUND - port.ahead % ROUND if waits else None
+
+    def pass_time(self, port: Port, duration: int) -> None:
+        """Let time pass for one device alone, which gets a round of its own after 0.1 s."""
+        before, port.ahead = port.ahead, port.ahead + duration
+        if before // ROUND == port.ahead // ROUND:
+            return
+        self._run_hooks("after_round", port)
+        self._run_hooks("before_round", port)
+        self.devices_still_working += port.main in self.waiting_tasks
+        for tasks in (self.waiting_tasks, self.waiting_threads):
+            self.scheduler.ready.extend(task for task in tasks if task.owner is port)
+            tasks[:] = [task for task in tasks if task.owner is not port]
 
     # -- waiting for a message
 
@@ -375,11 +394,11 @@ class RoundTiming(Timing):
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
         """Wait until a message arrives, for at most `duration` ticks."""
         task = port.own_task()
-        end = None if duration is None else self.clock() + duration
+        end = None if duration is None else self.clock() + port.ahead + duration
         while not port.inbox:
             if end is None:
                 self._listen(port, task)
-            elif self.clock() < end:
+            elif self.clock() + port.ahead < end:
                 self.scheduler.inputs += 1
                 port.wait_for_next_round()
             elif self.short_timeouts:

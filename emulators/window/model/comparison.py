@@ -7,7 +7,7 @@ import sys
 
 from emulators.base.errors import UsageError
 from emulators.check.describe_violations import message_label
-from emulators.picture.description import STEPS, EventRow
+from emulators.picture.description import EventRow
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.sentences import names_of, plain, with_devices
 from emulators.runs.run import RunConfig, in_steps
@@ -15,6 +15,7 @@ from emulators.runs.stepping.breakpoints import violated
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.verdict import is_stuck
 from emulators.stdlib.output_capture import without_output
+from emulators.trace.events import is_step
 from emulators.window.model.walk import Walk
 
 _UNAVOIDABLE = "none found: it also happens if any one of the last messages comes later"
@@ -81,7 +82,7 @@ def _later_message(walk: Walk, broken: set[str], last: int) -> str:
     stepper = walk.stepper
     branch = stepper.branch
     until = sys.maxsize if stepper.ended else stepper.position + _MARGIN
-    steps = [event for event in stepper.trace if event.kind in STEPS][:last]
+    steps = [event for event in stepper.trace if is_step(event)][:last]
     received = [(at, event.envelope) for at, event in enumerate(steps) if event.kind == "receive"]
     for before, envelope in received[: -_MOST_TRIED - 1 : -1]:
         assert envelope is not None
@@ -115,7 +116,7 @@ def _other_order(walk: Walk, broken: set[str]) -> tuple[str, list[tuple[EventRow
     found = prevention_of_saved(walk.config, tuple(sorted(broken)))
     if found is None:
         raise UsageError(_UNAVOIDABLE)
-    with without_output(), contextlib.closing(in_steps(found.config)[1]) as other:
+    with without_output(), contextlib.closing(in_steps(found.config, operations=True)[1]) as other:
         other.go_to(walk.stepper.position + _MARGIN)
         return found.change, [_rows_of(walk.config, run) for run in (walk.stepper, other)]
 

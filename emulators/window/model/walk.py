@@ -144,7 +144,10 @@ class Walk:
             self._set_goal(Goal(speed=speed, breakpoints=True))
 
     def finish(self) -> None:
-        """Run to the end."""
+        """Run to the end, which a live run has from now on."""
+        self.rebuild_if_closed()
+        with self.output.capture():
+            self.stepper.let_end()
         self._set_goal(Goal())
 
     def next_of_device(self, index: int) -> None:
@@ -261,7 +264,8 @@ class Walk:
             stepper.run_until(there, most if most == float("inf") else int(most))  # type: ignore[arg-type]
         if stepper.ended:
             self._ended(goal)
-        if reached or stepper.ended or stepper.position >= goal.target:
+        is_idle = stepper.is_idle and (stepper.is_waiting or goal.target == float("inf"))
+        if reached or stepper.ended or is_idle or stepper.position >= goal.target:
             self.goal = None
 
     def _is_reached(self, goal: Goal, event: Event) -> bool:
@@ -387,11 +391,11 @@ class Walk:
         try:
             with self.output.capture():
                 if path is None:
-                    config, stepper = in_steps(config, source_lines=False)
+                    config, stepper = in_steps(config, source_lines=False, operations=True)
                 else:
                     found = Path(program) if program else program_of(Path(path), config.exercises)
                     config, stepper = open_recording(
-                        Path(path), found, checks=config.checks, source_lines=False
+                        Path(path), found, checks=config.checks, source_lines=False, operations=True
                     )
         except (OtherProgram, UnknownAlgorithm, UnnamedFile) as error:
             if path is None:

@@ -1,0 +1,73 @@
+"""The workload that a lecture declares, loaded and checked when it is first needed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from string import Formatter
+
+from emulators.base.usage_error import UsageError
+from emulators.course.declaration import Algorithm
+from emulators.course.mistakes import mistake_in_course
+from emulators.network.workload import ClientRequest, Workload
+
+_DEVICES = 'a tuple of names of classes, as ("Server",), or a function'
+
+
+def workload_of(algorithm: Algorithm) -> Workload:
+    """Return the workload of an algorithm, which may be empty. Raises `UsageError`."""
+    declared = algorithm.workload
+    try:
+        workload = declared() if callable(declared) else declared or Workload()
+    except Exception as error:
+        words = f"your declaration: its workload cannot be used: {error}"
+        raise UsageError(mistake_in_course(error) or words) from None
+    for flaw in _flaws(workload):
+        raise UsageError(f"your declaration: {flaw}")
+    return workload
+
+
+def _flaws(workload: object) -> Iterator[str]:
+    if not isinstance(workload, Workload):
+        yield "workload must be a Workload(…), or a function that returns one"
+    elif not _are_devices(workload.clients):
+        yield f"the clients of a workload must be {_DEVICES}"
+    elif not _is_table(workload.requests):
+        yield 'requests must be a dictionary, as {"submit": ClientRequest(…)}'
+    else:
+        for name, request in workload.requests.items():
+            yield from (f"request {name!r}: {flaw}" for flaw in _flaws_of_request(name, request))
+
+
+def _flaws_of_request(name: object, request: object) -> Iterator[str]:
+    if not isinstance(name, str) or not name.isidentifier():
+        yield "its name must be one word, since it is typed"
+    if not isinstance(request, ClientRequest) or not callable(request.do):
+        yield "it must be a ClientRequest(function), whose function gets the device and the values"
+    elif request.to is not None and not _are_devices(request.to):
+        yield f"to must be {_DEVICES}"
+    elif not _is_table(request.values) or not all(map(_suggests, request.values.values())):
+        yield 'values must have suggestions for each name, as {"key": ("x", "y")}'
+    elif not _fits(request.words, request.values):
+        yield "words must be a text that has only names of its values in braces"
+
+
+def _is_table(value: object) -> bool:
+    return isinstance(value, Mapping)
+
+
+def _are_devices(value: object) -> bool:
+    are_names = isinstance(value, (tuple, list)) and all(isinstance(name, str) for name in value)
+    return are_names or (callable(value) and not isinstance(value, type))
+
+
+def _suggests(row: object) -> bool:
+    are_values = isinstance(row, Sequence) and {*map(type, row)} in ({int}, {float}, {str})
+    return are_values or callable(row)
+
+
+def _fits(words: str, values: Mapping[str, object]) -> bool:
+    try:
+        fields = [*Formatter().parse(words)]
+    except (TypeError, ValueError):
+        return False
+    return all(name is None or (name in values and not form) for _, name, form, _ in fields)

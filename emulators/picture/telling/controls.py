@@ -1,0 +1,59 @@
+"""Controls of a run, as a step shows them: the requests of its devices and their running timers."""
+
+from __future__ import annotations
+
+import contextlib
+from collections import Counter
+from collections.abc import Iterator
+
+from emulators.base.errors import Unresponsive
+from emulators.network.workload import is_among
+from emulators.picture.description import RequestView, RunningTimer
+from emulators.picture.telling.scene import MOST_INSPECTED
+from emulators.picture.telling.student_calls import beside_run
+from emulators.simulation.live.requests import requests_of, suggested, template_of
+from emulators.simulation.live.timeouts import running_timeouts
+from emulators.simulation.simulation import Simulation
+
+
+class Controls:
+    """Looks at the requests and timers of a run. What has not changed stays the same object."""
+
+    def __init__(self, run: Simulation) -> None:
+        self._run = run
+        self._requests: tuple[RequestView, ...] | None = None
+        self._timers: tuple[RunningTimer, ...] = ()
+
+    def note(self, kind: str) -> None:
+        """Take note of an event, after which other values may be suggested."""
+        if kind in ("request", "restart", "live"):
+            self._requests = None
+
+    def requests(self) -> tuple[RequestView, ...]:
+        """Return the requests that the devices take."""
+        if self._requests is None:
+            with beside_run(self._run.scheduler):
+                self._requests = tuple(self._find_requests())
+        return self._requests
+
+    def _find_requests(self) -> Iterator[RequestView]:
+        run = self._run
+        workload, made = run.workload(), Counter(run.requests_made)
+        for index, port in run.ports.items():
+            for name, request in requests_of(port.device, workload).items():
+                with contextlib.suppress(Exception, Unresponsive):  # the program lacks something
+                    values = tuple(map(str, suggested(request, port.device, made[name])))
+                    words, of_client = (
+                        template_of(name, request),
+                        is_among(port.device, workload.clients),
+                    )
+                    yield RequestView(index, name, words, tuple(request.values), values, of_client)
+
+    def timers(self) -> tuple[RunningTimer, ...]:
+        """Return the timers that are running, by device and the first to end first."""
+        if len(self._run.ports) > MOST_INSPECTED:
+            return ()
+        running = sorted(running_timeouts(self._run), key=lambda timer: (timer.device, timer.due))
+        timers = tuple(RunningTimer(*timer) for timer in running)
+        self._timers = self._timers if timers == self._timers else timers
+        return self._timers

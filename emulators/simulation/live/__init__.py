@@ -1,0 +1,1 @@
+"""What a person does to a run besides faults: requests, early timeouts, and live runs."""

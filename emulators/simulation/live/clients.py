@@ -1,0 +1,194 @@
+"""Clients of a run in steps: switches off the automatic ones, and carries out a person's requests.
+
+A device changes its task only while it waits, so all of this is queued behind what is ready to run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from emulators.base.blame import calls_program
+from emulators.base.usage_error import UsageError
+from emulators.network.actions import Action
+from emulators.network.workload import ClientRequest, is_among
+from emulators.simulation.live.requests import ENTER, Value, in_words, request_named, values_for
+from emulators.simulation.port import Port
+from emulators.simulation.simulation import Simulation
+from emulators.trace.events import Observer, RawEvent
+
+
+class NeedsLiveRun(UsageError):
+    """Raised for a request that can only be made while the automatic clients are off."""
+
+
+class _Job:
+    """A request that has been made and is not done. It has its `step` once it has begun."""
+
+    def __init__(self, name: str, words: str, do: Callable[[], object]) -> None:
+        self.name, self.words, self.do = name, words, do
+        self.step: int | None = None
+
+
+class Clients(Observer):
+    """The work that the devices of a run get from outside.
+
+    `steps` returns the number of steps so far.
+    `open_operations` are the devices that have invoked an operation, and have no response yet.
+    """
+
+    def __init__(
+        self, run: Simulation, steps: Callable[[], int], open_operations: set[int]
+    ) -> None:
+        self.are_off = False
+        self._run, self._workload = run, run.workload()
+        self._steps, self._open_operations = steps, open_operations
+        self._jobs: dict[int, _Job] = {}
+        self._to_stop: set[int] = set()
+        self._may_end = False
+        run.observe(self)
+
+    @property
+    def has_queued(self) -> bool:
+        """Whether a request is about to begin, and waits for nothing but its turn."""
+        waiting = (index for index, job in self._jobs.items() if job.step is None)
+        return any(index not in self._to_stop & self._open_operations for index in waiting)
+
+    # -- requests
+
+    def check(self, port: Port, action: Action) -> tuple[ClientRequest, tuple[Value, ...]]:
+        """Return the request of an action, with all its values. Raises `UsageError`."""
+        name, device = action.method, port.device
+        request = request_named(name, device, port.index, self._workload)
+        if not self.are_off and (request.only_live or self._is_client(port)):
+            raise NeedsLiveRun(f"{name} needs the automatic clients switched off: type live")
+        if (
+            port.main is None
+            or (port.ended and not self._is_client(port))
+            or self._has_failed(port)
+        ):
+            state = "is down" if port.main is None else "has ended"
+            raise UsageError(f"device {port.index} {state}; restart it first")
+        if job := self._jobs.get(port.index):
+            raise UsageError(f"device {port.index} has yet to {job.words}; step on first")
+        turn = self._run.requests_made.count(name)
+        return request, values_for(name, request, device, action.arguments, turn)
+
+    def request(self, port: Port, action: Action) -> None:
+        """Let a device carry out a request, as soon as it waits."""
+        request, values = self.check(port, action)
+        name = action.method
+        self._run.requests_made += (name,)
+        job = _Job(name, in_words(name, request, values), partial(request.do, port.device, *values))
+        self._jobs[port.index] = job
+        if request is ENTER:
+            self._run.critical_section.given[port.index] = partial(self._do, port, job)
+        elif not self._is_client(port):
+            self._run.scheduler.spawn(partial(self._do, port, job), name, port)
+        elif port.index not in self._to_stop:
+            self._run.scheduler.call_soon(partial(self._take_over, port))
+
+    @calls_program
+    def _do(self, port: Port, job: _Job) -> None:
+        run = self._run
+        try:
+            job.step = self._steps() + 1
+            run.observers.emit("request", port.index, job.words)
+            run.stepped(None)
+            if isinstance(answer := job.do(), str) and answer:
+                run.log(port.index, answer)
+        finally:
+            if self._jobs.get(port.index) is job:
+                del self._jobs[port.index]
+
+    # -- automatic clients
+
+    def switch_off(self) -> None:
+        """Stop the automatic work. A client finishes the operation that it has begun."""
+        self.are_off = self._run.critical_section.is_by_hand = True
+        for port in self._run.ports.values():
+            if port.main is not None:
+                self._switch_off(port)
+
+    def _switch_off(self, port: Port) -> None:
+        run = self._run
+        if self._workload.stop is not None:
+            with run.scheduler.on_behalf_of(port):
+                try:
+                    self._workload.stop(port.device)
+                except Exception as error:
+                    run.findings.report_error(port, error, "as its clients are switched off")
+        if not self._is_client(port):
+            return
+        self._to_stop.add(port.index)
+        if port.main is not None and not port.main.started:
+            self._open_operations.discard(port.index)
+            self._take_over(port)
+        elif port.index not in self._open_operations:
+            run.scheduler.call_soon(partial(self._take_over, port))
+
+    def begins_operation(self, port: Port) -> bool:
+        """Return whether the operation that a device invokes belongs to the step of a request.
+
+        An automatic client that is switched off does not return.
+        """
+        scheduler = self._run.scheduler
+        if port.index in self._to_stop and scheduler.task() is port.main is not None:
+            self._open_operations.discard(port.index)
+            scheduler.call_soon(partial(self._take_over, port))
+            scheduler.suspend()
+        job = self._jobs.get(port.index)
+        return job is not None and job.step == self._steps()
+
+    def let_end(self) -> None:
+        """Let the clients end when their requests are done."""
+        self._may_end = True
+        for port in self._run.unfinished():
+            if self._is_client(port) and port.index not in self._jobs.keys() | self._to_stop:
+                self._run.scheduler.call_soon(partial(self._take_over, port))
+
+    def let_wait(self) -> None:
+        """Take back `let_end`."""
+        self._may_end = False
+        for port in self._run.ports.values():
+            if self._is_client(port) and port.ended:
+                self._run.scheduler.call_soon(partial(self._take_over, port))
+
+    def _take_over(self, port: Port) -> None:
+        """Replace the main task of a client, unless it is down or at work for the person."""
+        job = self._jobs.get(port.index)
+        is_busy = port.index in self._to_stop & self._open_operations or (job and job.step)
+        if port.main is not None and not is_busy and not self._has_failed(port):
+            self._to_stop.discard(port.index)
+            self._run.lifecycle.replace_main_task(port, partial(self._serve, port))
+
+    def _serve(self, port: Port) -> None:
+        port.begun = True
+        if job := self._jobs.get(port.index):
+            self._do(port, job)
+        while not self._may_end:
+            self._run.await_message(port.index, None)  # a late answer, which nobody needs
+
+    def _has_failed(self, port: Port) -> bool:
+        return port.ended and any(failure.device == port.index for failure in self._run.failures)
+
+    def _is_client(self, port: Port) -> bool:
+        return is_among(port.device, self._workload.clients)
+
+    # -- events
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Stop an automatic client whose last operation is done."""
+        if event[2] in self._to_stop:
+            self._run.scheduler.call_soon(partial(self._take_over, self._run.ports[event[2]]))
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Forget the request of a device that crashes."""
+        self._jobs.pop(event[2], None)
+        self._run.critical_section.given.pop(event[2], None)
+        self._to_stop.discard(event[2])
+
+    def on_restart(self, event: RawEvent) -> None:
+        """Switch off the automatic work of a new life, before it begins."""
+        if self.are_off:
+            self._run.scheduler.call_soon(partial(self._switch_off, self._run.ports[event[2]]))

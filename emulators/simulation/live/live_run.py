@@ -1,0 +1,129 @@
+"""Live run: it has no limit and does not end, but waits for the person when nothing happens.
+
+Waiting is a step, ``idle``. So what the person does then has a place in the run, and is repeated at
+the same virtual time.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from emulators.base.errors import devices, wait
+from emulators.kernel.time_units import NEVER, ROUND, Limits, seconds, ticks
+from emulators.simulation.simulation import Simulation
+
+UNATTENDED = ticks(20)
+"""Ticks after which a run that keeps itself busy pauses, so that no search in it is endless."""
+_BETWEEN_LOOKS = 2 * ROUND
+_LAST = (1 << 40) + 2
+"""Rank of a look at the run: after all else of the same moment."""
+
+
+class LiveRun:
+    """Keeps a run open while it `is_on`. It `is_waiting` if only the person can make it go on.
+
+    `steps` returns the number of steps so far.
+    """
+
+    def __init__(self, run: Simulation, steps: Callable[[], int]) -> None:
+        self.is_on = self.is_waiting = False
+        self.idle_at = -1
+        """The last step at which it has waited or paused."""
+        self._run, self._steps, self._limits = run, steps, run.limits
+        self._seen, self._pause_at = -1, NEVER
+        self._before: tuple[int, tuple[int, bytes]] | None = None
+        self.open()
+        self._look_again()
+
+    def open(self) -> None:
+        """Lift the limits of the run. One in which a device has failed still ends."""
+        run = self._run
+        self.is_on = run.lifecycle.stays_open = True
+        run.looks_for_deadlock = False
+        run.limits = Limits(messages=run.limits.messages)
+        if not any(failure.fatal for failure in run.failures):
+            run.scheduler.deadline = NEVER
+        self.attend()
+
+    def attend(self) -> None:
+        """Note that the person has acted, or has been asked to."""
+        run = self._run
+        self.is_waiting, self._before, self._seen = False, None, -1
+        self._pause_at = run.scheduler.now + UNATTENDED
+        if self._limits.messages is not None:
+            run.most_messages = run.sent + self._limits.messages
+
+    def end(self) -> None:
+        """Let the run come to its end. Its limits count from now."""
+        run, (rounds, time, messages) = self._run, self._limits
+        self.is_on = run.lifecycle.stays_open = False
+        if time is None and rounds is not None and not run.in_rounds:
+            time = seconds(rounds * ROUND)
+        if time is not None:
+            time = round(seconds(run.scheduler.now) + time, 1)
+            run.scheduler.deadline = min(run.scheduler.deadline, ticks(time))
+        run.limits = Limits(rounds and run.number_of_rounds + rounds, time, messages)
+        run.lifecycle.stop_when_all_ended()
+
+    def _look_again(self) -> None:
+        scheduler = self._run.scheduler
+        scheduler.call_first_at(scheduler.now + _BETWEEN_LOOKS, _LAST, self._look)
+
+    def _look(self) -> None:
+        run = self._run
+        stands_still = self._stands_still()
+        self._look_again()
+        if not self.is_on:
+            if stands_still:
+                self._stop()
+        elif stands_still:
+            self._idle(self._what_waits(), is_waiting=True)
+        elif run.scheduler.now >= self._pause_at:
+            self._idle(f"{seconds(UNATTENDED):g} virtual seconds have passed", is_waiting=False)
+
+    def _idle(self, text: str, is_waiting: bool) -> None:
+        self.attend()
+        self.is_waiting, self.idle_at = is_waiting, self._steps() + 1
+        self._run.observers.emit("idle", None, text)
+        self._run.stepped(None)
+        self._run.scheduler.interrupt()
+
+    def _stop(self) -> None:
+        run = self._run
+        is_deadlock = self._wanting() and not run.critical_section.inside and not run.todos
+        if is_deadlock:
+            run.deadlock_detector.report()
+        run.scheduler.stop("deadlock" if is_deadlock else "ended")
+
+    def _wanting(self) -> list[int]:
+        requests = self._run.critical_section.requests
+        return [] if requests is None else requests.waiting
+
+    def _what_waits(self) -> str:
+        if wanting := self._wanting():
+            return f"{devices(wanting)} {wait(wanting)} to enter, and nothing happens until you act"
+        return "nothing happens until you act" if self._run.unfinished() else "no device is running"
+
+    def _stands_still(self) -> bool:
+        """Return whether no device can make another step by itself."""
+        run, scheduler = self._run, self._run.scheduler
+        before, self._before = self._before, None
+        seen, self._seen = self._seen, self._steps()
+        injector = run.fault_injector
+        if seen != self._seen or run.lifecycle.returning or (injector and injector.has_plans):
+            return False
+        in_transit = (sent for port in run.unfinished() for sent in (*port.inbox, *port.arriving))
+        if any(arrives > scheduler.now - ROUND for arrives, *_ in in_transit):
+            return False
+        planned = [(serial, item) for _, serial, item in scheduler.timers if not item.is_void]
+        if not planned and all(task.waiting for task in scheduler.tasks):
+            return True
+        # Devices that poll stand still if they are as they were, and all have had their turn.
+        serial = None if before is None else before[1][0]
+        if (state := run.deadlock_detector.state(serial, is_live=True)) is None:
+            return False
+        if before == (scheduler.inputs, state):
+            self._before = before
+            return all(number > state[0] for number, _ in planned)
+        self._before = None if before else (scheduler.inputs, state)
+        return False

@@ -1,0 +1,93 @@
+"""Requests of a person: which ones a device takes, and with which values."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+from typing import Any
+
+from emulators.base.errors import describe, listed
+from emulators.base.usage_error import UsageError, closest_match
+from emulators.Device import WorkerDevice
+from emulators.network.workload import ClientRequest, Workload, is_among
+
+Value = int | float | str
+_KINDS = {int: "a whole number", float: "a number"}
+
+
+def _wants_already(device: Any) -> str:
+    return f"device {device._id} has asked to enter, and has not left yet" * bool(device._has_work)
+
+
+ENTER = ClientRequest(
+    lambda device: None, words="enter the critical section", refuses=_wants_already
+)
+"""The request that every `WorkerDevice` takes, when it next looks whether it has work."""
+
+
+def requests_of(device: object, workload: Workload) -> dict[str, ClientRequest]:
+    """Return the requests that a device takes, by their names."""
+    found = {"enter": ENTER} if isinstance(device, WorkerDevice) else {}
+    for name, request in workload.requests.items() if device is not None else ():
+        with contextlib.suppress(Exception):  # the program lacks what the lecture looks at
+            if request.to is None or is_among(device, request.to):
+                found[name] = request
+    return found
+
+
+def request_named(name: str, device: object, index: int, workload: Workload) -> ClientRequest:
+    """Return a request that the device with an index takes. Raises `UsageError`."""
+    known = requests_of(device, workload)
+    if name in known:
+        return known[name]
+    if not known:
+        raise UsageError(f"device {index} takes no requests")
+    hint = closest_match(name, known)
+    meant = f"did you mean {hint}?" if hint else f"it takes {listed(known)}"
+    raise UsageError(f"device {index} takes no request {name!r}; {meant}")
+
+
+def suggested(request: ClientRequest, device: object, turn: int) -> tuple[Value, ...]:
+    """Return the values to offer for a request that has been made `turn` times."""
+    rows = (row(device) if callable(row) else row for row in request.values.values())
+    return tuple(row[turn % len(row)] for row in rows)
+
+
+def values_for(
+    name: str, request: ClientRequest, device: object, given: Sequence[object], turn: int
+) -> tuple[Value, ...]:
+    """Return the `given` values, followed by suggestions for the others. Raises `UsageError`."""
+    if len(given) > len(request.values):
+        raise UsageError(f"{name} takes {listed(request.values) or 'no values'}")
+    try:
+        usual = suggested(request, device, turn)
+        typed = (*map(_converted, request.values, given, usual), *usual[len(given) :])
+        refusal = request.refuses(device, *typed) if request.refuses else ""
+    except UsageError:
+        raise
+    except Exception as error:
+        raise UsageError(f"this program cannot take {name}: {describe(error)}") from None
+    if refusal:
+        raise UsageError(refusal)
+    return typed
+
+
+def _converted(name: str, given: object, usual: Value) -> Value:
+    """Return a value with the type of the usual one."""
+    if isinstance(usual, str):
+        return str(given)
+    kind = type(usual)
+    with contextlib.suppress(ValueError):
+        if (value := kind(str(given))) - value == 0:  # neither infinite nor NaN
+            return value
+    raise UsageError(f"{name} is {_KINDS[kind]}, such as {usual}, and not {given!r}")
+
+
+def template_of(name: str, request: ClientRequest) -> str:
+    """Return what a device is asked to do, with the name of each value in braces."""
+    return request.words or " ".join([name, *(f"{{{value}}}" for value in request.values)])
+
+
+def in_words(name: str, request: ClientRequest, values: Sequence[Value]) -> str:
+    """Return what a device is asked to do, such as ``submit X``."""
+    return template_of(name, request).format(**dict(zip(request.values, values, strict=True)))
