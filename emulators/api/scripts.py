@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from emulators.kernel.scheduler import Scheduler
     from emulators.kernel.time_units import Limits, seconds
     from emulators.network.scenario import Network
+    from emulators.page.saved_run import save_run
     from emulators.picture.asking.inquiry import ask_why
     from emulators.runs.config import RunConfig
     from emulators.runs.stepping.run_in_steps import in_steps
@@ -57,6 +58,7 @@ __all__ = [
     "happened_before",
     "in_steps",
     "run",
+    "save_run",
     "seconds",
     "stress",
     "sweep",

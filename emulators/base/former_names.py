@@ -314,11 +314,13 @@ MOVED = {
     "trace.copies": "inspection.attributes",
     "trace.events": "trace.copies",
     "window.actions": "window.widgets.basic",
+    "window.main_window": "window.run_files",
     "window.model.run_thread": "window.model.walk",
     "window.model.snapshot": "picture.description picture.telling.scene",
     "window.presenter_remote": "window.key_listener",
     "window.start.start_window": "window.start.run_view",
     "window.views.footer": "window.views.timeline",
+    "window.views.strips": "window.views.caption",
     "window.widgets": "window.widgets.basic",
     "workers.file_bundle": "",
 }

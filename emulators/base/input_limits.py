@@ -37,6 +37,8 @@ DIGITS = 1000
 LECTURE_NUMBER = 9_999
 TITLE_CHARACTERS = 200
 """Of a lecture that `new` writes."""
+CAPTION_CHARACTERS = 1000
+"""Of the caption of a bookmark, and of its answer."""
 ARGUMENT_CHARACTERS = 100_000
 LONGEST_TIME = 1_000_000_000
 """In seconds or rounds."""

@@ -12,23 +12,21 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
-from msgspec import Struct
 from msgspec.structs import replace
 
-from emulators.base.errors import legible
 from emulators.base.input_limits import TEXT_BYTES, at_most, read_bytes
 from emulators.base.usage_error import UsageError
 from emulators.check.judgement import BAD
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
+from emulators.page import stored_story
 from emulators.page.run_data import MOST_SEEN, RunRecorder
 from emulators.page.watch_file import WatchFile, read_watch_file
-from emulators.picture import description
 from emulators.picture.description import DeviceView, Step
-from emulators.picture.packing import packed, unpacked
-from emulators.picture.story import Caption, Story, story_from
+from emulators.picture.story import Caption, Story
 from emulators.runs.default_checks import with_promises
 from emulators.runs.run import RunConfig, prepared
+from emulators.runs.stepping.bookmarks import in_one_line
 from emulators.runs.verdict import untouched_parts, verdict_of
 from emulators.start.file_locations import command
 from emulators.stdlib.output_capture import without_output
@@ -79,8 +77,7 @@ def recording_of(config: RunConfig, watched: WatchFile, path: Path) -> bytes:
         raise UsageError(f"{path}: {last:,} steps are too many to watch; cut the run with last")
     steps = tuple(map(_without_program, story.steps[: last + 1]))
     _captions(watched, steps, path)
-    rows = tuple(replace(row, line=0) for row in story.rows[: steps[-1].rows])
-    content = {"run": _run_of(watched), "story": packed((story.title, story.about, steps, rows))}
+    content = {"run": _run_of(watched), "story": stored_story.stored(story, steps)}
     recording = _encoded({"format": FORMAT, "checksum": zlib.crc32(_encoded(content)), **content})
     at_most(len(recording), TEXT_BYTES, f"bytes in the run of {path}")
     return recording + b"\n"
@@ -120,18 +117,13 @@ def _encoded(content: dict[str, Any]) -> bytes:
 def _read(stored: Path) -> tuple[list[Any], Story]:
     """Return which run a stored file has, and its story."""
     recording = read_bytes(stored, "captioned run")
-    kinds = [
-        kind
-        for kind in vars(description).values()
-        if isinstance(kind, type) and issubclass(kind, (Struct, tuple))
-    ]
     try:
         content = json.loads(recording)
         if content.pop("format") > FORMAT:
             raise UsageError(f"{stored} is of a newer release: update the framework to watch it")
         if content.pop("checksum") == zlib.crc32(_encoded(content)):
-            return content["run"], story_from(*unpacked(content["story"], kinds))
-    except (ValueError, TypeError, LookupError, AttributeError, RecursionError):
+            return content["run"], stored_story.restored(content["story"])
+    except stored_story.DAMAGE:
         pass
     raise UsageError(f"{stored} is damaged: copy it again, or record it anew")
 
@@ -142,10 +134,6 @@ def _captions(watched: WatchFile, steps: Sequence[Step], path: Path) -> tuple[Ca
         step = captions[-1].step
         raise UsageError(f"{path}: a caption is at step {step}, but the run ends with step {end}")
     return tuple(
-        Caption(caption.step, _in_one_line(caption.text), _in_one_line(caption.answer))
+        Caption(caption.step, in_one_line(caption.text), in_one_line(caption.answer))
         for caption in captions
     )
-
-
-def _in_one_line(text: str) -> str:
-    return legible(" ".join(text.split()))

@@ -23,6 +23,8 @@ FORMATS: dict[str, tuple[str, Callable[[dict[str, Any]], str]]] = {
     ".log": ("a log for ShiViz", shiviz),
     ".csv": ("a table for spreadsheets", spreadsheet),
 }
+SLIDES = {".pdf": "slides of the bookmarked steps", ".gif": "the same as an animation"}
+"""The formats that the window's painter writes."""
 
 
 def check_path(path: Path, *endings: str) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -26,7 +26,7 @@ def run_again(
 
     Data that are not `for_page` serve all other formats.
     """
-    with _repeated(config, recorded, for_page) as (recorder, result):
+    with repeated(config, recorded, for_page) as (recorder, result):
         data = recorder.data(result)
     if for_page and recorded is None:
         data |= _why(recorder, result, replace(config, seed=result.seed))
@@ -45,13 +45,18 @@ def _why(
 
 
 @contextlib.contextmanager
-def _repeated(
+def repeated(
     config: RunConfig,
     recorded: Recorded | None,
     for_page: bool,
     most: int = MOST_EVENTS,
     only_exercise: bool = False,
+    wanted: Collection[int] = (),
 ) -> Iterator[tuple[RunRecorder, Result]]:
+    """Context manager: repeat a run silently; yield what has watched it, and its result.
+
+    The devices are looked at in the `wanted` steps, however late these come.
+    """
     recorder = RunRecorder(most=most, explains=True)
     if not for_page:
         recorder.leave_out_devices()
@@ -63,6 +68,7 @@ def _repeated(
         prepared(config, replay=recorded, observers=[recorder], quiet=True) as run,
     ):
         recorder.watch(run.emulator, config.declaration.picture)
+        recorder.look_at(wanted)
         yield recorder, run.go()
 
 
@@ -94,6 +100,7 @@ def replayed(
     for_page: bool = True,
     most: int = MOST_EVENTS,
     only_exercise: bool = False,
+    wanted: Collection[int] = (),
 ) -> Iterator[tuple[RunRecorder, Result]]:
     """Context manager: replay a recording silently; yield what has watched it, and its result.
 
@@ -103,7 +110,10 @@ def replayed(
     with contextlib.closing(read_recording(recording, exercises)) as recorded:
         config = config_of(recorded.header, exercises)
         judged = with_promises(with_finding(replace(config, checks=checks), recorded.header))
-        with _repeated(judged, recorded, for_page, most, only_exercise) as (recorder, result):
+        with repeated(judged, recorded, for_page, most, only_exercise, wanted) as (
+            recorder,
+            result,
+        ):
             yield recorder, result
         if result.departure:
             check_damage(config, recorded)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
@@ -16,6 +16,7 @@ from emulators.picture.description import EventRow
 from emulators.picture.failure.findings import findings_of
 from emulators.picture.packing import packed
 from emulators.picture.story import Story, illustrated, story_of
+from emulators.picture.telling.batch import LONGEST
 from emulators.picture.telling.narrator import Narrator
 from emulators.runs.config import OWN_CLOCKS, RunConfig
 from emulators.runs.run import Result
@@ -61,6 +62,12 @@ class RunRecorder(Observer):
             narrator.roughly = lambda number: len(narrator.steps) <= MOST_OF_A_GAME
         narrator.watch(emulator, picture)
         emulator.before_close.append(self._narrator.scene.keep_looks)
+
+    def look_at(self, steps: Collection[int]) -> None:
+        """Show marks and states at some steps and just before them, however long the run is."""
+        usual = self._narrator.closely
+        near = {step - before for step in steps for before in range(LONGEST + 2)}
+        self._narrator.closely = lambda number: number in near or usual(number)
 
     def leave_out_devices(self) -> None:
         """Keep only what a diagram or a table of the events needs, which takes much less time."""

@@ -30,6 +30,7 @@ ON_REQUEST = {
     "numpy": ("numpy>=2.1", 17, "laws of growth"),
     "scipy": ("scipy>=1.14.1", 35, "laws of growth"),
     "matplotlib": ("matplotlib>=3.9.2", 25, "figures"),
+    "PIL": ("pillow>=11.0", 7, "animations"),
 }
 """The same for packages that an import does not install: other packages try whether they exist."""
 KNOWN = {**PACKAGES, **ON_REQUEST}
@@ -40,6 +41,7 @@ GROUPS = {
     "grading": ["pytest", "tqdm", "openpyxl", "yaml", "markdown_it", "mdit_py_plugins", "psutil"],
     "laws": ["numpy", "scipy"],
     "figures": ["numpy", "matplotlib"],
+    "animations": ["PIL"],
     "all": list(KNOWN),
 }
 """The modules that are needed together; pyproject.toml has the same groups."""

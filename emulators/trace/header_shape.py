@@ -30,7 +30,9 @@ class _Plan(msgspec.Struct, forbid_unknown_fields=True):
     restarts: _Count = 0
 
 
-class _Action(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
+class StoredAction(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
+    """An action as a recording has it."""
+
     step: _Count
     kind: str
     subject: _Count
@@ -100,7 +102,7 @@ class _Header(msgspec.Struct):
     type: Literal["sync", "async", "stepping", "process", "zeromq"]
     devices: Annotated[int, msgspec.Meta(ge=2, le=DEVICES)]
     options: _Options
-    actions: list[_Action]
+    actions: list[StoredAction]
 
 
 OWN_SHAPES = frozenset(_Options.__struct_fields__)

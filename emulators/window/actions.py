@@ -53,6 +53,7 @@ _OF_PROGRAMS = frozenset(
     {
         *("round", "until", "avoid", "why", "why-typed", "why-back", "restart", "new-seed"),
         *("history", "breakpoints", "output", "open", "save", "side"),
+        *("bookmark", "unbookmark"),
     }
 )
 _OF_STORIES = frozenset({"single", "single-back"})
@@ -69,11 +70,21 @@ def _theme(name: str, number: int) -> ActionEntry:
 
 # fmt: off
 ACTIONS: tuple[ActionEntry, ...] = (
-    ActionEntry("step", "Next", ("Space", "PgDown"),
+    ActionEntry("step", "Next", ("Space",),
           "One step: a message is sent or received. In a run with captions: the next one",
           "session.step", "Run"),
-    ActionEntry("back", "Back", ("B", "PgUp"),
+    ActionEntry("back", "Back", ("B",),
           "Go back as far as Next goes on", "session.back", "Run"),
+    ActionEntry("bookmark", "Bookmark this step …", ("*", "F2"),
+          "Bookmark this step and type its caption, or change that", "editor.begin", "Bookmarks"),
+    ActionEntry("unbookmark", "Remove the bookmark", ("Shift+F2",),
+          "Remove the bookmark of this step", "editor.remove", "Bookmarks"),
+    ActionEntry("turn", "Next bookmark", ("PgDown",),
+          "What a clicker does: go to the next bookmark or answer; without any, one step",
+          "session.turn", "Bookmarks", arguments=(True,)),
+    ActionEntry("turn-back", "Previous bookmark", ("PgUp",),
+          "Go back to the last bookmark or question; without any, one step",
+          "session.turn", "Bookmarks", arguments=(False,)),
     ActionEntry("single", "One step", (".",),
           "Go one step on, also between two captions", "session.request", "Run",
           arguments=("single", True)),
@@ -182,10 +193,10 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("open", "Open a run …", ("Ctrl+O",),
           "Walk through a run that was saved or recorded", "ask_open", "File"),
     ActionEntry("save", "Save the run …", ("Ctrl+S",),
-          "Write this run, with all that was done to it, to a file", "ask_save", "File"),
+          "Write this run, with your actions and bookmarks, to a file", "ask_save", "File"),
     ActionEntry("picture", "Export …", ("Ctrl+P",),
-          "Write the run as a page, or what the diagrams show as PNG or SVG", "ask_picture",
-          "File"),
+          "Write the bookmarked steps as slides or an animation, or the run as a page or picture",
+          "ask_picture", "File"),
     ActionEntry("close", "Close", ("Ctrl+W", "Ctrl+Q"),
           "End the run and close the window", "close", "File"),
     ActionEntry("clocks", "Clocks: none, Lamport, vector", ("L",),
@@ -254,7 +265,7 @@ class Actions(QObject):
         action.setStatusTip(entry.tip)
         action.setCheckable(entry.checked)
         action.setChecked(entry.begins_on)
-        action.setAutoRepeat(entry.id in ("step", "back", *_OF_STORIES))
+        action.setAutoRepeat(entry.id in ("step", "back", "turn", "turn-back", *_OF_STORIES))
         if entry.checked:
             action.toggled.connect(lambda on: call(entry, on))
         else:

@@ -27,6 +27,7 @@ from emulators.simulation.memory import install_psutil
 from emulators.trace.recording import Recorded
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
+from emulators.window.slides import write_slides
 from emulators.window.start.start_window import StartWindow
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.theme import settings
@@ -135,6 +136,15 @@ def write_png(svg: str, path: Path) -> str:
     image.save(content, "PNG")
     write_whole(path, content.data().data())
     return f"{path} is drawn at {scale:.0%} of its size; .svg keeps all detail" if scale < 1 else ""
+
+
+def write_story(story: Story, path: Path) -> str:
+    """Write the slides of a story as PDF or GIF; return a warning, or an empty text."""
+    themes.apply_theme(application(), themes.theme("light"))
+    try:
+        return write_slides(story, path)
+    finally:
+        destroy_windows()
 
 
 def destroy_windows() -> None:

@@ -1,8 +1,8 @@
 """The process that hears the keys of a presenter remote, wherever the focus is.
 
 It is not that of the window: on macOS, `pynput` is reported to crash a process in which Qt runs.
-Its first report is why it cannot listen, or None; the others are `STEP` or `BACK`. What it hears is
-kept nowhere, and other keys are not reported.
+Its first report is why it cannot listen, or None; the others are `STEP`, `BACK` or `SPACE`. What it
+hears is kept nowhere, and other keys are not reported.
 """
 
 from __future__ import annotations
@@ -15,8 +15,8 @@ from emulators.processes import child_process
 from emulators.start.virtualenv import pip_install
 from emulators.workers.process import write
 
-STEP, BACK = "step", "back"
-_MEANINGS = {"page_down": STEP, "right": STEP, "space": STEP, "page_up": BACK, "left": BACK}
+STEP, BACK, SPACE = "step", "back", "space"
+_MEANINGS = {"page_down": STEP, "right": STEP, "space": SPACE, "page_up": BACK, "left": BACK}
 
 
 def main() -> int:

@@ -2,30 +2,22 @@
 
 from __future__ import annotations
 
-import os
-from collections.abc import Callable, Sequence
-from functools import partial
+from collections.abc import Sequence
 from html import escape
 from operator import attrgetter
-from pathlib import Path
 
-from PyQt6.QtCore import QBuffer, QEvent, QPoint, QRect, QSize, Qt, QTimer
-from PyQt6.QtGui import QCloseEvent, QImage, QKeyEvent, QPainter, QResizeEvent
-from PyQt6.QtSvg import QSvgGenerator
+from PyQt6.QtCore import QEvent, Qt, QTimer
+from PyQt6.QtGui import QCloseEvent, QKeyEvent, QResizeEvent
 from PyQt6.QtWidgets import (
     QApplication,
-    QFileDialog,
     QLabel,
     QMainWindow,
     QMenu,
-    QMessageBox,
     QSplitter,
     QVBoxLayout,
     QWidget,
 )
 
-from emulators.base.files import write_whole
-from emulators.page.export_formats import FORMATS
 from emulators.picture.network.layout import LAYOUTS
 from emulators.picture.sentences import named
 from emulators.picture.story import Story
@@ -34,13 +26,16 @@ from emulators.window.actions import ActionEntry, Actions, action_dialog, questi
 from emulators.window.model.questions import Questions
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
+from emulators.window.run_files import RunFiles
+from emulators.window.views.bookmark_menu import BookmarkList
+from emulators.window.views.caption import CaptionEditor, CaptionStrip
 from emulators.window.views.footer import Footer
 from emulators.window.views.headline import Header, Headline
 from emulators.window.views.inspector import Inspector
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.panels import Panels
 from emulators.window.views.spacetime_view import CLOCKS, SpaceTimeView
-from emulators.window.views.strips import CaptionStrip, FailureStrip
+from emulators.window.views.strips import FailureStrip
 from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.basic import Banner, Card, fit_to_screen
@@ -73,12 +68,15 @@ class MainWindow(QMainWindow):
         self.headline = Headline(session)
         self.failure = FailureStrip(session)
         self.caption = CaptionStrip(session)
+        self.editor = CaptionEditor(session)
         self.banner = Banner()
         self.network = NetworkView(session)
         self.network.animate(True)
         self.spacetime = SpaceTimeView(session)
         self.inspector = Inspector(session)
         self.footer = Footer(session, self.actions_table)
+        self.files = RunFiles(session, self, self.editor, (self.network, self.spacetime.surface))
+        self.footer.buttons["picture"].setMenu(self.files.export_menu)
         self.panels = Panels(session)
         self.questions = Questions(session)
         self.why = WhyPane(session, self.questions, self.actions_table)
@@ -130,7 +128,8 @@ class MainWindow(QMainWindow):
         layout = QVBoxLayout(centre)
         layout.setContentsMargins(0, 0, 0, 0)
         layout.setSpacing(0)
-        above: list[QWidget] = [self.header, self.headline, self.failure, self.caption, self.banner]
+        above: list[QWidget] = [self.header, self.headline, self.caption, self.editor]
+        above += [self.failure, self.banner]
         below: list[QWidget] = [self.legend, self.busy, self.listening, self.footer]
         for widget in (*above, whole, *below):
             layout.addWidget(widget, int(widget is whole))
@@ -148,6 +147,7 @@ class MainWindow(QMainWindow):
                 self.menus[entry.menu] = made
             self.menus[entry.menu].addAction(action)
         self.menus["Run"].addMenu(self.footer.filter_menu)
+        self.bookmark_list = BookmarkList(self.session, self.menus["Bookmarks"])
         for menu in self.menus.values():
             if (title := menu.menuAction()) is not None:
                 title.setVisible(any(action.isVisible() for action in menu.actions()))
@@ -165,6 +165,9 @@ class MainWindow(QMainWindow):
         session.device_selected.connect(self._on_device)
         session.busy.connect(self._on_busy)
         session.compared.connect(lambda found: self._make_room())
+        self.caption.double_clicked.connect(self.editor.begin)
+        self.editor.toggled.connect(self.caption.cover)
+        self.editor.toggled.connect(lambda on: on or self.network.setFocus())
         self.why.more.toggled.connect(self.pictures.setHidden)
         self.questions.changed.connect(self._on_answer)
         self.why.laid_out.connect(self._fitting.start)
@@ -296,49 +299,27 @@ class MainWindow(QMainWindow):
 
     def ask_save(self) -> None:
         """Ask for a file name, and save the run there."""
-        save = partial(self.session.request, "save")
-        ask_for(self, "Save the run", "Runs (*.jsonl)", save, "run.jsonl")
+        self.files.ask_save()
 
     def ask_open(self) -> None:
         """Ask for a file name, and open the recorded run."""
-        ask_for(self, "Open a run", "Runs (*.jsonl);;All files (*)", self.open_run)
+        self.files.ask_open()
 
     def open_run(self, path: str) -> None:
-        """Open a recorded run in place of this one; ask first if its history would be lost."""
-        snapshot = self.session.snapshot
-        if snapshot is None or len(snapshot.branches) < 2:
-            self.session.request("open", path)
-            return
-        box = QMessageBox(self)
-        box.setText(
-            f"This run has {len(snapshot.branches)} branches, which are lost when you open another."
-        )
-        box.setInformativeText("Save the branch you need first (Ctrl+S).")
-        box.addButton("Open anyway", QMessageBox.ButtonRole.AcceptRole)
-        box.addButton(QMessageBox.StandardButton.Cancel)
-        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        box.accepted.connect(lambda: self.session.request("open", path))
-        box.open()
+        """Open a recorded run in place of this one; ask first if anything would be lost."""
+        self.files.open(path)
 
     def ask_program(self, recording: str) -> None:
         """Ask for the exercise file with which a run was recorded, and open the run with it."""
-        title = f"Choose the program of {os.path.basename(recording)}"
-        ask_for(self, title, "Programs (*.py)", partial(self.session.request, "open", recording))
+        self.files.ask_program(recording)
 
     def ask_picture(self) -> None:
-        """Ask for a file and export the picture."""
-        others = " ".join(f"*{ending}" for ending in FORMATS if ending not in (".html", ".svg"))
-        kinds = f"Page that plays the run (*.html);;Pictures (*.png *.svg);;Others ({others})"
-        ask_for(self, "Export the run", kinds, self.export, "run.html")
+        """Ask for a file and export the run."""
+        self.files.ask_export()
 
     def export(self, path: str) -> None:
-        """Write the run in a format of `page`, or as a picture of what the diagrams show."""
-        if os.path.splitext(path)[1].lower() in set(FORMATS) - {".svg"}:
-            self.session.request("export", path)
-        elif problem := _write_picture(self.network, self.spacetime.surface, path):
-            self.session.failed.emit(problem)
-        else:
-            self.session.noted.emit(f"Saved as {path}")
+        """Write the run in the format that the ending of a file names."""
+        self.files.export(path)
 
     # -- what has happened
 
@@ -492,7 +473,10 @@ class MainWindow(QMainWindow):
             self.session.select_device(NONE)
 
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802
-        """End the run when the window is closed."""
+        """End the run when the window is closed; ask first if bookmarks would be lost."""
+        if event is not None and not self.files.may_close():
+            event.ignore()
+            return
         self.hide()
         self._look.stop()
         self.session.close(_CLOSING)
@@ -519,55 +503,4 @@ def _splitter(
     return made
 
 
-_MENUS = ("File", "Run", "Why", "Network", "View", "Theme", "Help")
-_SHARPNESS = 2
-
-
-def _write_picture(network: QWidget, spacetime: QWidget, path: str) -> str:
-    """Save a picture of both diagrams to a file; return an error, or an empty text."""
-    ending = os.path.splitext(path)[1].lower()
-    if ending not in (".png", ".svg"):
-        return f"{path} does not end in .png, {', '.join(FORMATS)}; try: run.html"
-    if not os.path.isdir(os.path.dirname(os.path.abspath(path))):
-        return f"{path}: there is no such folder"
-    size = QSize(network.width() + spacetime.width(), max(network.height(), spacetime.height()))
-    image = QImage(size * _SHARPNESS, QImage.Format.Format_RGB32)
-    image.setDevicePixelRatio(_SHARPNESS)
-    generator = QSvgGenerator()
-    generator.setSize(size)
-    generator.setResolution(network.logicalDpiX())
-    generator.setViewBox(QRect(QPoint(), size))
-    generator.setTitle("Network and space-time diagram")
-    content = QBuffer()
-    generator.setOutputDevice(content)
-    painter = QPainter()
-    if not painter.begin(generator if ending == ".svg" else image):
-        return f"{path} cannot be written"
-    painter.fillRect(QRect(QPoint(), size), network.palette().base())
-    spacetime.render(painter, QPoint(network.width(), 0))
-    network.render(painter, QPoint())  # over the arrows that come from the left: SVG cuts off none
-    painter.end()
-    if ending == ".png":
-        image.save(content, "PNG")
-    try:
-        write_whole(Path(path), content.data().data())
-    except OSError as error:
-        return f"{path} cannot be written: {error.strerror}"
-    return ""
-
-
-def ask_for(
-    parent: QWidget, title: str, kinds: str, use: Callable[[str], object], proposal: str = ""
-) -> QFileDialog:
-    """Show a dialog to choose a file, and call `use` with its path."""
-    dialog = QFileDialog(parent, title, "", kinds)
-    if proposal:
-        dialog.setAcceptMode(QFileDialog.AcceptMode.AcceptSave)
-        dialog.setDefaultSuffix(proposal.rpartition(".")[2])
-        dialog.selectFile(proposal)
-    else:
-        dialog.setFileMode(QFileDialog.FileMode.ExistingFile)
-    dialog.fileSelected.connect(use)
-    dialog.finished.connect(dialog.deleteLater)
-    dialog.open()
-    return dialog
+_MENUS = ("File", "Run", "Bookmarks", "Why", "Network", "View", "Theme", "Help")

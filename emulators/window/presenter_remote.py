@@ -22,12 +22,21 @@ _SAME = 0.15
 
 
 class PresenterRemote:
-    """Reads the keys of a presenter remote, even if another program has the keyboard."""
+    """Reads the keys of a presenter remote, even if another program has the keyboard.
 
-    def __init__(self, step: Callable[[], object], back: Callable[[], object]) -> None:
+    The space bar is a `step` too, unless `space` is given.
+    """
+
+    def __init__(
+        self,
+        step: Callable[[], object],
+        back: Callable[[], object],
+        space: Callable[[], object] | None = None,
+    ) -> None:
         self._calls: dict[object, Callable[[], object]] = {
             key_listener.STEP: step,
             key_listener.BACK: back,
+            key_listener.SPACE: space or step,
         }
         self._listener: WorkerProcess | None = None
 

@@ -1,37 +1,36 @@
-"""Command `export`: writes a recorded run as a page, a picture, a diagram or a table."""
+"""Command `export`: writes a recorded run as a page, slides, a picture, a diagram or a table."""
 
 from __future__ import annotations
 
 import argparse
-import os
 import sys
 from pathlib import Path
-from typing import Any
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.cli.options.parser import Parser, add_program, confirm, simple_parser
+from emulators.cli.slide_export import export_slides, prepare_painting
 from emulators.options.values import path
-from emulators.page.export_formats import FORMATS, check_path, left_out, recorded_data, svg, write
+from emulators.page.export_formats import (
+    FORMATS,
+    SLIDES,
+    check_path,
+    left_out,
+    recorded_data,
+    svg,
+    write,
+)
+from emulators.page.run_data import data_of
+from emulators.page.saved_run import story_of_file
+from emulators.runs.stepping.bookmark_file import read_bookmarks
 from emulators.start.progress import Progress
 
 
 def main(arguments: list[str]) -> int:
     """Export a run; return 1 if the program does something else than the recording."""
     options = _parser().read(arguments)
-    check_path(options.to, *FORMATS, ".png")
-    data, divergence = _data(options.recording, options, options.to)
+    check_path(options.to, *FORMATS, ".png", *SLIDES)
     try:
-        if options.to.suffix.lower() == ".png":
-            from emulators.start.bootstrap import ensure
-
-            ensure("window")
-            if os.name != "nt":  # where Qt would have no fonts
-                os.environ["QT_QPA_PLATFORM"] = "offscreen"  # a picture needs no display
-            from emulators.window.app import write_png
-
-            warnings = [write_png(svg(data), options.to), left_out(data, options.to)]
-        else:
-            warnings = [write(data, options.to)]
+        warnings, divergence = _write(options, options.to)
     except OSError as error:
         raise UsageError(f"cannot write {options.to}: {error.strerror}") from None
     confirm(options, f"Written: {options.to}")
@@ -42,14 +41,26 @@ def main(arguments: list[str]) -> int:
     return 1 if divergence else 0
 
 
-def _data(recording: Path, options: argparse.Namespace, to: Path) -> tuple[dict[str, Any], str]:
-    checks, for_page = tuple(options.checks), to.suffix.lower() == ".html"
+def _write(options: argparse.Namespace, to: Path) -> tuple[list[str], str]:
+    """Write the file; return warnings, and where the program diverges from the recording."""
+    ending, run = to.suffix.lower(), (options.recording, options.exercises, tuple(options.checks))
     with Progress("Repeating the run, to export it"):
-        return recorded_data(recording, options.exercises, checks, for_page=for_page)
+        if ending in SLIDES:
+            return [export_slides(story_of_file(*run), to)], ""
+        if ending == ".html" and read_bookmarks(options.recording).bookmarks:
+            return [write(data_of(story_of_file(*run)), to)], ""
+        data, divergence = recorded_data(*run, for_page=ending == ".html")
+    if ending != ".png":
+        return [write(data, to)], divergence
+    prepare_painting()
+    from emulators.window.app import write_png
+
+    return [write_png(svg(data), to), left_out(data, to)], divergence
 
 
 def _parser() -> Parser:
-    formats = "; ".join(f"{ending}  {text}" for ending, (text, _) in FORMATS.items())
+    kinds = {ending: text for ending, (text, _) in FORMATS.items()} | SLIDES
+    formats = "; ".join(f"{ending}  {text}" for ending, text in kinds.items())
     parser = simple_parser(
         "export",
         "Writes a recorded run as a file that others can open.",

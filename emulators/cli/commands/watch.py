@@ -1,4 +1,4 @@
-"""Command `watch`: plays the captioned run of a lecture, writes its page, or records it."""
+"""Command `watch`: plays or exports a saved run, or the captioned run of a lecture."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import textwrap
 from pathlib import Path
 
 from emulators.base.files import write_whole
-from emulators.base.usage_error import UsageError
+from emulators.base.usage_error import UsageError, warn
 from emulators.check.judgement import OPEN
 from emulators.cli.options import run_options
 from emulators.cli.options.parser import (
@@ -20,6 +20,7 @@ from emulators.cli.options.parser import (
     simple_parser,
     warn_of_ignored,
 )
+from emulators.cli.slide_export import export_slides
 from emulators.cli.stepping.step_text import CHANGED, device_lines, headline, in_colors
 from emulators.cli.terminal.display_check import has_window
 from emulators.commands.configuration import config_for, prepare_data
@@ -30,14 +31,17 @@ from emulators.course.declaration import Lecture
 from emulators.options.declaration import options_of
 from emulators.options.run_options import RunOptions
 from emulators.options.values import output_path, whole_number
+from emulators.options.values import path as input_path
 from emulators.page.captioned_run import captioned_run, recording_of
-from emulators.page.export_formats import check_path
+from emulators.page.export_formats import SLIDES, check_path
 from emulators.page.html_page import page
 from emulators.page.run_data import data_of
+from emulators.page.saved_run import story_of_file
 from emulators.page.watch_file import WatchFile, read_watch_file
 from emulators.picture.story import Story
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.start.file_locations import command
+from emulators.start.progress import Progress
 from emulators.start.status_line import hidden
 
 _OWN_KEYS = ("lecture", "algorithm", "devices", "type", "seed", "exercises", "file")
@@ -54,12 +58,27 @@ class Watched(CommandResult):
 
 
 def show(options: argparse.Namespace) -> Watched | int:
-    """Play, write or record the captioned run of a lecture."""
-    if options.lecture is None:
-        raise UsageError(f"--lecture is missing; {_which_have_one()}")
-    lecture = current_course().lecture(options.lecture)
+    """Play, write or record the captioned run of a lecture, or a saved run."""
     if options.html:
         check_path(options.html, ".html")
+    if options.to:
+        check_path(options.to, ".html", *SLIDES)
+    story = _of_lecture(options) if options.recording is None else _of_file(options)
+    if options.html or options.to:
+        for target in filter(None, (options.html, options.to)):
+            _export(story, target, options)
+    elif options.host.is_confined:
+        return Watched(story)
+    elif not options.record or options.gui is not None:
+        with hidden():
+            return _play(story, options.gui)
+    return 0
+
+
+def _of_lecture(options: argparse.Namespace) -> Story:
+    if options.lecture is None:
+        raise UsageError(f"--lecture is missing, or the file of a saved run; {_which_have_one()}")
+    lecture = current_course().lecture(options.lecture)
     if options.record:
         _record(lecture, options)
     else:
@@ -67,15 +86,28 @@ def show(options: argparse.Namespace) -> Watched | int:
     story = captioned_run(lecture)
     if story is None:
         raise UsageError(f"{lecture} has no captioned run; {_which_have_one()}")
-    if options.html:
-        _write(options.html, page(data_of(story)).encode())
-        confirm(options, f"Written: {options.html}")
-    elif options.host.is_confined:
-        return Watched(story)
-    elif not options.record or options.gui is not None:
-        with hidden():
-            return _play(story, options.gui)
-    return 0
+    return story
+
+
+def _of_file(options: argparse.Namespace) -> Story:
+    if options.lecture is not None or options.record:
+        flag = "--record" if options.record else "--lecture"
+        raise UsageError(
+            f"{flag} is for the run of a lecture: leave out that, or {options.recording}"
+        )
+    with Progress("Opening the run"):
+        return story_of_file(options.recording, options.exercises)
+
+
+def _export(story: Story, target: Path, options: argparse.Namespace) -> None:
+    warning = ""
+    if target.suffix.lower() in SLIDES:
+        warning = export_slides(story, target)
+    else:
+        _write(target, page(data_of(story)).encode())
+    confirm(options, f"Written: {target}")
+    if warning:
+        warn(warning)
 
 
 def _which_have_one() -> str:
@@ -180,9 +212,17 @@ def parser() -> Parser:
     """Return the parser for the command-line options of `watch`."""
     made = simple_parser(
         "watch",
-        "Plays a right run of a lecture with captions. It needs no solution, and shows none.",
+        "Plays a right run of a lecture with captions. It needs no solution, and shows none. "
+        "Or plays a run that you have saved, from bookmark to bookmark.",
     )
     add = made.add_argument
+    add(
+        "recording",
+        nargs="?",
+        type=input_path,
+        metavar="FILE",
+        help="a saved run, in place of --lecture",
+    )
     add("--lecture", type=whole_number, metavar="N", help="number of the lecture")
     add(
         "--gui",
@@ -190,6 +230,7 @@ def parser() -> Parser:
         help="in a window or the terminal (default: a window if there is a display)",
     )
     add("--html", type=output_path, metavar="FILE", help="write a page that plays the run instead")
+    add("--to", type=output_path, metavar="FILE", help="write slides (.pdf) or an animation (.gif)")
     record = "for instructors: store the run of watch.toml, by default that of the solution"
     add("--record", action="store_true", help=record)
     add_program(made)

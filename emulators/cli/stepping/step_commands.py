@@ -16,15 +16,17 @@ from pathlib import Path
 from emulators.base.errors import UsageError, safe_str
 from emulators.base.usage_error import closest_match
 from emulators.check.describe_violations import describe_event
+from emulators.cli.stepping import step_bookmarks
 from emulators.cli.stepping.step_teller import Teller
 from emulators.cli.stepping.step_why import Answers
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.kernel.time_units import seconds
+from emulators.page.saved_run import save_run
 from emulators.picture.asking.questions import device_in, names_in
 from emulators.picture.description import NOBODY
 from emulators.picture.offers import offers
 from emulators.picture.step_filter import StepFilter
-from emulators.runs.run import RunConfig, save_recording
+from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import SYNTAX, Syntax, describe_action
 from emulators.runs.stepping.breakpoints import parse_condition
 from emulators.runs.stepping.stepper import Stepper, check_message_class
@@ -331,10 +333,12 @@ class Walk:
     # -- files
 
     def save(self, file: str) -> None:
-        """Write the run so far as a recording for ``--replay``."""
+        """Write the run so far as a recording for ``--replay``, with its bookmarks."""
         path = Path(file).expanduser()
-        save_recording(self.config, self.stepper, path)
+        save_run(self.config, self.stepper, path)
         print(f"Saved {path}; --replay {path} runs it again, with --type stepping in steps")
+        if self.stepper.bookmarks:
+            print(f"watch {path} plays it from bookmark to bookmark")
 
 
 @dataclass(frozen=True)
@@ -449,10 +453,14 @@ COMMANDS = {
             lambda walk, text: walk.why(text),
             "why 1 routing_table[5]",
         ),
+        *(
+            Command(word, takes, does, lambda walk, text, do=do: do(walk.stepper, text), as_in)  # type: ignore[misc]
+            for word, takes, does, do, as_in in step_bookmarks.COMMANDS
+        ),
         Command(
             "save",
             "FILE",
-            "write the run so far to a file, for --replay",
+            "write the run so far to a file, for --replay and watch",
             lambda walk, text: walk.save(text),
             "save run.jsonl",
         ),

@@ -16,11 +16,13 @@ from emulators.base.errors import UsageError
 from emulators.check.guard import raise_mistake
 from emulators.check.judgement import BAD
 from emulators.cli.commands import run_summary
+from emulators.cli.stepping import step_bookmarks
 from emulators.cli.stepping.keyboard import Keys, terminal_stream
 from emulators.cli.stepping.step_commands import Walk, say
 from emulators.cli.stepping.step_input import PAUSE, ByKeys, by_lines
 from emulators.cli.terminal.presenter import conclude
 from emulators.commands.run_result import RunResult
+from emulators.page.saved_run import save_run
 from emulators.picture.lookahead import result_so_far
 from emulators.runs.prepared_run import open_for_writing, report_unrecorded
 from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording, save_recording
@@ -84,6 +86,10 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
             interrupted = _interrupted(options, walk, keyboard)
         if options.record:
             _end_record(options.record, config, stepper)
+        if not stepper.bookmarks.are_saved:
+            print("These bookmarks were not saved (save FILE does that):", file=sys.stderr)
+            with contextlib.redirect_stdout(sys.stderr):
+                step_bookmarks.print_all(stepper)
         repetition = config_of_branch(config, stepper)
         walk.close()
         result = finish(stepped.result(interrupted), repetition)
@@ -105,7 +111,7 @@ def _begin_record(options: argparse.Namespace, config: RunConfig, stepper: Stepp
 def _end_record(record: Path, config: RunConfig, stepper: Stepper) -> None:
     """Write the complete recording; report an error with the results of the run."""
     try:
-        save_recording(config, stepper, record)
+        save_run(config, stepper, record)
     except UsageError as error:
         report_unrecorded(stepper.emulator, str(error))
 
@@ -137,6 +143,8 @@ def _open_replay(walk: Walk) -> None:
         "the failure, " if has_failed and walk.open_at_failure() else "the end, " * stepper.ended
     )
     print(f"Standing at {where}step {stepper.position}; b or back goes back")
+    if stepper.bookmarks:
+        step_bookmarks.print_all(stepper)
 
 
 @contextlib.contextmanager

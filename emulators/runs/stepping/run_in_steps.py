@@ -29,11 +29,11 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
 class OtherProgram(UsageError):
     """Raised if a program does not make the run of a recording. `problem` is without advice."""
 
-    def __init__(self, recording: Path, file: Path, event: int) -> None:
+    def __init__(self, recording: Path, file: Path, event: int, has_story: bool = False) -> None:
         self.problem = (
             f"{recording} is not a run of {shown_path(str(file))}, which does something else from "
             f"event {event} on"
-        )
+        ) + " (the command watch plays it without its program)" * has_story
         super().__init__(
             f"{self.problem}: name the recorded program with --exercises DIR or --file FILE"
         )
@@ -85,11 +85,13 @@ def in_steps(
     return config, Stepper(make, seed, list(config.actions))
 
 
-def config_of_branch(config: RunConfig, stepper: Stepper) -> RunConfig:
-    """Return the configuration that repeats the present branch, as far as it was walked."""
+def config_of_branch(
+    config: RunConfig, stepper: Stepper, copy: SteppingEmulator | None = None
+) -> RunConfig:
+    """Return the configuration that repeats the present branch, up to where it or a `copy` is."""
     branch = stepper.branch
-    emulator = stepper.emulator
-    over = stepper.ended and emulator.stopped_by != "interrupted"
+    emulator = copy or stepper.emulator
+    over = emulator.ended and emulator.stopped_by != "interrupted"
     steps = None if over else emulator.steps
     finding = config.finding if over and not emulator.is_altered else None
     actions = tuple(branch.actions)
@@ -112,11 +114,15 @@ def open_recording(
     source_lines: bool = True,
     operations: bool = False,
 ) -> tuple[RunConfig, Stepper]:
-    """Return a stepper for a recorded run, at the end of the recording; options as `in_steps`.
+    """Return a stepper for a recorded run, at its end, with its bookmarks; options as `in_steps`.
 
     Raises `OtherProgram` if the program does not make that run, and `UsageError`.
     """
+    from emulators.runs.stepping.bookmark_file import read_bookmarks
+    from emulators.runs.stepping.bookmarks import Bookmarks
+
     with contextlib.closing(read_recording(path, exercises)) as recorded:
+        saved = read_bookmarks(path)
         plain = config_of(recorded.header, exercises)
         config = with_finding(following(replace(plain, checks=checks), recorded), recorded.header)
         to_limit = recorded.ended == "limit"
@@ -135,7 +141,8 @@ def open_recording(
         if (event := _first_difference(stepper, recorded)) is not None:
             stepper.close()
             check_damage(plain, recorded)
-            raise OtherProgram(recorded.path, exercise_file(plain), event)
+            raise OtherProgram(recorded.path, exercise_file(plain), event, bool(saved.story))
+    stepper.bookmarks = Bookmarks(saved.bookmarks)
     return config, stepper
 
 

@@ -15,6 +15,7 @@ from typing import Any
 from emulators.base.errors import SourceLocation, UsageError
 from emulators.network.actions import Action
 from emulators.runs.stepping.action_syntax import describe_action, parse_action
+from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
 from emulators.runs.stepping.breakpoints import parse_condition
 from emulators.runs.stepping.value_text import attributes
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
@@ -73,6 +74,7 @@ class Stepper:
         self._make = make
         self._count = 0
         self.remark = ""
+        self.bookmarks = Bookmarks()
         self.root = self.branch = self._new_branch(None, 0, seed, list(actions or []))
         self._build()
 
@@ -338,6 +340,30 @@ class Stepper:
     def close(self) -> None:
         """End the run and all its tasks."""
         self.emulator.close()
+
+    # -- bookmarks
+
+    def bookmark(self, text: str = "", answer: str = "") -> Bookmark:
+        """Bookmark this step with a caption; with an `answer` that is a question."""
+        bookmark = Bookmark.at(self.branch, self.position).saying(text, answer)
+        self.bookmarks.put(bookmark)
+        return bookmark
+
+    @property
+    def furthest(self) -> int:
+        """The last position of the present branch that was reached, or has a bookmark."""
+        return max([self.branch.steps, *(one.step for one in self.bookmarks.on(self.branch))])
+
+    def branch_of(self, bookmark: Bookmark) -> Branch:
+        """Return a branch that reaches a bookmark; open one if there is none."""
+        branch = next(filter(bookmark.is_on, self.branches()), None)
+        if branch is None:
+            differing = {*self.root.actions} ^ {*bookmark.actions}
+            is_related = bookmark.seed == self.root.seed
+            at = min((action.step for action in differing if is_related), default=0)
+            branch = self._new_branch(self.root, at, bookmark.seed, [*bookmark.actions])
+        branch.steps = max(branch.steps, bookmark.step)
+        return branch
 
     # -- looking into a device, for scripts
 

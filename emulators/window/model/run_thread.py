@@ -28,6 +28,7 @@ from emulators.base.errors import (
 from emulators.runs.run import RunConfig
 from emulators.simulation.watchdog import frame_of_thread
 from emulators.window.model.answers import answer
+from emulators.window.model.bookmarking import Bookmarking
 from emulators.window.model.comparison import avoid, compare
 from emulators.window.model.walk import SLICE, Walk
 from emulators.window.widgets.basic import signal
@@ -50,8 +51,8 @@ SLOW = 4.0
 class RunThread(QObject):
     """Thread that walks through a run, in small parts so that it remains responsive.
 
-    A request is a method of `Walk`, a comparison or a question. `reported` brings what happened, in
-    order: the name of a signal or handler of the session, and a value.
+    A request is a method of `Walk` or `Bookmarking`, a comparison or a question. `reported` brings
+    what happened, in order: the name of a signal or handler of the session, and a value.
     """
 
     reported = signal(str, object)
@@ -59,6 +60,7 @@ class RunThread(QObject):
     def __init__(self, config: RunConfig, path: Path | None = None) -> None:
         super().__init__()
         self._walk, self._path = Walk(config, self._report), path
+        self._bookmarking = Bookmarking(self._walk)
         self._requests: deque[Request] = deque()
         self._change = threading.Condition()
         self._asked = 0
@@ -146,6 +148,8 @@ class RunThread(QObject):
     def _do(self, name: str, arguments: tuple[Any, ...]) -> None:
         if name in _FUNCTIONS:
             _FUNCTIONS[name](self._walk, *arguments)
+        elif hasattr(self._bookmarking, name):
+            getattr(self._bookmarking, name)(*arguments)
         else:
             getattr(self._walk, name)(*arguments)
         if name == "run":
@@ -188,7 +192,7 @@ class RunThread(QObject):
             text = self._walk.output.text
             made = self._walk.maker.snapshot(self._walk.config, self._walk.stepper, text, slow)
         self._shown = False
-        self._report("snapshot", made)
+        self._report("snapshot", self._bookmarking.completed(made))
 
     def _attempt(self, action: Callable[[], Any]) -> None:
         """Call a function; if it fails, stop the run and tell the window why."""

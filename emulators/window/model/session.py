@@ -9,10 +9,11 @@ from __future__ import annotations
 import gc
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
 
 from PyQt6.QtCore import QObject, QTimer, pyqtSlot
+from PyQt6.QtWidgets import QApplication, QLineEdit
 
 from emulators.base.errors import SourceLocation, UsageError
 from emulators.picture.description import DeviceView, EventRow
@@ -21,6 +22,7 @@ from emulators.picture.sentences import Names, names_of
 from emulators.picture.step_filter import StepFilter
 from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
+from emulators.window.key_listener import BACK, SPACE, STEP
 from emulators.window.model.answers import Question
 from emulators.window.model.run_thread import SLOW, RunThread
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
@@ -62,13 +64,15 @@ class Session(QObject):
     breakpoints_changed = signal(object)
     theme_changed = signal(object)
     remote_changed = signal(bool)
-    _stepped = signal()
-    _stepped_back = signal()
+    saved = signal(str)
+    slides_wanted = signal(object)
+    _heard = signal(str)
 
     def __init__(
         self, run: RunConfig | Story, path: Path | None = None, theme: str = "light"
     ) -> None:
         super().__init__()
+        self.path = path
         self.story = run if isinstance(run, Story) else None
         self.config = None if isinstance(run, Story) else run
         self.snapshot: Snapshot | None = None
@@ -86,10 +90,11 @@ class Session(QObject):
         self._closed = False
         self._asked = 0
         self.speed = self._pace = 4.0
-        self._remote = PresenterRemote(self._stepped.emit, self._stepped_back.emit)
+        self._remote = PresenterRemote(
+            *(partial(self._heard.emit, key) for key in (STEP, BACK, SPACE))
+        )
         self._doubles = DuplicateKeys()
-        self._stepped.connect(lambda: self._press("remote", "step"))
-        self._stepped_back.connect(lambda: self._press("remote", "back"))
+        self._heard.connect(self._on_remote_key)
         self._worker = StoryPlayer(run) if isinstance(run, Story) else RunThread(run, path)
         self._worker.reported.connect(self._on_report)
 
@@ -108,11 +113,24 @@ class Session(QObject):
 
     def step(self) -> None:
         """Go to the next step that the filter lets pass; in a story, to the next caption."""
-        self._press("window", "step")
+        self.request("step")
 
     def back(self) -> None:
         """Go back as far as `step` goes on."""
-        self._press("window", "back")
+        self.request("back")
+
+    def turn(self, forwards: bool, listener: str = "window") -> None:
+        """Go to the next or the last bookmark, as a clicker does; without any, one step.
+
+        A key that the window and the presenter remote both hear counts once.
+        """
+        meaning = STEP if forwards else BACK
+        if self._remote.listening and not self._doubles.is_new(listener, meaning):
+            return
+        if self.snapshot is not None and self.snapshot.captions:
+            self.request("turn", forwards)
+        else:
+            self.request(meaning)
 
     def run(self, speed: float | None = None) -> None:
         """Run with a number of steps per second; 0 means as fast as possible."""
@@ -264,10 +282,12 @@ class Session(QObject):
             self._remote.stop()
         self.remote_changed.emit(self._remote.listening)
 
-    def _press(self, listener: str, meaning: str) -> None:
-        """Carry out the action of a key, unless the presenter remote has reported it too."""
-        if not self._remote.listening or self._doubles.is_new(listener, meaning):
-            self.request(meaning)
+    def _on_remote_key(self, key: str) -> None:
+        """Follow a key of the presenter remote, unless the window has another use for it."""
+        is_typed = isinstance(QApplication.focusWidget(), QLineEdit)
+        is_chosen = QApplication.activeModalWidget() or QApplication.activePopupWidget()
+        if not (is_typed or is_chosen or (key == SPACE and QApplication.activeWindow())):
+            self.turn(key != BACK, "remote")
 
     # -- ending
 

@@ -6,8 +6,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from emulators.picture.description import DeviceView, EventRow, Light, Step
+from emulators.picture.landmarks import Landmark
 from emulators.picture.sentences import named
 from emulators.picture.story import Caption
+from emulators.runs.stepping.bookmarks import Bookmark
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,13 +43,27 @@ class BranchView:
 
 
 @dataclass(frozen=True, slots=True)
+class BookmarksView:
+    """The bookmarks of a run: those of its `own` branch, and of `others`.
+
+    `here` is that of the present step, or the one that it would get.
+    """
+
+    here: Bookmark
+    own: tuple[Bookmark, ...]
+    others: tuple[Bookmark, ...]
+    are_saved: bool
+
+
+@dataclass(frozen=True, slots=True)
 class Snapshot:
     """A run at one position: the description of its `step`, and what a person can act on.
 
     `events` are those after the first `kept` ones: after going back, `kept` is smaller than what
     the window has, which then forgets the rest. `files` has the path of each file of a place.
-    `failure_step` is where the branch is known to fail, or -1. A story may have a `caption` here,
+    `failure_step` is where the branch is known to fail, or -1. The step may have a `caption`,
     whose question `is_answered` or not yet. `end` is the position of the branch's end, or -1.
+    `captions` and `landmarks` are those of the whole branch. A story has no `bookmarks`.
     """
 
     step: Step
@@ -68,6 +84,9 @@ class Snapshot:
     caption: Caption | None = None
     is_answered: bool = False
     end: int = -1
+    captions: tuple[Caption, ...] = ()
+    landmarks: tuple[Landmark, ...] = ()
+    bookmarks: BookmarksView | None = None
 
     @property
     def position(self) -> int:

@@ -8,9 +8,10 @@ from typing import Any
 from PyQt6.QtCore import QObject, Qt, QTimer
 
 from emulators.base.errors import SourceLocation, UsageError
-from emulators.page.export_formats import FORMATS, check_path
+from emulators.page.export_formats import FORMATS, SLIDES, check_path
 from emulators.page.run_data import data_of
 from emulators.picture.history import EventIndex
+from emulators.picture.landmarks import landmarks_of
 from emulators.picture.sentences import names_of
 from emulators.picture.step_filter import StepFilter
 from emulators.picture.story import Caption, Story
@@ -43,6 +44,7 @@ class StoryPlayer(QObject):
                 before = sum(step == caption.step for step, _ in self._captions)
                 self._captions[caption.step, before] = caption, is_answered
         self._moment: Moment = (story.start, 0)
+        self._landmarks = tuple(landmarks_of(story.rows, names_of(story.steps[-1].devices)))
         self._stops = StepFilter()
         self._history = EventIndex()
         self._asked = 0
@@ -98,6 +100,10 @@ class StoryPlayer(QObject):
         """Go back as far as `step` goes on."""
         self._go(max(self._told(forwards=False), default=self._edge(forwards=False)))
 
+    def turn(self, forwards: bool) -> None:
+        """Go on or back, as a presenter remote asks."""
+        (self.step if forwards else self.back)()
+
     def single(self, forwards: bool) -> None:
         """Go to the next or the last step that the filter lets pass, but past no caption."""
         self._go(self._single(forwards))
@@ -138,9 +144,12 @@ class StoryPlayer(QObject):
         """Do nothing: a story has all that it shows of a device."""
 
     def export(self, path: str) -> None:
-        """Write the story as a page, or in the format of another program."""
-        check_path(Path(path), *FORMATS)
-        self.reported.emit("noted", export_run(data_of(self._story), Path(path)))
+        """Write the story as a page, as slides, or in the format of another program."""
+        check_path(Path(path), *FORMATS, *SLIDES)
+        if Path(path).suffix.lower() in SLIDES:
+            self.reported.emit("slides_wanted", (self._story, Path(path)))
+        else:
+            self.reported.emit("noted", export_run(data_of(self._story), Path(path)))
 
     def _play(self) -> None:
         self._moment = self._single(forwards=True)
@@ -218,5 +227,7 @@ class StoryPlayer(QObject):
             failure_step=-1 if failure is None else failure.step,
             caption=caption,
             is_answered=is_answered,
+            captions=story.captions,
+            landmarks=self._landmarks,
         )
         self.reported.emit("snapshot", snapshot)

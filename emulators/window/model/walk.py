@@ -11,8 +11,10 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import UsageError
-from emulators.page.export_formats import FORMATS, check_path, write
+from emulators.page.export_formats import FORMATS, SLIDES, check_path, write
 from emulators.page.repeated_run import run_again
+from emulators.page.run_data import data_of
+from emulators.page.saved_run import save_run, story_of_branch
 from emulators.picture.description import Step
 from emulators.picture.lookahead import result_so_far
 from emulators.picture.sentences import names_of
@@ -22,7 +24,7 @@ from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import program_of
 from emulators.runs.results import print_results
-from emulators.runs.run import Result, RunConfig, in_steps, open_recording, save_recording
+from emulators.runs.run import Result, RunConfig, in_steps, open_recording
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
@@ -369,20 +371,28 @@ class Walk:
     # -- files
 
     def save(self, path: str) -> None:
-        """Write the present branch as a recording."""
+        """Write the present branch as a recording, with the bookmarks."""
         self.rebuild_if_closed()
-        save_recording(self.config, self.stepper, Path(path))
+        save_run(self.config, self.stepper, path)
+        self.report("saved", path)
         self.report("noted", f"Saved as {path}")
 
     def export(self, path: str) -> None:
-        """Write the present branch as a page, or in the format of another program."""
+        """Write the present branch as a page, as slides, or in the format of another program."""
         self.rebuild_if_closed()
-        check_path(Path(path), *FORMATS)
-        data, _ = run_again(config_of_branch(self.config, self.stepper))
+        check_path(Path(path), *FORMATS, *SLIDES)
+        ending, stepper = Path(path).suffix.lower(), self.stepper
+        if ending in SLIDES:
+            self.report("slides_wanted", (story_of_branch(self.config, stepper), Path(path)))
+            return
+        if ending == ".html" and stepper.bookmarks.on(stepper.branch):
+            data = data_of(story_of_branch(self.config, stepper))
+        else:
+            data, _ = run_again(config_of_branch(self.config, stepper))
         self.report("noted", export_run(data, Path(path)))
 
     def open(self, path: str | Path | None, program: str = "") -> None:
-        """Begin the run, or open a recorded one at its failure, if it has one.
+        """Begin the run, or open a recorded one at its failure, or before its bookmarks.
 
         If that cannot be done, the present run stays. A recording whose `program` is not named, and
         cannot be found, is reported as `program_missing`.
@@ -410,7 +420,10 @@ class Walk:
         self.config, self.stepper, self.is_loaded = config, stepper, True
         self.maker.ends = {stepper.branch.number: stepper.position} if stepper.ended else {}
         self.report("config", config)
-        if path is not None and (failure := self.step_at(stepper.position).failure):
+        failure = None if path is None else self.step_at(stepper.position).failure
+        if stepper.bookmarks.on(stepper.branch):
+            self.go_to(0)
+        elif failure is not None:
             self.go_to(failure.step)
         self._report_end()
 

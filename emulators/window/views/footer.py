@@ -40,6 +40,8 @@ _BUTTONS = {
     "run": "Run",
     "why": "Why?",
     "avoid": "A run without it (W)",
+    "bookmark": "★ Bookmark",
+    "picture": "Export ▾",
 }
 
 
@@ -202,7 +204,8 @@ class Footer(QWidget):
         if is_failure or snapshot is None or not snapshot.synchronous:
             hidden.add(buttons["round"])
         needless: list[QWidget] = [self.until, self.speed, buttons["round"], self.filter]
-        needless += [buttons["change"], self.side, buttons["run"], buttons["avoid"], buttons["why"]]
+        needless += [buttons["change"], buttons["picture"], self.side, buttons["bookmark"]]
+        needless += [buttons["run"], buttons["avoid"], buttons["why"]]
         needed: dict[QWidget, bool] = {
             self.filter: self.filter.is_lit,
             self.until: self._is_asking or self.until.hasFocus(),

@@ -1,4 +1,4 @@
-"""Strips below the headline: what has gone wrong, and the caption of a story."""
+"""Strip below the headline that says what has gone wrong."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import changes_room, paint_strip
 from emulators.window.widgets.text_block import Span, TextBlock, fitted, spans_of
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, as_tooltip, blend, color
+from emulators.window.widgets.theme import MARGIN, Theme, as_tooltip, blend, color
 
 _PADDING, _ABOVE, _BELOW = 14, 5, 6
 _LINE = 1.26
@@ -110,38 +110,3 @@ class FailureStrip(Strip):
         if snapshot is not None and snapshot.step.failure is not None:
             self._session.request("go_to", snapshot.step.failure.step)
             self._session.ask(None)
-
-
-class CaptionStrip(Strip):
-    """Large strip with the caption of a story. It stays between captions, so that nothing jumps."""
-
-    larger = 1.375
-    lines = 2
-
-    def __init__(self, session: Session, parent: QWidget | None = None) -> None:
-        super().__init__(session, parent)
-        self.setAccessibleName("Caption")
-
-    def spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
-        """Return the caption, a question, or that with its answer."""
-        story, caption, small = self._session.story, snapshot.caption, max(LEAST_TYPE, 0.75 * size)
-        if story is None or not story.captions:
-            return []
-        if caption is None:
-            is_over = all(other.step < snapshot.position for other in story.captions)
-            hint = (
-                "B goes back to the last caption" if is_over else "Space goes to the next caption"
-            )
-            return [Span(hint, size, theme.muted)]
-        if not caption.answer:
-            return [Span(caption.text, size, theme.text)]
-        if snapshot.is_answered:
-            title = Span("Answer: ", size, theme.inside, bold=True)
-            return [title, Span(caption.answer, size, theme.text)]
-        title = Span("Guess first: ", size, theme.inside, bold=True)
-        hint = "Space shows the answer".replace(" ", "\u00a0")
-        return [title, Span(f"{caption.text}  ", size, theme.text), Span(hint, small, theme.muted)]
-
-    def ground(self, theme: Theme) -> str:
-        """Return a pale violet."""
-        return blend(theme.surface, theme.inside, 0.12)

@@ -2,31 +2,65 @@
 
 from __future__ import annotations
 
-from PyQt6.QtCore import QPointF, QRectF, Qt
-from PyQt6.QtGui import QMouseEvent, QPainter, QPaintEvent
-from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSlider, QWidget
+from typing import NamedTuple
 
+from PyQt6.QtCore import QEvent, QPointF, QRectF, Qt
+from PyQt6.QtGui import QFontMetricsF, QHelpEvent, QMouseEvent, QPainter, QPaintEvent
+from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSlider, QToolTip, QWidget
+
+from emulators.picture.landmarks import ACTION, FAULT, INSIDE, REPAIR
+from emulators.picture.slider_labels import Label, first_words, placed
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.widgets.basic import describe_widget
-from emulators.window.widgets.theme import color, draw_cross, pen
+from emulators.window.views.caption import STAR
+from emulators.window.widgets.basic import changes_room, describe_widget
+from emulators.window.widgets.theme import as_tooltip, color, draw_cross, pen
 
-_REMARKABLE = {"enter": "inside", "crash": "bad", "fail": "bad", "lose": "bad", "partition": "bad"}
-_MOST_MARKED = 20_000
-_KNOB = 9
+_LOOKS = {
+    FAULT: ("✗", "bad"),
+    REPAIR: ("✓", "good"),
+    ACTION: ("●", "text"),
+    INSIDE: ("", "inside"),
+}
+"""The sign and the color of each kind of landmark."""
+_KNOB, _TICK, _SNAP = 9, 7, 4
+_LENGTHS = (9, 14, 20, 28)
+"""Characters of a caption that its label has, as the room allows."""
+_MOST_LABELLED = 30
+_REACH = 3
+"""Heights of a line by which a label may stand aside."""
+
+
+class _Pin(NamedTuple):
+    """A bookmark or a landmark on the slider."""
+
+    step: int
+    sign: str
+    ink: str
+    text: str
+    tip: str
 
 
 class Timeline(QSlider):
-    """Slider over the run, with marks for its failure, for remarkable events, or for captions."""
+    """Slider over the run, with its failure, its bookmarks, its faults and a person's actions.
+
+    A click on one of them goes there.
+    """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(Qt.Orientation.Horizontal, parent)
         self._session = session
         describe_widget(self, "Timeline", "The position in this run; drag it to travel")
-        self.setToolTip("Drag through the run")
         self.setPageStep(10)
         self.setMaximum(0)
-        self.setMinimumHeight(30)
+        self.setMouseTracking(True)
+        self._laid_out: object = None
+        self._pins: list[_Pin] = []
+        self._labels: list[Label] = []
+        self._fit()
+
+    def _fit(self) -> None:
+        self.setFixedHeight(self.fontMetrics().height() + 2 * _KNOB + 3)
 
     def x_of(self, position: int) -> float:
         """Return where a step is on the slider."""
@@ -35,11 +69,45 @@ class Timeline(QSlider):
 
     def marks(self) -> dict[int, str]:
         """Return the color of each step that has a tick."""
-        story, events = self._session.story, self._session.events
-        if story is not None and story.captions:
-            return {caption.step: "inside" for caption in story.captions}
-        rows = events if len(events) <= _MOST_MARKED else ()
-        return {row.step: _REMARKABLE[row.kind] for row in rows if row.kind in _REMARKABLE}
+        self._lay_out()
+        return {pin.step: pin.ink for pin in sorted(self._pins, key=lambda pin: pin.sign == STAR)}
+
+    def labels(self) -> list[Label]:
+        """Return the labels above the line, from left to right."""
+        self._lay_out()
+        return self._labels
+
+    def _lay_out(self) -> None:
+        snapshot = self._session.snapshot
+        if snapshot is None:
+            return
+        wanted = (snapshot.captions, snapshot.landmarks, self.maximum(), self.width(), self.font())
+        if wanted == self._laid_out:
+            return
+        self._laid_out = wanted
+        self._pins = [pin for pin in _pins_of(snapshot) if pin.step <= self.maximum()]
+        metrics = QFontMetricsF(self.font())
+        self._labels = placed(
+            self._wishes(),
+            lambda text: metrics.horizontalAdvance(text) + 0.8 * metrics.height(),
+            self.width(),
+            _REACH * metrics.height(),
+        )
+
+    def _wishes(self) -> list[Label]:
+        """Return the labels that are wanted, the most important first."""
+        stars = [number for number, pin in enumerate(self._pins) if pin.sign == STAR]
+        others = [number for number, pin in enumerate(self._pins) if pin.sign != STAR and pin.text]
+        others = others[:: len(others) // _MOST_LABELLED + 1]
+        rounds = [(stars, 0), (stars, _LENGTHS[0]), (others, _LENGTHS[2])]
+        rounds += [(stars, length) for length in _LENGTHS[1:]]
+        return [
+            Label(number, self.x_of(pin.step), f"{pin.sign} {words}".strip())
+            for numbers, length in rounds
+            for number in numbers[: 2 * _MOST_LABELLED]
+            for pin in [self._pins[number]]
+            for words in [first_words(pin.text, length) if length else ""]
+        ]
 
     @property
     def failure(self) -> int | None:
@@ -49,18 +117,18 @@ class Timeline(QSlider):
         return step if self.minimum() <= step <= self.maximum() else None
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the line, the marks above it, the knob and the cross of a failure."""
-        theme, y = self._session.theme, self.height() / 2 + 2
+        """Paint the labels, the line with its ticks, the knob and the cross of a failure."""
+        theme, y = self._session.theme, self.height() - _KNOB - 1.0
         start, here, end = map(self.x_of, (self.minimum(), self.sliderPosition(), self.maximum()))
         with QPainter(self) as painter:
-            for x, name in {
-                round(self.x_of(at)): name for at, name in self.marks().items()
-            }.items():
-                painter.fillRect(QRectF(x - 2, y - 15, 4, 8), color(getattr(theme, name)))
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            for label in self.labels():
+                self._paint_label(painter, label, y - _TICK)
             for ink, until in ((theme.lane, max(end, self.width() - start)), (theme.muted, here)):
                 painter.setPen(pen(color(ink), 5))
                 painter.drawLine(QPointF(start, y), QPointF(until, y))
+            for x, ink in {round(self.x_of(at)): ink for at, ink in self.marks().items()}.items():
+                painter.fillRect(QRectF(x - 1, y - _TICK, 3, 2 * _TICK), color(getattr(theme, ink)))
             painter.setPen(pen(color(theme.inside if self.hasFocus() else theme.text), 2))
             painter.setBrush(color(theme.surface))
             painter.drawEllipse(QPointF(here, y), _KNOB - 1, _KNOB - 1)
@@ -72,26 +140,74 @@ class Timeline(QSlider):
                 painter.setPen(pen(color(theme.on_color), 2))
                 draw_cross(painter, center, 0.36 * _KNOB)
 
+    def _paint_label(self, painter: QPainter, label: Label, tick: float) -> None:
+        """Paint a label; one that had to stand aside has a line to its tick."""
+        ink = color(getattr(self._session.theme, self._pins[label.number].ink))
+        area = QRectF(label.left, 0, label.width, self.fontMetrics().height())
+        painter.setPen(pen(ink))
+        painter.drawText(area, Qt.AlignmentFlag.AlignCenter, label.text)
+        inset = min(area.height(), area.width() / 2)
+        nearest = min(max(label.x, area.left() + inset), area.right() - inset)
+        painter.drawLine(QPointF(nearest, area.bottom() - 1), QPointF(label.x, tick))
+
+    def _pin_at(self, place: QPointF) -> _Pin | None:
+        """Return the bookmark or landmark whose label or tick is at a point."""
+        x, labels = place.x(), self.labels()
+        if place.y() < self.fontMetrics().height():
+            hit = (one.number for one in labels if one.left <= x <= one.left + one.width)
+            if (number := next(hit, None)) is not None:
+                return self._pins[number]
+        nearest = min(self._pins, key=lambda pin: abs(self.x_of(pin.step) - x), default=None)
+        return nearest if nearest and abs(self.x_of(nearest.step) - x) <= _SNAP else None
+
+    def event(self, event: QEvent | None) -> bool:
+        """Adapt the height to the type, and say in a tooltip what a label stands for."""
+        if changes_room(event):
+            self._fit()
+        if isinstance(event, QHelpEvent) and event.type() == QEvent.Type.ToolTip:
+            pin = self._pin_at(QPointF(event.pos()))
+            tip = "Drag through the run" if pin is None else f"Step {pin.step}: {pin.tip}"
+            QToolTip.showText(event.globalPos(), as_tooltip(tip.removesuffix(": ")), self)
+            return True
+        return super().event(event)
+
     def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Go to where the click is; on the cross, to the failure."""
+        """Go to where the click is; on the cross, a label or a tick, to its step."""
         if event is None:
             return
-        self.setSliderDown(True)
-        failure = self.failure
-        if failure is not None and abs(self.x_of(failure) - event.position().x()) <= _KNOB:
+        place, failure = event.position(), self.failure
+        is_on_line = place.y() >= self.fontMetrics().height()
+        pin = self._pin_at(place)
+        self.setSliderDown(is_on_line or pin is None)
+        if is_on_line and failure is not None and abs(self.x_of(failure) - place.x()) <= _KNOB:
             self.setValue(failure)
+        elif pin is not None:
+            self.setValue(pin.step)
         else:
             self.mouseMoveEvent(event)
 
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Follow the mouse."""
-        if event is not None and self.isSliderDown():
+        """Follow the mouse, or show that a click goes to what it points at."""
+        if event is None:
+            return
+        if self.isSliderDown():
             share = (event.position().x() - _KNOB - 1) / max(1, self.width() - 2 * _KNOB - 2)
             self.setValue(self.minimum() + round(share * (self.maximum() - self.minimum())))
+        elif self._pin_at(event.position()):
+            self.setCursor(Qt.CursorShape.PointingHandCursor)
+        else:
+            self.unsetCursor()
 
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Let go of the knob."""
         self.setSliderDown(False)
+
+
+def _pins_of(snapshot: Snapshot) -> list[_Pin]:
+    pins = [_Pin(one.step, STAR, "inside", one.text, one.text) for one in snapshot.captions]
+    return pins + [
+        _Pin(one.step, *_LOOKS[one.kind], one.label, one.sentence) for one in snapshot.landmarks
+    ]
 
 
 class TimelineRow(QWidget):
@@ -102,11 +218,12 @@ class TimelineRow(QWidget):
         self.session = session
         self.slider = Timeline(session, self)
         self.label = QLabel(self)
+        self.label.setAlignment(Qt.AlignmentFlag.AlignRight)
         self._has_end = False
         layout = QHBoxLayout(self)
         layout.setContentsMargins(0, 0, 0, 0)
         layout.addWidget(self.slider, 1)
-        layout.addWidget(self.label)
+        layout.addWidget(self.label, 0, Qt.AlignmentFlag.AlignBottom)
         self.slider.valueChanged.connect(self._on_value)
         session.moved.connect(self._on_moved)
 
@@ -119,7 +236,8 @@ class TimelineRow(QWidget):
         steps = next(view.steps for view in snapshot.branches if view.number == snapshot.branch)
         if not slider.isSliderDown():
             slider.blockSignals(True)
-            slider.setRange(story.steps[0].number if story else 0, max(steps, snapshot.position))
+            last = max(steps, snapshot.position, *(caption.step for caption in snapshot.captions))
+            slider.setRange(story.steps[0].number if story else 0, last)
             slider.setValue(snapshot.position)
             slider.blockSignals(False)
             self._has_end = snapshot.end == slider.maximum()
@@ -133,6 +251,7 @@ class TimelineRow(QWidget):
         """
         most = self.slider.maximum() - self._has_end
         is_known = self._has_end or self.session.story is not None or position < most
+        self.label.setMinimumWidth(self.fontMetrics().horizontalAdvance("step 000 of 000"))
         self.label.setText(
             f"step {min(position, most)} of {most}" if is_known else f"step {position}"
         )

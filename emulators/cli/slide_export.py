@@ -1,0 +1,26 @@
+"""Writes slides from the command line, where no display is needed."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from emulators.picture.story import Story
+from emulators.start.bootstrap import ensure
+
+
+def prepare_painting() -> None:
+    """Install Qt if it is missing, and let it paint without a display."""
+    ensure("window")
+    if os.name != "nt":  # where Qt would have no fonts
+        os.environ["QT_QPA_PLATFORM"] = "offscreen"
+
+
+def export_slides(story: Story, path: Path) -> str:
+    """Write the slides of a story; return a warning, or an empty text. Raises `UsageError`."""
+    prepare_painting()
+    if path.suffix.lower() == ".gif":
+        ensure("animations")
+    from emulators.window.app import write_story
+
+    return write_story(story, path)

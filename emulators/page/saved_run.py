@@ -1,0 +1,148 @@
+"""Saved run: one recording that a person can step through again, and that `watch` plays.
+
+With bookmarks it also has its story, so it plays where the program is missing or has changed.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import os
+import shutil
+import zlib
+from collections.abc import Iterable
+from pathlib import Path
+
+import msgspec
+from msgspec.structs import replace
+
+from emulators.base.files import temporary_folder
+from emulators.base.input_limits import LINE_BYTES
+from emulators.base.usage_error import UsageError
+from emulators.page.repeated_run import repeated, replayed
+from emulators.page.run_data import MOST_SEEN
+from emulators.page.stored_story import DAMAGE, restored, stored
+from emulators.picture.description import Step
+from emulators.picture.story import Caption, Story, story_from
+from emulators.picture.telling.batch import LONGEST
+from emulators.runs.config import RunConfig
+from emulators.runs.prepared_run import open_for_writing, prepared
+from emulators.runs.stepping.bookmark_file import Bookmarked, read_bookmarks, with_bookmarks
+from emulators.runs.stepping.bookmarks import Bookmark
+from emulators.runs.stepping.run_in_steps import config_of_branch, save_recording
+from emulators.runs.stepping.stepper import Stepper
+from emulators.stdlib.output_capture import capture_output, without_output
+
+
+def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) -> None:
+    """Write the present branch as a recording, with the bookmarks of all branches.
+
+    Without bookmarks it ends at the present step; with them, at the furthest that was reached.
+    Raises `UsageError`.
+    """
+    path, bookmarks = Path(path), stepper.bookmarks
+    if not bookmarks:
+        save_recording(config, stepper, path)
+        return
+    story = story_of_branch(config, stepper)
+    steps = [*map(_without_code, story.steps)]
+    content = zlib.compress(msgspec.json.encode(stored(story, steps)))
+    try:
+        with temporary_folder() as folder:
+            plain = folder / "run.jsonl"
+            with (
+                capture_output(),
+                prepared(_whole(config, stepper), quiet=True, record=plain) as run,
+            ):
+                run.save()
+            with plain.open("rb") as source, open_for_writing(path) as target:
+                header = with_bookmarks(source.readline(), stepper.branch, bookmarks, content)
+                target.file.write(header)
+                shutil.copyfileobj(source, target.file)
+                target.finish()
+    except OSError as error:
+        raise UsageError(f"cannot write {path}: {error.strerror}") from None
+    bookmarks.note_saved()
+
+
+def _whole(config: RunConfig, stepper: Stepper) -> RunConfig:
+    """Return the configuration that repeats the present branch to its furthest step."""
+    with without_output():
+        emulator = stepper.copy()
+        try:
+            emulator.advance(stepper.furthest)
+            return config_of_branch(config, stepper, emulator)
+        finally:
+            emulator.close()
+
+
+def _without_code(step: Step) -> Step:
+    devices = (replace(view, state=(), changed=(), place=None) for view in step.devices)
+    return replace(step, devices=tuple(devices))
+
+
+def story_of_branch(config: RunConfig, stepper: Stepper) -> Story:
+    """Return the story of the present branch so far, with its bookmarks as captions.
+
+    That of a long run ends with its last bookmark.
+    """
+    bookmarks = stepper.bookmarks.on(stepper.branch)
+    marked = [bookmark.step for bookmark in bookmarks]
+    last = min(stepper.furthest, max([MOST_SEEN, *marked]))
+    ahead = last + LONGEST + 1  # a step shows what its device does next
+    further = dataclasses.replace(config_of_branch(config, stepper), steps=ahead)
+    with repeated(further, None, True, wanted=marked) as (recorder, result):
+        whole = recorder.story(result)
+    steps = tuple(step for step in whole.steps if step.number <= last)
+    story = story_from(whole.title, whole.about, steps, whole.rows[: steps[-1].rows])
+    return _captioned(replace(story, sources=whole.sources), bookmarks)
+
+
+def story_of_file(path: Path, exercises: Path | None = None, checks: tuple[str, ...] = ()) -> Story:
+    """Return the story of a recording, with its bookmarks as captions. Raises `UsageError`.
+
+    The program runs only if the file has no story, or a program or properties are named.
+    """
+    saved = read_bookmarks(path)
+    bookmarks = [bookmark for bookmark in saved.bookmarks if bookmark.is_on(saved)]
+    if saved.story and exercises is None and not checks:
+        story = _story_in(saved, path)
+    else:
+        marked = [bookmark.step for bookmark in bookmarks]
+        with replayed(path, exercises, checks, wanted=marked) as (recorder, result):
+            story = recorder.story(result)
+        if result.departure:
+            raise UsageError(
+                f"the program does not make the run of {path}: name the recorded one with "
+                "--exercises DIR or --file FILE"
+            )
+    end = story.steps[-1].number
+    if late := [bookmark.step for bookmark in bookmarks if bookmark.step > end]:
+        raise UsageError(
+            f"{path}: a bookmark is at step {late[0]}, but the run ends with step {end}"
+        )
+    return _captioned(replace(story, start=story.steps[0].number), bookmarks)
+
+
+def _story_in(saved: Bookmarked, path: Path) -> Story:
+    try:
+        unpacker = zlib.decompressobj()
+        content = unpacker.decompress(saved.story, LINE_BYTES)
+        if unpacker.eof:
+            return restored(msgspec.json.decode(content))
+    except (zlib.error, msgspec.MsgspecError, *DAMAGE):
+        pass
+    raise UsageError(
+        f"{path}, line 1 is damaged: copy the file again, or open it with --replay and "
+        "--type stepping, and save it anew"
+    )
+
+
+def _captioned(story: Story, bookmarks: Iterable[Bookmark]) -> Story:
+    end = story.steps[-1].number
+    return replace(story, captions=captions_of(one for one in bookmarks if one.step <= end))
+
+
+def captions_of(bookmarks: Iterable[Bookmark]) -> tuple[Caption, ...]:
+    """Return the bookmarks of one branch as captions, in the order of their steps."""
+    captions = (Caption(bookmark.step, bookmark.text, bookmark.answer) for bookmark in bookmarks)
+    return tuple(sorted(captions, key=lambda caption: caption.step))

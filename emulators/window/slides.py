@@ -1,0 +1,164 @@
+"""Slides of a story: its captioned steps as the pages of a PDF, or the frames of a GIF."""
+
+from __future__ import annotations
+
+import io
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+
+from PyQt6.QtCore import QBuffer, QCoreApplication, QEvent, QMarginsF, QPoint, QSize, QSizeF, Qt
+from PyQt6.QtGui import QImage, QPageSize, QPainter, QPdfWriter
+from PyQt6.QtWidgets import QHBoxLayout, QLabel, QVBoxLayout, QWidget
+
+from emulators.base.files import write_whole
+from emulators.base.usage_error import UsageError
+from emulators.picture.sentences import plain
+from emulators.picture.story import Story
+from emulators.start.bootstrap import install
+from emulators.start.required_packages import SetupError
+from emulators.window.model.session import Session
+from emulators.window.views.caption import CaptionStrip
+from emulators.window.views.headline import Header, Headline
+from emulators.window.views.network_view import NetworkView
+from emulators.window.views.spacetime_view import SpaceTimeView
+from emulators.window.views.strips import FailureStrip
+from emulators.window.widgets.basic import Card
+from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, PRESENTATION, palette, sized
+
+SIZE = QSize(1280, 720)
+MOST_UNCAPTIONED = 30
+"""Slides of a run without captions."""
+_DOTS_PER_INCH = 96
+_GLANCE, _PER_CHARACTER, _BEFORE_REPEATING = 1200, 35, 2000
+"""Milliseconds for which a frame is shown: for its picture, for its words, and for the last."""
+
+
+class Slide(QWidget):
+    """A step of a story as a presentation shows it, without controls. It is never on the screen."""
+
+    def __init__(self, story: Story, theme: str) -> None:
+        super().__init__()
+        session = self.session = Session(story, theme=theme)
+        session.set_presentation(True)
+        self.setAttribute(Qt.WidgetAttribute.WA_DontShowOnScreen)
+        self.setAttribute(Qt.WidgetAttribute.WA_QuitOnClose, False)
+        self.setPalette(palette(session.theme))
+        self.setFont(sized(self.font(), LEAST_TYPE * PRESENTATION))
+        self.resize(SIZE)
+        self.caption = CaptionStrip(session, hints=False)
+        self.legend = QLabel()
+        self.legend.setTextFormat(Qt.TextFormat.PlainText)
+        self.legend.setWordWrap(True)
+        self.legend.setContentsMargins(MARGIN, 4, MARGIN, 0)
+        pictures = QHBoxLayout()
+        pictures.setContentsMargins(MARGIN, 2, MARGIN, 0)
+        pictures.setSpacing(8)
+        pictures.addWidget(Card(NetworkView(session)), 1)
+        pictures.addWidget(Card(SpaceTimeView(session)), 1)
+        layout = QVBoxLayout(self)
+        layout.setContentsMargins(0, 0, 0, MARGIN)
+        layout.setSpacing(0)
+        layout.setSizeConstraint(QVBoxLayout.SizeConstraint.SetNoConstraint)
+        for part in (Header(session), Headline(session), self.caption, FailureStrip(session)):
+            layout.addWidget(part)
+        layout.addLayout(pictures, 1)
+        layout.addWidget(self.legend)
+        self.show()
+
+    def each(self) -> Iterator[str]:
+        """Show one slide after the other, and yield the words of each."""
+        session = self.session
+        assert session.story is not None
+        for position, is_answer in _moments(session.story):
+            session.request(*(("step",) if is_answer else ("go_to", position)))
+            self._settle()
+            assert session.snapshot is not None
+            step = session.snapshot.step
+            self.legend.setText(next((view.legend for view in step.devices if view.legend), ""))
+            self.legend.setVisible(bool(self.legend.text()))
+            self._settle()
+            yield plain(step.sentence) + self.caption.text
+
+    def _settle(self) -> None:
+        """Carry out requests and lay out, but take no input: the person's window has to wait."""
+        for kind in (QEvent.Type.MetaCall, *[QEvent.Type.LayoutRequest] * 3):
+            QCoreApplication.sendPostedEvents(None, kind.value)
+
+
+def _moments(story: Story) -> list[tuple[int, bool]]:
+    """Return the step of each slide, and whether it answers the question of the slide before."""
+    if story.captions:
+        return [
+            (caption.step, is_answer)
+            for caption in story.captions
+            for is_answer in (False, True)[: 1 + bool(caption.answer)]
+        ]
+    first, *inner = story.steps
+    changing = [step for step in inner if step.changes_mark] or inner
+    spread = changing[:: len(changing) // (MOST_UNCAPTIONED - 3) + 1]
+    focused = [step for step in inner if step.is_focused][:1]
+    numbers = {step.number for step in (first, *spread, *focused, story.steps[-1])}
+    return [(number, False) for number in sorted(numbers)]
+
+
+def write_slides(story: Story, path: Path, theme: str = "light") -> str:
+    """Write the slides of a story as PDF or GIF; return a remark on them, or an empty text.
+
+    Raises `UsageError`.
+    """
+    is_animation = path.suffix.lower() == ".gif"
+    with closing(Slide(story, theme)) as slide:
+        slide.deleteLater()
+        content = _animation(slide) if is_animation else _document(slide, story)
+    try:
+        write_whole(path, content)
+    except OSError as error:
+        raise UsageError(f"cannot write {path}: {error.strerror}") from None
+    if story.captions:
+        return ""
+    return (
+        f"the run has no bookmarks, so {path.name} shows {len(_moments(story))} of its steps, "
+        "from the first to the last; bookmark steps to choose them yourself"
+    )
+
+
+def _document(slide: Slide, story: Story) -> bytes:
+    content = QBuffer()
+    content.open(QBuffer.OpenModeFlag.WriteOnly)
+    writer = QPdfWriter(content)
+    writer.setTitle(f"{story.title}: {story.about}")
+    writer.setResolution(_DOTS_PER_INCH)
+    writer.setPageSize(QPageSize(QSizeF(SIZE) / _DOTS_PER_INCH, QPageSize.Unit.Inch))
+    writer.setPageMargins(QMarginsF())
+    with QPainter(writer) as painter:
+        for number, _ in enumerate(slide.each()):
+            if number:
+                writer.newPage()
+            slide.render(painter, QPoint())
+    return content.data().data()
+
+
+def _animation(slide: Slide) -> bytes:
+    try:
+        install("animations", restarted=True)  # to start the command again would close the window
+    except SetupError as error:
+        raise UsageError(str(error)) from None
+    from PIL import Image
+
+    frames, durations = [], []
+    for words in slide.each():
+        image = QImage(SIZE, QImage.Format.Format_RGBX8888)
+        slide.render(image)
+        bits = image.constBits()
+        assert bits is not None
+        pixels = bits.asstring(image.sizeInBytes())
+        frame = Image.frombytes("RGB", (SIZE.width(), SIZE.height()), pixels, "raw", "RGBX")
+        frames.append(frame.quantize(method=Image.Quantize.MAXCOVERAGE, dither=Image.Dither.NONE))
+        durations.append(_GLANCE + _PER_CHARACTER * len(words))
+    durations[-1] += _BEFORE_REPEATING
+    content = io.BytesIO()
+    frames[0].save(
+        content, "GIF", save_all=True, append_images=frames[1:], duration=durations, loop=0
+    )
+    return content.getvalue()
