@@ -19,13 +19,13 @@ from emulators.base.files import temporary_folder
 from emulators.base.input_limits import LINE_BYTES
 from emulators.base.usage_error import UsageError
 from emulators.page.repeated_run import repeated, replayed
-from emulators.page.run_data import MOST_SEEN
+from emulators.page.run_data import MOST_SEEN, about_run
 from emulators.page.stored_story import DAMAGE, restored, stored
 from emulators.picture.description import Step
 from emulators.picture.story import Caption, Story, story_from
 from emulators.picture.telling.batch import LONGEST
 from emulators.runs.config import RunConfig
-from emulators.runs.prepared_run import open_for_writing, prepared
+from emulators.runs.prepared_run import Result, open_for_writing, prepared
 from emulators.runs.stepping.bookmark_file import Bookmarked, read_bookmarks, with_bookmarks
 from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.runs.stepping.run_in_steps import config_of_branch, save_recording
@@ -91,7 +91,7 @@ def story_of_branch(config: RunConfig, stepper: Stepper) -> Story:
     ahead = last + LONGEST + 1  # a step shows what its device does next
     further = dataclasses.replace(config_of_branch(config, stepper), steps=ahead)
     with repeated(further, None, True, wanted=marked) as (recorder, result):
-        whole = recorder.story(result)
+        whole = recorder.story(result, about=_about(result))
     steps = tuple(step for step in whole.steps if step.number <= last)
     story = story_from(whole.title, whole.about, steps, whole.rows[: steps[-1].rows])
     return _captioned(replace(story, sources=whole.sources), bookmarks)
@@ -109,7 +109,7 @@ def story_of_file(path: Path, exercises: Path | None = None, checks: tuple[str, 
     else:
         marked = [bookmark.step for bookmark in bookmarks]
         with replayed(path, exercises, checks, wanted=marked) as (recorder, result):
-            story = recorder.story(result)
+            story = recorder.story(result, about=_about(result))
         if result.departure:
             raise UsageError(
                 f"the program does not make the run of {path}: name the recorded one with "
@@ -121,6 +121,16 @@ def story_of_file(path: Path, exercises: Path | None = None, checks: tuple[str, 
             f"{path}: a bookmark is at step {late[0]}, but the run ends with step {end}"
         )
     return _captioned(replace(story, start=story.steps[0].number), bookmarks)
+
+
+def _about(result: Result) -> str:
+    """Return which run this is; that somebody has stepped through it is no kind of network."""
+    config = result.config
+    if config.type == "stepping":
+        config = dataclasses.replace(
+            config, type="sync" if result.emulator.synchronous else "async"
+        )
+    return about_run(config, result.seed)
 
 
 def _story_in(saved: Bookmarked, path: Path) -> Story:

@@ -126,8 +126,14 @@ class RunFiles(QObject):
         box.setInformativeText("Captions that you have not saved will be lost.")
         box.setStandardButtons(buttons.Save | buttons.Discard | buttons.Cancel)
         box.setDefaultButton(buttons.Save)
-        choices = {buttons.Save: partial(self.ask_save, go_on), buttons.Discard: go_on}
-        box.finished.connect(lambda choice: choices.get(buttons(choice), lambda: None)())
+
+        def follow(choice: int) -> None:
+            if choice == buttons.Save.value:
+                self.ask_save(go_on)
+            elif choice == buttons.Discard.value:
+                go_on()
+
+        box.finished.connect(follow)
         box.open()
 
     def _box(self, text: str) -> QMessageBox:

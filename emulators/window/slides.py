@@ -154,7 +154,7 @@ def _animation(slide: Slide) -> bytes:
         assert bits is not None
         pixels = bits.asstring(image.sizeInBytes())
         frame = Image.frombytes("RGB", (SIZE.width(), SIZE.height()), pixels, "raw", "RGBX")
-        frames.append(frame.quantize(method=Image.Quantize.MAXCOVERAGE, dither=Image.Dither.NONE))
+        frames.append(frame.quantize(dither=Image.Dither.NONE))
         durations.append(_GLANCE + _PER_CHARACTER * len(words))
     durations[-1] += _BEFORE_REPEATING
     content = io.BytesIO()

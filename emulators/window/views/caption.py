@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from math import ceil
 
 from PyQt6.QtCore import QEvent, QObject, Qt
@@ -9,13 +10,18 @@ from PyQt6.QtGui import QKeyEvent, QMouseEvent, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QApplication, QHBoxLayout, QLabel, QWidget
 
 from emulators.base.input_limits import CAPTION_CHARACTERS
-from emulators.picture.story import Caption
 from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.widgets.basic import FlatButton, LineEdit, changes_room, signal
+from emulators.window.widgets.basic import (
+    FlatButton,
+    LineEdit,
+    changes_room,
+    describe_widget,
+    signal,
+)
 from emulators.window.widgets.text_block import Span, TextBlock, fitted
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN
+from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, color
 
 STAR = "★"
 _LARGER, _LINE, _BELOW = 1.25, 1.26, 6
@@ -50,11 +56,16 @@ class CaptionStrip(QWidget):
         self._is_covered = on
         self._refresh()
 
-    def _spans(self, caption: Caption | None, is_answered: bool, size: float) -> list[Span]:
+    def ground(self, theme: Theme) -> str:
+        """Return the color behind the text."""
+        return theme.window
+
+    def spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
         """Return a caption, a question or its answer; between captions, which key goes on."""
-        theme, small = self._session.theme, max(LEAST_TYPE, 0.75 * size)
+        caption, is_answered = snapshot.caption, snapshot.is_answered
+        small = max(LEAST_TYPE, 0.75 * size)
         if caption is None:
-            return [Span(self._between(), small, theme.muted)] * self._hints
+            return [Span(self._between(snapshot), small, theme.muted)] * self._hints
         star = Span(f"{STAR} ", size, theme.inside)
         if not caption.answer:
             return [star, Span(caption.text, size, theme.text)]
@@ -72,17 +83,17 @@ class CaptionStrip(QWidget):
             return "Page Down", "Page Up", "bookmark"
         return "Space", "B", "caption"
 
-    def _between(self) -> str:
-        snapshot, (on, back, where) = self._session.snapshot, self._keys
-        if snapshot is not None and snapshot.captions[-1].step < snapshot.position:
+    def _between(self, snapshot: Snapshot) -> str:
+        on, back, where = self._keys
+        if all(caption.step < snapshot.position for caption in snapshot.captions):
             return f"{back} goes back to the last {where}"
         return f"{on} goes to the next {where}"
 
-    def _block(self, caption: Caption | None, is_answered: bool) -> TextBlock:
+    def _block(self, snapshot: Snapshot) -> TextBlock:
         size = _LARGER * self.fontInfo().pixelSize()
         width = (self.parentWidget() or self).width() - 2 * MARGIN
         return fitted(
-            lambda size: self._spans(caption, is_answered, size),
+            lambda size: self.spans(snapshot, self._session.theme, size),
             *(size, self.font(), width, 2 * _LINE * size),
         )
 
@@ -92,11 +103,15 @@ class CaptionStrip(QWidget):
             self.block = TextBlock((), self.font(), 0)
             self.hide()
             return
-        self.block = self._block(snapshot.caption, snapshot.is_answered)
+        self.block = self._block(snapshot)
         room = snapshot.captions, (self.parentWidget() or self).width(), self.font()
         if room != self._measured:
             self._measured = room
-            blocks = (self._block(one, told) for one in snapshot.captions for told in (False, True))
+            blocks = (
+                self._block(replace(snapshot, caption=one, is_answered=told))
+                for one in snapshot.captions
+                for told in (False, True)
+            )
             self.setFixedHeight(ceil(max(block.height for block in blocks)) + _BELOW)
         self.setAccessibleDescription(self.text)
         self.show()
@@ -111,6 +126,7 @@ class CaptionStrip(QWidget):
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the text."""
         with QPainter(self) as painter:
+            painter.fillRect(self.rect(), color(self.ground(self._session.theme)))
             self.block.paint(painter, MARGIN, 0)
 
     def mouseDoubleClickEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
@@ -155,7 +171,8 @@ class CaptionEditor(QWidget):
 
     def _field(self, name: str, hint: str) -> LineEdit:
         field = LineEdit(self)
-        field.setAccessibleName(name)
+        describe_widget(field, name, hint)
+        field.setToolTip(f"{hint}. Return keeps it; Escape leaves it as it was")
         field.setPlaceholderText(hint)
         field.setMaxLength(CAPTION_CHARACTERS)
         field.returnPressed.connect(self.finish)

@@ -60,7 +60,7 @@ class Timeline(QSlider):
         self._fit()
 
     def _fit(self) -> None:
-        self.setFixedHeight(self.fontMetrics().height() + 2 * _KNOB + 3)
+        self.setFixedHeight(self.fontMetrics().height() + 2 * _KNOB + 6)
 
     def x_of(self, position: int) -> float:
         """Return where a step is on the slider."""
@@ -118,7 +118,7 @@ class Timeline(QSlider):
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the labels, the line with its ticks, the knob and the cross of a failure."""
-        theme, y = self._session.theme, self.height() - _KNOB - 1.0
+        theme, y = self._session.theme, self.height() - _KNOB - 2.0
         start, here, end = map(self.x_of, (self.minimum(), self.sliderPosition(), self.maximum()))
         with QPainter(self) as painter:
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
@@ -127,8 +127,11 @@ class Timeline(QSlider):
             for ink, until in ((theme.lane, max(end, self.width() - start)), (theme.muted, here)):
                 painter.setPen(pen(color(ink), 5))
                 painter.drawLine(QPointF(start, y), QPointF(until, y))
-            for x, ink in {round(self.x_of(at)): ink for at, ink in self.marks().items()}.items():
-                painter.fillRect(QRectF(x - 1, y - _TICK, 3, 2 * _TICK), color(getattr(theme, ink)))
+            named = {pin.step for pin in self._pins if pin.text or pin.sign == STAR}
+            ticks = {(at in named, round(self.x_of(at))): ink for at, ink in self.marks().items()}
+            for (is_named, x), ink in sorted(ticks.items()):
+                half = _TICK if is_named else 2.5
+                painter.fillRect(QRectF(x - 1, y - half, 3, 2 * half), color(getattr(theme, ink)))
             painter.setPen(pen(color(theme.inside if self.hasFocus() else theme.text), 2))
             painter.setBrush(color(theme.surface))
             painter.drawEllipse(QPointF(here, y), _KNOB - 1, _KNOB - 1)

@@ -164,9 +164,9 @@ def test_a_key_that_window_and_remote_both_hear_steps_once_while_it_is_listened_
     session = begin()
     changed = Heard(session.remote_changed)
     session.set_remote(True)
-    press("space")
+    press("page_down")
     QCoreApplication.processEvents()  # the key comes from another thread
-    session.step()
+    session.turn(forwards=True)
     session.set_remote(False)
     press("page_down")
     settled(session)

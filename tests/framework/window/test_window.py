@@ -284,7 +284,7 @@ def test_pictures_are_written_or_it_is_said_why_not(shown, session, tmp_path):
     text = (tmp_path / "run.svg").read_text(encoding="utf-8")
     assert "<svg" in text
     assert text.count("<path") + text.count("<circle") > 10
-    for name in ("run.gif", "nowhere/run.png"):
+    for name in ("run.bmp", "nowhere/run.png"):
         shown.export(str(tmp_path / name))
         assert name in shown.banner.text
 
