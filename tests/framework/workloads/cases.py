@@ -1,0 +1,86 @@
+"""Case of a declared request: what a person types in a live run, and what must come of it."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from emulators.kernel.time_units import NEVER, ticks
+from emulators.picture.lookahead import result_so_far
+from emulators.runs.default_checks import with_promises
+from emulators.runs.run import RunConfig, in_steps
+from emulators.runs.stepping.stepper import Stepper
+from emulators.runs.verdict import Verdict, verdict_of
+from emulators.stdlib.output_capture import capture_output
+from tests.running import SOLUTIONS
+
+
+class Played(NamedTuple):
+    """A run in steps that a person acts on."""
+
+    config: RunConfig
+    stepper: Stepper
+
+    @property
+    def devices(self) -> list[Any]:
+        return self.stepper.emulator.devices
+
+    @property
+    def verdict(self) -> Verdict:
+        return verdict_of(result_so_far(self.config, self.stepper.emulator))
+
+    def sent(self, name: str) -> int:
+        """Return how many messages of a class have been sent."""
+        return sum(event.envelope.cls.__name__ == name for event in self.stepper.trace.of("send"))
+
+    def play(self, script: str) -> None:
+        """Carry out actions as they are typed, with semicolons between them.
+
+        ``wait`` goes on until the run is idle, and ``wait 0.5`` for so many virtual seconds.
+        """
+        stepper = self.stepper
+        for line in filter(None, map(str.strip, script.split(";"))):
+            word, _, seconds = line.partition(" ")
+            if word == "wait":
+                until = stepper.emulator.scheduler.now + ticks(float(seconds)) if seconds else NEVER
+                stepper.run_until(lambda event, until=until: event.time >= until)
+            else:
+                stepper.do(line)
+                stepper.follow()
+
+
+class Case(NamedTuple):
+    """A `script` for `Played.play`, and its `effect`, which is asked before the run is ended."""
+
+    lecture: int
+    algorithm: str
+    devices: int
+    script: str
+    effect: Callable[[Played], object]
+    type: str = "async"
+    settings: Mapping[str, Any] = {}
+
+    def __str__(self) -> str:
+        return "-".join([str(self.lecture), self.algorithm, *sorted(self.requests), self.type])
+
+    @property
+    def requests(self) -> set[str]:
+        """The names of the requests that it makes."""
+        lines = (line.split() for line in self.script.split(";"))
+        return {words[2] for words in lines if words[:1] == ["request"]}
+
+    def config(self, exercises: Path = SOLUTIONS, seed: int = 1) -> RunConfig:
+        where = self.lecture, self.algorithm, self.type, self.devices, seed, exercises
+        return with_promises(RunConfig(*where, settings=dict(self.settings)))
+
+
+@contextlib.contextmanager
+def played(config: RunConfig, script: str) -> Iterator[Played]:
+    """Context manager: return a run in which a script has been played."""
+    with capture_output():
+        run = Played(*in_steps(config, operations=True, source_lines=False))
+        with contextlib.closing(run.stepper):
+            run.play(script)
+            yield run
