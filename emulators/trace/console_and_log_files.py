@@ -73,7 +73,7 @@ class Console(Observer):
 
     Without `messages` only log lines, missing parts and failures are printed, without `logs` no log
     lines. Without `reports` a failure of a device is one line, for programs that print the reports
-    at the end. The `liars` are marked. The `operations` of clients are printed where they are steps.
+    at the end. The `liars` are marked. With `operations`, those of clients are printed too.
     """
 
     liars: Collection[int] = ()

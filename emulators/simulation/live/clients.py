@@ -70,7 +70,7 @@ class Clients(Observer):
             state = "is down" if port.main is None else "has ended"
             raise UsageError(f"device {port.index} {state}; restart it first")
         if job := self._jobs.get(port.index):
-            raise UsageError(f"device {port.index} has yet to {job.words}; step on first")
+            raise UsageError(f"device {port.index} is busy with your request to {job.words}")
         turn = self._run.requests_made.count(name)
         return request, values_for(name, request, device, action.arguments, turn)
 
