@@ -107,7 +107,7 @@ def _stored(value: _Value) -> _Value:
 
 
 def _run_of(watched: WatchFile) -> list[Any]:
-    return [watched.arguments, watched.last]
+    return [watched.arguments, watched.last, *["operation_steps"] * watched.operation_steps]
 
 
 def _encoded(content: dict[str, Any]) -> bytes:

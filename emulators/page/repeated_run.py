@@ -15,6 +15,7 @@ from emulators.runs.recording_header import with_finding
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import Result, config_of, prepared
 from emulators.simulation.watchdog import rare_garbage_collection
+from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import without_output
 from emulators.trace.recording import Recorded
 
@@ -52,10 +53,12 @@ def repeated(
     most: int = MOST_EVENTS,
     only_exercise: bool = False,
     wanted: Collection[int] = (),
+    program: Program | None = None,
 ) -> Iterator[tuple[RunRecorder, Result]]:
     """Context manager: repeat a run silently; yield what has watched it, and its result.
 
-    The devices are looked at in the `wanted` steps, however late these come.
+    The devices are looked at in the `wanted` steps, however late these come. `program` is the code
+    that has run before, whatever its files say by now.
     """
     recorder = RunRecorder(most=most, explains=True)
     if not for_page:
@@ -65,7 +68,7 @@ def repeated(
     with (
         without_output(),
         rare_garbage_collection(),
-        prepared(config, replay=recorded, observers=[recorder], quiet=True) as run,
+        prepared(config, replay=recorded, observers=[recorder], quiet=True, program=program) as run,
     ):
         recorder.watch(run.emulator, config.declaration.picture)
         recorder.look_at(wanted)

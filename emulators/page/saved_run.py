@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from emulators.base.files import temporary_folder
 from emulators.base.input_limits import LINE_BYTES
-from emulators.base.usage_error import UsageError
+from emulators.base.usage_error import UsageError, warn
 from emulators.page.repeated_run import repeated, replayed
 from emulators.page.run_data import MOST_SEEN, about_run
 from emulators.page.stored_story import DAMAGE, restored, stored
@@ -51,7 +51,12 @@ def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) 
             plain = folder / "run.jsonl"
             with (
                 capture_output(),
-                prepared(_whole(config, stepper), quiet=True, record=plain) as run,
+                prepared(
+                    _whole(config, stepper),
+                    quiet=True,
+                    record=plain,
+                    program=stepper.branch.program,
+                ) as run,
             ):
                 run.save()
             with plain.open("rb") as source, open_for_writing(path) as target:
@@ -90,11 +95,18 @@ def story_of_branch(config: RunConfig, stepper: Stepper) -> Story:
     last = min(stepper.furthest, max([MOST_SEEN, *marked]))
     ahead = last + LONGEST + 1  # a step shows what its device does next
     further = dataclasses.replace(config_of_branch(config, stepper), steps=ahead)
-    with repeated(further, None, True, wanted=marked) as (recorder, result):
+    with repeated(further, None, True, wanted=marked, program=stepper.branch.program) as (
+        recorder,
+        result,
+    ):
         whole = recorder.story(result, about=_about(result))
+    return _captioned(_up_to(whole, last), bookmarks)
+
+
+def _up_to(whole: Story, last: int) -> Story:
     steps = tuple(step for step in whole.steps if step.number <= last)
     story = story_from(whole.title, whole.about, steps, whole.rows[: steps[-1].rows])
-    return _captioned(replace(story, sources=whole.sources), bookmarks)
+    return replace(story, sources=whole.sources)
 
 
 def story_of_file(path: Path, exercises: Path | None = None, checks: tuple[str, ...] = ()) -> Story:
@@ -116,10 +128,8 @@ def story_of_file(path: Path, exercises: Path | None = None, checks: tuple[str, 
                 "--exercises DIR or --file FILE"
             )
     end = story.steps[-1].number
-    if late := [bookmark.step for bookmark in bookmarks if bookmark.step > end]:
-        raise UsageError(
-            f"{path}: a bookmark is at step {late[0]}, but the run ends with step {end}"
-        )
+    for step in (bookmark.step for bookmark in bookmarks if bookmark.step > end):
+        warn(f"{path}: the bookmark at step {step} is left out: the run ends with step {end}")
     return _captioned(replace(story, start=story.steps[0].number), bookmarks)
 
 

@@ -21,7 +21,10 @@ class _Caption(Struct, forbid_unknown_fields=True):
 
 
 class WatchFile(Struct, forbid_unknown_fields=True):
-    """What watch.toml says. `options` are further words of a run; it is cut at the step `last`."""
+    """What watch.toml says. `options` are further words of a run; it is cut at the step `last`.
+
+    With `operation_steps` its numbers count the operations of clients too, as stepping does.
+    """
 
     algorithm: str
     devices: _Positive
@@ -30,6 +33,7 @@ class WatchFile(Struct, forbid_unknown_fields=True):
     options: tuple[str, ...] = ()
     last: _Positive | None = None
     caption: tuple[_Caption, ...] = ()
+    operation_steps: bool = False
 
     @property
     def arguments(self) -> list[str]:

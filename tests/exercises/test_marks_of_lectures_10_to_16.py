@@ -26,7 +26,7 @@ SOLUTIONS = Path(__file__).parents[1] / "solutions"
         (12, 22, 2, "to 3 → 5; route to 3: 2 hops"),
         (13, 65, 2, "recording; balance 970; snapshot 1 917 + 53"),
         (14, 10, 1, "holds token; counter 2; tasks done 0; queue [2]"),
-        (15, 23, 2, "value 101"),
+        (15, 24, 2, "value 101"),
         (16, 20, 0, "votes 3 of 4"),
         (16, 23, 4, "vote → 0; queue [5]"),
     ],

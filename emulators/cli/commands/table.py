@@ -17,7 +17,7 @@ COMMANDS = {
     "watch": Command(
         "watch",
         "see a right run with captions, before you write your own",
-        ("{lecture}", "{lecture} --html run.html"),
+        ("{lecture}", "{lecture} --html run.html", "{lecture} --to slides.pdf"),
     ),
     "grade": Command(
         "grade",

@@ -6,6 +6,7 @@ import argparse
 import shutil
 import sys
 import textwrap
+from dataclasses import replace
 from pathlib import Path
 
 from emulators.base.files import write_whole
@@ -158,7 +159,7 @@ def config_of_watched(
     except UsageError as error:
         raise UsageError(f"{path}: {error}") from None
     prepare_data(config)
-    return config
+    return replace(config, operation_steps=watched.operation_steps)
 
 
 # -- playing

@@ -362,6 +362,7 @@ class Stepper:
             is_related = bookmark.seed == self.root.seed
             at = min((action.step for action in differing if is_related), default=0)
             branch = self._new_branch(self.root, at, bookmark.seed, [*bookmark.actions])
+            branch.program = self.root.program
         branch.steps = max(branch.steps, bookmark.step)
         return branch
 

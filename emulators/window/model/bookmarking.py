@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from emulators.page.saved_run import captions_of
-from emulators.picture.landmarks import Landmark, landmarks_of
+from emulators.picture.landmarks import Landmark, landmarks_of, with_actions
 from emulators.picture.sentences import names_of
 from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.window.model.snapshot import BookmarksView, Snapshot
@@ -88,4 +88,4 @@ class Bookmarking:
         if len(rows) > count:
             known += tuple(landmarks_of(rows[count:], names_of(snapshot.devices)))
             self._landmarks[way] = len(rows), known
-        return known
+        return with_actions(known, stepper.branch.actions, rows)

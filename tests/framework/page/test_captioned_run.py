@@ -152,3 +152,14 @@ def test_students_get_the_run(recorded, tmp_path):
     assert command("handout", students, "--course", recorded.folder, "--lectures", 42).status == 0
     assert "Guess first" in command("watch", "--course", students, "--lecture", 42, "--no-gui").out
     assert "watch --lecture 42" in (students / "README.md").read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize(("key", "steps"), [("", 5), ("operation_steps = true", 7)])
+def test_operations_are_steps_only_where_the_file_says_so(course, key, steps):
+    program = PROGRAM.replace('hidden_variable = "hidden value"', 'invoke(self, "greet")')
+    (course.folder / "exercises/exercise42.py").write_text(
+        f"from emulators.operations import invoke\n{program}"
+    )
+    course.change("seed = 1", f"seed = 1\n{key}")
+    assert command(*course.watch, "--record").status == 0
+    assert f"Step {steps}: " in command(*course.watch, "--no-gui").out
