@@ -304,7 +304,7 @@ def test_all_lists_of_packages_say_the_same():
     assert bare(lines) == groups["all"]
     assert bare(project["dependencies"]) == groups["run"]
     rest = groups["all"] - groups["run"]
-    for name in ("window", "real", "grading", "laws", "figures"):
+    for name in ("window", "real", "grading", "laws", "figures", "animations"):
         assert bare(extras.pop(name)) == groups[name]
         rest -= groups[name]
     assert bare(extras.pop("all")[1:]) == rest
