@@ -94,7 +94,7 @@ class SteppingEmulator(Simulation):
         self.target: float = float("inf")
         self.stop_condition: Callable[[], bool] | None = None
         self.before_planned: Callable[[Action], object] = lambda action: None
-        self.ended = False
+        self.ended = self.has_operations = False
         self._picked_for: Port | None = None
         self._held = 0
         self._held_until = 0
@@ -459,6 +459,7 @@ class SteppingEmulator(Simulation):
             if self._person is not None:
                 is_requested = self._person.clients.begins_operation(self.ports[index])
             self._open_operations.add(index)
+            self.has_operations = True
         super().note(index, kind, subject.within_step() if is_requested else subject)
         if kind == "invoke" and self.operation_steps and not is_requested:
             self.stepped(None)

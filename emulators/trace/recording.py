@@ -407,7 +407,7 @@ class Recorded:
         self.longest_round = 0
         self.has_bare_message = False  # as text: its class and route, and no fields
         self.in_transit = 0  # messages that are neither received nor lost in the end
-        self.has_deadlock = False
+        self.has_deadlock = self.has_operations = False
         self.has_key_error = False  # whose key is the index of the device that fails
         try:
             if path.exists() and not path.is_file() and not path.is_dir():
@@ -470,6 +470,7 @@ class Recorded:
             if b" -> " in text and line.e != "fail" and _BARE_MESSAGE.search(text):
                 self.has_bare_message = True
             self.in_transit += _IN_TRANSIT.get(line.e, 0)
+            self.has_operations |= line.e == "invoke"
             self.has_deadlock |= line.e == "fail" and line.s == DEADLOCK
             self.has_key_error |= line.e == "fail" and line.s == f"KeyError: {line.d}"
             if line.e == "finish":

@@ -95,7 +95,14 @@ def config_of_branch(
     steps = None if over else emulator.steps
     finding = config.finding if over and not emulator.is_altered else None
     actions = tuple(branch.actions)
-    return replace(config, seed=branch.seed, actions=actions, steps=steps, finding=finding)
+    config = replace(config, seed=branch.seed, actions=actions, steps=steps, finding=finding)
+    is_open = not emulator.has_operations and not _acts_later(config)  # both ways to count agree
+    return replace(config, operation_steps=None) if is_open else config
+
+
+def _acts_later(config: RunConfig) -> bool:
+    """Return whether a run has actions beyond the step at which it stops."""
+    return config.steps is not None and any(action.step > config.steps for action in config.actions)
 
 
 def save_recording(config: RunConfig, stepper: Stepper, path: Path) -> None:
@@ -125,6 +132,8 @@ def open_recording(
         saved = read_bookmarks(path)
         plain = config_of(recorded.header, exercises)
         config = with_finding(following(replace(plain, checks=checks), recorded), recorded.header)
+        if operations and not (recorded.has_operations or _acts_later(config)):
+            config = replace(config, operation_steps=True)
         to_limit = recorded.ended == "limit"
         with capture_output():
             config, stepper = in_steps(

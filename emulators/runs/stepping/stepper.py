@@ -245,16 +245,34 @@ class Stepper:
         if self.ended:
             raise UsageError("the run is over; go back before you act")
         self.remark = ""
-        if kind == "live" and not self._has_been_live() and self.emulator.workload().needs_start:
+        if kind == "live" and self._must_begin_again():
             self.remark = BEGUN_AGAIN * bool(self.position)
             self._fork(0, [Action(0, kind)])
             return self.branch.actions[0]
         try:
             return self._act(kind, subject, **details)
         except NeedsLiveRun:
-            self.act("live")
-            self.remark = self.remark or "The automatic clients are switched off"
-            return self._act(kind, subject, **details)
+            return self._act_live(kind, subject, **details)
+
+    def _act_live(self, kind: str, subject: int, **details: Any) -> Action:
+        """Make the run live, and act. If that is refused, all is as it was."""
+        branch, position = self.branch, self.position
+        actions, children = [*branch.actions], [*branch.children]
+        self.act("live")
+        try:
+            action = self._act(kind, subject, **details)
+        except UsageError:
+            branch.actions, branch.children, self.remark = actions, children, ""
+            self.travel(branch, position)
+            raise
+        self.remark = self.remark or "The automatic clients are switched off"
+        return action
+
+    def _must_begin_again(self) -> bool:
+        """Return whether the run cannot become live where it stands."""
+        if self._has_been_live() or self.emulator.timing.is_scheduled:
+            return False
+        return self.emulator.workload().needs_start
 
     def _has_been_live(self) -> bool:
         return any(action.kind == "live" for action in self._actions_so_far())

@@ -1,0 +1,244 @@
+"""A person's requests, live runs that wait for them, and undo."""
+
+import contextlib
+from dataclasses import replace
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from emulators.api.lectures import ClientRequest, Workload
+from emulators.api.scripts import RunConfig, UsageError, in_steps, run
+from emulators.course.declaration import Algorithm
+from emulators.course.workloads import workload_of
+from emulators.picture.lookahead import Lookahead, result_so_far
+from emulators.picture.offers import offers, with_values
+from emulators.picture.sentences import plain
+from emulators.runs.stepping.run_in_steps import open_recording, save_recording
+from emulators.runs.verdict import verdict_of
+from emulators.stdlib.loader import PROJECT
+from tests.framework.commands import PING, refusal
+from tests.framework.walking import picture
+
+SOLUTIONS = PROJECT / "tests" / "solutions"
+RAFT = RunConfig(18, "Replication", "async", 6, 1, SOLUTIONS, checks=("all",))
+STORE = replace(RAFT, algorithm="Store", devices=5)
+TOKEN = RunConfig(4, "SuzukiKasami", "sync", 4, 1, checks=("all",))
+
+
+def after(config, *lines):
+    """Return a run in steps after some actions; a number stands for so many steps."""
+    config, walked = in_steps(config, operations=True)
+    for line in lines:
+        if isinstance(line, int):
+            walked.go_to(walked.position + line)
+        else:
+            walked.do(line)
+            walked.follow()
+    return config, walked
+
+
+def verdict(config, walked):
+    walked.finish()
+    config = replace(config, actions=tuple(walked.branch.actions))
+    return verdict_of(result_so_far(config, walked.emulator))
+
+
+def kinds(walked, kind):
+    return [(event.device, event.subject) for event in walked.trace.of(kind)]
+
+
+@pytest.mark.parametrize("timing", ["sync", "async"])
+def test_a_live_run_without_work_waits_and_does_not_end(timing):
+    _, walked = after(replace(TOKEN, type=timing), "live", 1000)
+    assert (walked.position, walked.is_waiting, walked.ended) == (1, True, False)
+    assert not walked.step()
+
+
+def test_it_serves_requests_in_turn_and_waits_again():
+    _, walked = after(TOKEN, "live", "request 3 enter", 99, "request 1 enter", 99)
+    assert [device for device, _ in kinds(walked, "enter")] == [3, 1]
+    assert walked.is_waiting
+
+
+def test_it_waits_when_all_devices_have_ended():
+    _, walked = after(RunConfig(0, "PingPong", "sync", 3, 1), "live", 1000)
+    assert (walked.last.subject, walked.ended) == ("no device is running", False)
+
+
+def test_a_busy_one_pauses_and_goes_on_beyond_the_limit():
+    _, walked = after(replace(RAFT, devices=4, max_time=2.0), "live")
+    walked.run_until(lambda event: False)
+    assert (walked.is_idle, walked.is_waiting, walked.last.seconds) == (True, False, 20)
+    assert walked.step()
+
+
+def test_it_ends_when_the_person_says_so_and_is_judged():
+    found = verdict(*after(TOKEN, "live", "request 2 enter"))
+    assert "everyone_enters holds (1 of 1 requests were granted)" in str(found)
+
+
+def test_a_deadlock_is_found_at_its_end():
+    found = verdict(*after(TOKEN, "live", "crash 0", "request 2 enter", 99))
+    assert found.headline == "Deadlock: devices 1, 2 and 3 wait for ever"
+
+
+def test_a_promise_that_counts_on_automatic_clients_is_not_judged():
+    found = verdict(*after(STORE, "live"))
+    assert "termination: not judged: the automatic clients were switched off" in str(found)
+
+
+def test_an_automatic_client_finishes_its_operation_and_begins_no_other():
+    _, walked = after(STORE, 5, "live", 400)
+    assert len(kinds(walked, "invoke")) == len(kinds(walked, "respond")) == 1
+
+
+def test_a_restarted_client_stays_switched_off():
+    _, walked = after(STORE, "live", "crash 4", "restart 4", 200)
+    assert not kinds(walked, "invoke")
+
+
+def test_a_request_of_an_automatic_client_makes_the_run_live():
+    _, walked = after(STORE, "request 4 put k v")
+    assert (walked.is_live, walked.remark) == (True, "The automatic clients are switched off")
+
+
+def test_one_that_is_refused_does_not():
+    _, walked = after(STORE, 5)
+    with pytest.raises(UsageError, match="put takes"):
+        walked.do("request 4 put too many values here")
+    assert (walked.is_live, walked.position, walked.branch.actions) == (False, 5, [])
+
+
+def test_a_request_and_its_operation_are_one_step():
+    _, walked = after(STORE, "live", "request 4 put k v", 1)
+    assert (walked.position, walked.last.kind) == (2, "send")
+
+
+@pytest.mark.parametrize(
+    ("line", "error"),
+    [
+        ("request 9 submit", "there is no device 9"),
+        ("request 5 submit", "device 5 takes no requests"),
+        ("request 1 sumbit", "did you mean submit"),
+        ("request 1 submit A B", "submit takes command"),
+        ("end", "not live"),
+        ("move 1 to 2", "on no side of a partition"),
+    ],
+)
+def test_what_cannot_be_done_is_refused_and_changes_nothing(line, error):
+    _, walked = after(RAFT)
+    with pytest.raises(UsageError, match=error):
+        walked.do(line)
+    assert not walked.branch.actions
+
+
+@pytest.mark.parametrize(
+    "text", ["tea", "007", "a b", 'it\'s "x"', "1 | 2", "{0}", "\\", "(", "True"]
+)
+def test_a_value_from_a_form_arrives_as_that_text(text):
+    config, walked = after(RAFT)
+    (request,) = [
+        found for found in Lookahead().step(config, walked, 0).requests if not found.device
+    ]
+    assert walked.do(with_values(request, [text]).line).arguments == (text,)
+
+
+def test_everything_in_a_menu_can_be_done():
+    scene = "live", "timeout 1", 20, "partition 0 1 | 2 3 4", "crash 2"
+    config, walked = after(RAFT, *scene)
+    step = Lookahead().step(config, walked, walked.position)
+    menus = [offers(step, device) for device in (1, 2)]
+    assert [[offer.title for offer in menu][:2] for menu in menus] == [
+        ["Submit X", "Time out now"],
+        ["Restart", "Isolate"],
+    ]
+    for offer in (*menus[0], *menus[1]):
+        after(RAFT, *scene, offer.line)
+
+
+def test_a_device_moves_to_the_other_side():
+    _, walked = after(RAFT, "partition 0 1 | 2 3 4", "move 3 to 0")
+    assert walked.emulator.fault_injector.splits == [[[0, 1, 3], [2, 4]]]
+
+
+def test_undo_leaves_the_run_as_if_nothing_had_been_done():
+    (_, undone), (_, untouched) = after(RAFT, 10, "crash 1", 10), after(RAFT, 30)
+    undone.undo()
+    undone.go_to(30)
+    assert picture(undone)[1:] == picture(untouched)[1:]
+    assert len(undone.branches()) == 2
+
+
+def test_an_action_at_the_end_is_done_at_the_step_before():
+    config = RunConfig(19, "TwoPhaseCommit", "sync", 4, 1, SOLUTIONS, checks=("all",))
+    config, walked = after(config, 9, "crash 0")
+    assert verdict(config, walked).headline.startswith("Blocked")
+    walked.do("restart 0")
+    assert "3 of 3 have decided" in str(verdict(config, walked))
+
+
+def test_an_operation_is_a_step_with_its_own_sentence():
+    config, walked = after(STORE, 1)
+    assert "client 3" in plain(Lookahead().step(config, walked, 1).sentence).lower()
+    assert walked.last.kind == "invoke"
+
+
+def test_a_script_counts_only_messages_unless_it_asks():
+    _, walked = in_steps(STORE)
+    walked.step()
+    assert walked.last.kind == "send"
+
+
+@pytest.mark.parametrize("operations", [False, True])
+def test_a_recording_keeps_the_way_in_which_its_steps_were_counted(tmp_path, operations):
+    config, walked = in_steps(STORE, operations=operations)
+    walked.go_to(20)
+    walked.do("crash 1")
+    walked.go_to(40)
+    save_recording(config, walked, tmp_path / "run.jsonl")
+    _, opened = open_recording(tmp_path / "run.jsonl", SOLUTIONS, operations=True)
+    assert (opened.position, picture(opened)[1:]) == (40, picture(walked)[1:])
+
+
+DEVICE = st.integers(0, 4)
+ACTIONS = st.one_of(
+    st.integers(1, 25),
+    st.sampled_from(["live", "end", "heal", "swap", "partition 0 1 | 2 3"]),
+    *(DEVICE.map(line.format) for line in ("timeout {}", "crash {}", "restart {}", "pause {}")),
+    *(DEVICE.map(line.format) for line in ("request {} put", "request {} enter", "move {} to 0")),
+)
+
+
+@settings(max_examples=25)
+@given(st.sampled_from([STORE, TOKEN]), st.lists(ACTIONS, max_size=10))
+def test_any_live_run_replays_from_its_file(tmp_path_factory, config, lines):
+    config, walked = after(replace(config, checks=()), "live")
+    for line in lines:
+        with contextlib.suppress(UsageError):
+            walked.go_to(walked.position + line) if isinstance(line, int) else walked.do(line)
+    file = tmp_path_factory.mktemp("live") / "run.jsonl"
+    save_recording(config, walked, file)
+    _, opened = open_recording(file, config.exercises, operations=True)
+    assert picture(opened)[1:] == picture(walked)[1:]
+    assert not run(replay=file, exercises=config.exercises, checks=["none"]).run.departure
+    assert not walked.emulator.failures or walked.emulator.deadlocked
+
+
+@pytest.mark.parametrize(
+    ("workload", "error"),
+    [
+        (Workload(clients="Client"), "clients of a workload must be a tuple"),
+        (Workload({"put it": ClientRequest(print)}), "one word"),
+        (Workload({"put": print}), "must be a ClientRequest"),
+        (Workload({"put": ClientRequest(print, {"key": ()})}), "suggestions for each name"),
+        (Workload({"put": ClientRequest(print, words="put {key}")}), "only names of its values"),
+    ],
+)
+def test_a_mistake_in_a_declaration_is_named(workload, error):
+    with pytest.raises(UsageError, match=error):
+        workload_of(Algorithm(workload=workload))
+
+
+def test_the_flag_is_for_a_run_in_steps():
+    assert "--live begins a new run in steps" in refusal(*PING, "--type", "async", "--live")
