@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 import sys
 import tempfile
-from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -17,8 +16,8 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 os.environ["QT_QPA_PLATFORM"] = "offscreen"
 
-from PyQt6.QtCore import QCoreApplication, QEventLoop, QSize, Qt, pyqtBoundSignal
-from PyQt6.QtGui import QFont, QFontDatabase, QImage, QTextCursor
+from PyQt6.QtCore import QCoreApplication, QEventLoop, QSize, pyqtBoundSignal
+from PyQt6.QtGui import QFont, QFontDatabase, QTextCursor
 from PyQt6.QtWidgets import QWidget
 
 from emulators.network.scenario import Network
@@ -28,6 +27,7 @@ from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 from emulators.window.start.start_window import StartWindow
 from emulators.window.widgets import theme as themes
+from emulators.window.widgets.indexed_image import in_few_colors
 from emulators.window.widgets.theme import VARIABLE
 
 FOLDER = ROOT / "docs" / "pictures"
@@ -52,30 +52,11 @@ def settle(session: Session) -> None:
     QCoreApplication.processEvents()
 
 
-def palette(image: QImage) -> list[int]:
-    """Return as many colours as a small file can hold: the most frequent, some of the others."""
-    bits = image.constBits()
-    assert bits is not None
-    bits.setsize(image.sizeInBytes())
-    counted = Counter(memoryview(bits.asstring()).cast("I")).most_common()
-    chosen = [color for color, _ in counted[:96]]
-    near = dict.fromkeys(color & 0xFFE0E0E0 for color in chosen)
-    others: dict[int, int] = {}
-    for color, _ in counted[96:]:
-        others.setdefault(color & 0xFFF0F0F0, color)
-    rare = sorted(others, key=lambda color: color & 0xFFE0E0E0 in near)
-    return chosen + [others[color] for color in rare[:160]]
-
-
 def write(window: QWidget, name: str) -> None:
     """Write what a window shows, in the colours that it has most of."""
     QCoreApplication.processEvents()
     path = FOLDER / f"{name}.png"
-    image = window.grab().toImage().convertToFormat(QImage.Format.Format_RGB32)
-    small = image.convertToFormat(
-        QImage.Format.Format_Indexed8, palette(image), Qt.ImageConversionFlag.ThresholdDither
-    )
-    small.save(str(path), "PNG", 0)  # 0: as small as it gets
+    in_few_colors(window.grab().toImage()).save(str(path), "PNG", 0)  # 0: as small as it gets
     size = path.stat().st_size
     print(f"{path.relative_to(ROOT)}: {size // 1000} kB")
     if size > LARGEST:

@@ -24,6 +24,7 @@ from emulators.window.views.network_view import NetworkView
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.strips import FailureStrip
 from emulators.window.widgets.basic import Card
+from emulators.window.widgets.indexed_image import bytes_of, in_few_colors
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, PRESENTATION, palette, sized
 
 SIZE = QSize(1280, 720)
@@ -148,13 +149,11 @@ def _animation(slide: Slide) -> bytes:
 
     frames, durations = [], []
     for words in slide.each():
-        image = QImage(SIZE, QImage.Format.Format_RGBX8888)
+        image = QImage(SIZE, QImage.Format.Format_RGB32)
         slide.render(image)
-        bits = image.constBits()
-        assert bits is not None
-        pixels = bits.asstring(image.sizeInBytes())
-        frame = Image.frombytes("RGB", (SIZE.width(), SIZE.height()), pixels, "raw", "RGBX")
-        frames.append(frame.quantize(dither=Image.Dither.NONE))
+        image = in_few_colors(image)
+        frames.append(Image.frombytes("P", (SIZE.width(), SIZE.height()), bytes_of(image)))
+        frames[-1].putpalette(b"".join(rgb.to_bytes(4, "big")[1:] for rgb in image.colorTable()))
         durations.append(_GLANCE + _PER_CHARACTER * len(words))
     durations[-1] += _BEFORE_REPEATING
     content = io.BytesIO()

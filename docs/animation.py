@@ -1,0 +1,79 @@
+"""Makes the animation of README.md: ``.venv/bin/python docs/animation.py``.
+
+It plays Raft as a person would, bookmarks some steps, and exports the saved run.
+"""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+import tempfile
+from contextlib import closing
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+sys.path.insert(0, str(ROOT))
+
+from emulators.api.scripts import RunConfig, in_steps, save_run
+from emulators.runs.default_checks import with_promises
+from emulators.runs.stepping.breakpoints import parse_condition
+from emulators.runs.stepping.stepper import Stepper
+
+TARGET = ROOT / "docs" / "pictures" / "raft.gif"
+LARGEST = 1_000_000
+RUN = RunConfig(18, "Replication", "async", 6, seed=1, exercises=ROOT / "tests" / "solutions")
+SCENE = (
+    (["live"], "device[0].role == 'leader'", "Server 0 is elected leader."),
+    (["request 0 submit A"], "", "You ask it to append A."),
+    ([], "all(device[n].commit_index == 1 for n in (0, 1, 2, 3, 4))", "All five have committed A."),
+    (["partition 0 1 | 2 3 4"], "", "You cut the leader off from the majority."),
+    (["request 0 submit X"], "", "The old leader still takes a request. Can it commit X?"),
+    ([], "len(device[1].log) == 2", "Only two of five servers get X. That is no majority."),
+    (["timeout 4"], "", "You let server 4 time out."),
+    ([], "device[4].role == 'leader'", "There are two leaders, in different terms."),
+    (["request 4 submit Y"], "device[4].commit_index == 2", "The new leader commits Y."),
+    (["heal"], "device[0].role == 'follower'", "You heal the network. The old leader steps down."),
+    ([], "device[0].commit_index == 2", "Y replaces X, which was never committed."),
+    ([], "device[1].commit_index == 2", "All five logs agree again."),
+)
+"""For each bookmark: the actions before it, the condition to run to, and its caption."""
+
+
+def go_to_cause(stepper: Stepper, condition: str) -> None:
+    """Go to the step that makes a condition true; it holds once the device has handled that."""
+    holds = parse_condition(condition)
+    if not stepper.run_until(lambda event: holds(stepper.emulator, event), 500):
+        sys.exit(f"the run never comes to: {condition}")
+    stepper.back()
+
+
+def play(path: Path) -> None:
+    """Play the scene, and save it."""
+    config, stepper = in_steps(with_promises(RUN))
+    with closing(stepper):
+        for actions, until, caption in SCENE:
+            for action in actions:
+                stepper.do(action)
+                stepper.follow()
+            if until:
+                go_to_cause(stepper, until)
+            stepper.bookmark(caption)
+            stepper.step()  # the next action would show in the picture of this step
+        if len(stepper.bookmarks) < len(SCENE):
+            sys.exit("two captions are at the same step")
+        save_run(config, stepper, path)
+
+
+def main() -> None:
+    """Make the animation."""
+    with tempfile.TemporaryDirectory() as folder:
+        saved = Path(folder) / "raft.jsonl"
+        play(saved)
+        command = [sys.executable, ROOT / "exercise_runner.py", "export", saved, "--to", TARGET]
+        subprocess.run(command, check=True)
+    if (size := TARGET.stat().st_size) > LARGEST:
+        sys.exit(f"{TARGET} has {size:,} bytes, more than {LARGEST:,}")
+
+
+if __name__ == "__main__":
+    main()
