@@ -27,6 +27,8 @@ _KNOB, _TICK, _SNAP = 9, 7, 4
 _LENGTHS = (9, 14, 20, 28)
 """Characters of a caption that its label has, as the room allows."""
 _MOST_LABELLED = 30
+_FIRST_FAULTS = 5
+"""So many faults and repairs are named before any bookmark gets its words."""
 _REACH = 3
 """Heights of a line by which a label may stand aside."""
 
@@ -98,8 +100,10 @@ class Timeline(QSlider):
         """Return the labels that are wanted, the most important first."""
         stars = [number for number, pin in enumerate(self._pins) if pin.sign == STAR]
         others = [number for number, pin in enumerate(self._pins) if pin.sign != STAR and pin.text]
+        faults = [number for number in others if self._pins[number].sign != _LOOKS[ACTION][0]]
         others = others[:: len(others) // _MOST_LABELLED + 1]
-        rounds = [(stars, 0), (stars, _LENGTHS[0]), (others, _LENGTHS[2])]
+        rounds = [(stars, 0), (faults[:_FIRST_FAULTS], _LENGTHS[2])]
+        rounds += [(stars, _LENGTHS[0]), (others, _LENGTHS[2])]
         rounds += [(stars, length) for length in _LENGTHS[1:]]
         return [
             Label(number, self.x_of(pin.step), f"{pin.sign} {words}".strip())
