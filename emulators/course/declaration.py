@@ -168,6 +168,9 @@ class Picture(NamedTuple):
     """Returns the score so far. It stands above the network, and in the verdict of a web site."""
     bookkeeping: tuple[str, ...] = ()
     """Attributes of given classes that grow with every message. Pages leave them out of states."""
+    hidden_timers: tuple[str, ...] = ()
+    """Methods of given classes, as ``Class.method``, that are no part of the algorithm. A timer
+    that calls one, or a timeout with which one waits, has no ring."""
 
 
 class Command(NamedTuple):

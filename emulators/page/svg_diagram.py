@@ -9,7 +9,7 @@ from typing import Any
 
 from emulators.page.event_table import UNREAD
 from emulators.picture.description import DeviceView, EventRow, Failure, Focus, Part, Step
-from emulators.picture.diagram.grid import Grid, Viewport, focus_of, grid_of, lane_names
+from emulators.picture.diagram.grid import Grid, Viewport, focus_of, grid_of, in_groups, lane_names
 from emulators.picture.diagram.labels import LINE, wrapped
 from emulators.picture.diagram.layout import Choices, Diagram
 from emulators.picture.drawing import Shape
@@ -72,7 +72,9 @@ def svg_of(story: Story, rows: Sequence[int]) -> str:
     is_unread = any(arrow.fate == FLYING and arrow.start in drawn for arrow in history.arrows)
     legend = [f"dashed: sent, and {UNREAD}"] * is_unread
     viewport = Viewport(width, 2 + 2 * is_unread + _LANE * len(end.devices))
-    grid = Grid(viewport, range(len(end.devices)), lane_names(end.devices, width), legend)
+    lanes = in_groups(history, range(len(end.devices)), max(rows, default=0))
+    names = lane_names([end.devices[lane] for lane in lanes], width)
+    grid = Grid(viewport, lanes, names, legend)
     if rows:
         grid.fit(history, rows)
     parts.append((Diagram(history, end, grid, Choices()).shapes, grid.height))

@@ -158,7 +158,10 @@ def is_step_row(row: EventRow) -> bool:
 
 
 class RunningTimer(Struct, frozen=True):
-    """A timer or a timeout of a device, with the ticks at which it `began` and is `due`."""
+    """A timer or a timeout of a device, with the ticks at which it `began` and is `due`.
+
+    A step has one for a device at most: the first to end.
+    """
 
     device: int
     began: int

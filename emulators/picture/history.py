@@ -10,6 +10,7 @@ from typing import Any
 
 from emulators.kernel.time_units import seconds
 from emulators.picture.description import STEPS, EventRow, is_step_row
+from emulators.picture.partitions import Groups, Partition, groups_in, partition_of
 from emulators.trace import causality
 
 NETWORK_EVENTS = frozenset(
@@ -21,11 +22,11 @@ CROWD = 13
 """Devices from which on a diagram folds the lanes of those that are not involved."""
 _UNFOLDED = (0, 1, 2, 3, 4, 5)
 """The devices of a crowd that have lanes at first."""
+_NO_PARTITION = Partition()
 _BEGINS = {
     "enter": "inside",
     "crash": "crashed",
     "end": "ended",
-    "partition": "partition",
     "invoke": "operation",
 }
 _ENDS = {
@@ -33,7 +34,6 @@ _ENDS = {
     "crash": ("inside", "operation"),
     "end": ("operation",),
     "restart": ("crashed", "ended"),
-    "heal": ("partition",),
     "invoke": ("operation",),
     "respond": ("operation",),
 }
@@ -59,7 +59,8 @@ class Arrow:
 @dataclass
 class Span:
     """What lasts from one row to another: a device is inside, crashed or ended, or does an
-    operation; the network has a partition. The cut of a snapshot begins and ends in one row.
+    operation. The cut of a snapshot begins and ends in one row. The network has a `partition`,
+    and from then on the `lanes` of a diagram stand in an order that keeps its groups together.
     """
 
     kind: str
@@ -67,13 +68,16 @@ class Span:
     start: int
     end: int | None = None
     text: str = ""
+    partition: Partition = _NO_PARTITION
+    lanes: tuple[int, ...] = ()
 
 
 class EventIndex:
     """Index of all events of a run.
 
     `times` has the round or the time of each row in words. `unfolded` has the devices of a crowd
-    that have a lane of their own: at the beginning, and after each row.
+    that have a lane of their own: at the beginning, and after each row. Of `partitions` one holds
+    at a time; changes that are made at one moment are one change.
     """
 
     def __init__(self, devices: int = 0) -> None:
@@ -83,11 +87,14 @@ class EventIndex:
         self.steps: list[int] = []
         self.arrows: list[Arrow] = []
         self.spans: list[Span] = []
+        self.partitions: list[Span] = []
         self.times: list[str] = []
         self.unfolded: list[tuple[int, ...]] = [_UNFOLDED]
         self._involved: list[tuple[int, ...]] = [_UNFOLDED[::-1]]
         self._flying: dict[int, Arrow] = {}
         self._open: list[Span] = []
+        self._splits: list[Groups] = []
+        self._changes: list[int] = []
         self._of_message: dict[int, Arrow] = {}
         self._clocks: dict[str, tuple[list[Any], Iterator[Any]]] = {}
 
@@ -122,6 +129,8 @@ class EventIndex:
             self.spans.append(Span(kind, device, at, at, f"snapshot {row.text.rpartition(' ')[2]}"))
         elif kind == "round":
             self.rounds.append(at)
+        elif kind in ("partition", "heal"):
+            self._note_partition(at)
         if kind in _ENDS or kind in _BEGINS:
             self._note_spans(at, row)
         self.times.append(self._time_of(row))
@@ -137,6 +146,26 @@ class EventIndex:
         if row.kind in _BEGINS:
             self.spans.append(Span(_BEGINS[row.kind], row.device, at, None, row.text))
             self._open.append(self.spans[-1])
+
+    def _note_partition(self, at: int) -> None:
+        row, spans, devices = self.rows[at], self.partitions, range(len(self.lanes))
+        self._changes.append(at)
+        if row.kind == "partition":
+            self._splits.append(groups_in(row.text))
+        elif groups_in(row.text) in self._splits:
+            self._splits.remove(groups_in(row.text))
+        partition, start = partition_of(tuple(self._splits), len(devices)), at
+        if spans and spans[-1].end is None:
+            first = self.rows[spans[-1].start]
+            if partition == spans[-1].partition:
+                return
+            if (first.step, first.time) == (row.step, row.time):
+                start = spans.pop().start
+            else:
+                spans[-1].end = at
+        if partition:
+            lanes = partition.ordered(spans[-1].lanes if spans else devices)
+            spans.append(Span("partition", None, start, None, "", partition, lanes))
 
     def _time_of(self, row: EventRow) -> str:
         if row.kind == "round":
@@ -201,6 +230,11 @@ class EventIndex:
         self._open = [span for span in self.spans if span.end is None or span.end >= count]
         for span in self._open:
             span.end = None
+        if self._changes and self._changes[-1] >= count:
+            changes = self._changes[: bisect_left(self._changes, count)]
+            self.partitions, self._splits, self._changes = [], [], []
+            for at in changes:
+                self._note_partition(at)
 
     # -- finding
 

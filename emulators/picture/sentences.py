@@ -52,6 +52,15 @@ SENTENCES = {
 }
 """By kind of event. A `{device}` is the one at which it happens; a failure is that of all."""
 
+DEEDS = {
+    "request": "{text}",
+    "timeout": "time out",
+    **{kind: kind for kind in ("crash", "restart", "pause", "resume", "heal", "lose", "delay")},
+    "duplicate": "duplicate",
+    "corrupt": "change",
+}
+"""By kind of event: what a person has done, in the words of a menu."""
+
 _MOST = 300
 
 
@@ -134,7 +143,7 @@ def sentence_of(event: EventRow, names: Names, template: str = "") -> Sentence:
     template = template or SENTENCES.get(kind, "{device}: {text}")
     if not event.text:
         template = template.removesuffix(": {text}")
-    text = event.text
+    text = shown(event.text) if kind in ("partition", "heal") else event.text
     if kind == "respond":
         text = f"{event.operation} {f'returns {text}' if text else 'is done'}"
     return _sentence(template, text, kind in ("send", "receive"), *ends)
@@ -151,6 +160,12 @@ def _sentence(template: str, text: str, is_own: bool, device: Part, *ends: Part)
 def words_of(event: EventRow, names: Names | None = None) -> str:
     """Return an event as plain text."""
     return plain(sentence_of(event, names or {}))
+
+
+def deed_of(event: EventRow) -> str:
+    """Return the label of what a person has done, as in ``you: crash``; or an empty text."""
+    is_deed = event.by_person and event.kind in DEEDS
+    return f"you: {DEEDS[event.kind].format(text=event.text)}" if is_deed else ""
 
 
 def broadcast(sends: Sequence[EventRow], devices: int, names: Names) -> Sentence:

@@ -43,7 +43,8 @@ class Story(Struct, frozen=True):
     """A whole run, or a part of it. It opens at the step `start`.
 
     `words` has each of the `rows` as a sentence, and `pasts` its causal past, if the run is small
-    enough for that. `spans`, `times`, `unfolded` and `others` are those of its `EventIndex`.
+    enough for that. `spans`, `times`, `unfolded`, `others` and `partitions` are those of its
+    `EventIndex`; the text of a partition is its name.
     One that is `illustrated` has `boards` for its steps, and `pills` for its rows.
     """
 
@@ -63,6 +64,7 @@ class Story(Struct, frozen=True):
     others: tuple[str, ...] = ()
     boards: tuple[Board, ...] = ()
     pills: tuple[Pill | None, ...] = ()
+    partitions: tuple[Span, ...] = ()
 
 
 def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
@@ -83,6 +85,8 @@ def story_from(title: str, about: str, steps: tuple[Step, ...], rows: Sequence[E
     history.extend(rows)
     is_small = len(history) * len(history.lanes) <= _MOST_PASTS
     names = names_of(steps[-1].devices)
+    for span in history.partitions:
+        span.text = span.partition.name([view.label for view in steps[-1].devices])
     return Story(
         title,
         about,
@@ -96,6 +100,7 @@ def story_from(title: str, about: str, steps: tuple[Step, ...], rows: Sequence[E
         times=tuple(history.times),
         unfolded=tuple(history.unfolded) if history.others else (),
         others=history.others,
+        partitions=tuple(history.partitions),
     )
 
 

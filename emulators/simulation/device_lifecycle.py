@@ -139,6 +139,10 @@ class DeviceLifecycle:
         if (timer := self._timers.pop(callback, None)) is not None:
             self._simulation.scheduler.cancel(timer)
 
+    def functions(self) -> dict[object, Callable[[], object]]:
+        """Return the function of each timer that is running."""
+        return {timer: function for function, timer in self._timers.items()}
+
     def _to_call(self, value: object) -> Callable[[], object]:
         """Return the function of a timer. For any other value warn, and fail if the timer ends."""
         if callable(value):

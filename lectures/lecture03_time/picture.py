@@ -18,5 +18,7 @@ def _marks(device: object) -> dict[str, Any]:
 
 
 PICTURE = Picture(
-    marks=_marks, sentences={"correction": "{device} now corrects its clock by {value}"}
+    marks=_marks,
+    sentences={"correction": "{device} now corrects its clock by {value}"},
+    hidden_timers=("Chatter.run", "TimeServer.run", "TimeClient._read_clock"),
 )

@@ -29,4 +29,9 @@ def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
     return [(0.1, 0.1), (0.5, 0.0), (0.9, 0.1), (0.3, 1.0), (0.7, 1.0), *between]
 
 
-PICTURE = Picture(places=_places, marks=_marks, sentences={"value": "{device} now shows {value}"})
+PICTURE = Picture(
+    hidden_timers=("Watched._keep_looking", "Replica._use"),
+    places=_places,
+    marks=_marks,
+    sentences={"value": "{device} now shows {value}"},
+)

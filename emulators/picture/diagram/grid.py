@@ -7,14 +7,15 @@ from __future__ import annotations
 
 import math
 from bisect import bisect_left
-from collections.abc import Sequence
-from itertools import accumulate
+from collections.abc import Iterable, Sequence
+from itertools import accumulate, pairwise
 from typing import NamedTuple
 
 from emulators.picture.description import NOBODY, DeviceView, Focus, Step
 from emulators.picture.diagram.labels import LINE, wrapped
 from emulators.picture.drawing import text_width
 from emulators.picture.history import EventIndex, Span
+from emulators.picture.partitions import Partition
 
 OTHERS = NOBODY
 """The device of the lane into which a crowd is folded."""
@@ -113,6 +114,13 @@ class Grid:
         """Return the middle of the lane of a device, which may be the folded one; None without."""
         return None if device is None else self._ys.get(device, self._ys.get(OTHERS))
 
+    def borders(self, partition: Partition) -> list[float]:
+        """Return the heights between lanes that a partition keeps apart."""
+        sides = partition.sides
+        lanes = [lane for lane in self.lanes if lane in sides]
+        pairs = (pair for pair in pairwise(lanes) if sides[pair[0]] != sides[pair[1]])
+        return [self._ys[upper] + self.lane / 2 for upper, _ in pairs]
+
     def device(self, y: float) -> int:
         """Return the device whose own lane is at a height, or `NOBODY`."""
         place = math.floor((y - self._top) / self.lane)
@@ -155,22 +163,30 @@ def grid_of(
     """Return the grid of a step. The `selected` device has a lane even in a crowd."""
     focus, strip = focus_of(step), [_LEGEND] * has_cone
     if focus and not viewport.is_unfolded:
-        names = lane_names([step.devices[lane] for lane in focus.lanes], viewport.width)
-        grid = Grid(viewport, focus.lanes, names, [*strip, f"▸ {focus.folded or 'Unfold'}"])
+        lanes = in_groups(history, focus.lanes, min(max(focus.rows), step.rows - 1))
+        names = lane_names([step.devices[lane] for lane in lanes], viewport.width)
+        grid = Grid(viewport, lanes, names, [*strip, f"▸ {focus.folded or 'Unfold'}"])
         grid.fit(history, sorted(row for row in focus.rows if row < step.rows))
         return grid
     lanes, others = list(range(len(step.devices))), []
+    last = int(viewport.first + viewport.width / viewport.column)
     if history.others:
-        last = int(viewport.first + viewport.width / viewport.column)
         row = min(last, step.event if step.event >= 0 else step.rows - 1)
         lanes = [*history.unfolded[row + 1]]
         is_added = 0 <= selected < len(step.devices) and selected not in lanes
         lanes, others = lanes + [selected] * is_added, [history.others[is_added]]
+    lanes = in_groups(history, lanes, min(last, step.rows - 1))
     names = lane_names([step.devices[lane] for lane in lanes], viewport.width)
     strip += ["◂ Back to the failure"] * bool(focus)
     grid = Grid(viewport, lanes + [OTHERS] * len(others), names + others, strip)
     grid.scroll(step.rows)
     return grid
+
+
+def in_groups(history: EventIndex, lanes: Iterable[int], row: int) -> list[int]:
+    """Return lanes in the order that the last partition up to a row has given them."""
+    order = next((span.lanes for span in history.partitions[::-1] if span.start <= row), ())
+    return sorted(lanes, key=order.index) if order else [*lanes]
 
 
 def lane_names(devices: Sequence[DeviceView], width: float) -> list[str]:

@@ -26,10 +26,10 @@ def ink_of(device: int | None) -> str:
 
 
 def stretch(grid: Grid, span: Span) -> tuple[float, float]:
-    """Return from where to where a span is seen. Who has ended stays so."""
+    """Return from where to where a span is seen. What no event has ended yet goes on."""
     end = grid.end_of(span)
     right = grid.x(end) if end < grid.count else grid.x(end - 1) + 2
-    if end == grid.count and span.kind in ("ended", "crashed"):
+    if end == grid.count and span.kind in ("ended", "crashed", "partition"):
         right = grid.width
     left = max(grid.left, grid.x(span.start))
     return left, max(left, min(grid.width, right))
@@ -65,12 +65,6 @@ def times(grid: Grid, history: EventIndex) -> Iterator[Shape]:
 
 def lanes(grid: Grid, spans: Sequence[Span], selected: int) -> Iterator[Shape]:
     """Return the lanes, dotted where a device has crashed or ended, and what lasts in them."""
-    for span in spans:
-        if span.kind == "partition":
-            left, right = stretch(grid, span)
-            area = left, TOP, right - left, grid.bottom - TOP, 0.0
-            yield Shape("box", area, fill="bad", opacity=0.1)
-            yield Shape("line", (left, TOP, left, grid.bottom), "bad", dash="dashed")
     height = min(1.2, grid.lane / 2)
     for device in grid.lanes:
         y, left = grid.y(device) or 0.0, grid.left
@@ -88,6 +82,17 @@ def lanes(grid: Grid, spans: Sequence[Span], selected: int) -> Iterator[Shape]:
         if left < grid.width:
             width = 0.45 if device == OTHERS else 0.12
             yield Shape("line", (left, y, grid.width, y), ink, width=width)
+
+
+def partition(grid: Grid, span: Span) -> Iterator[Shape]:
+    """Return a line between the groups of a partition, and one across each link as it is cut."""
+    left, right = stretch(grid, span)
+    for y in grid.borders(span.partition):
+        yield Shape("line", (left, y, right, y), "bad", width=0.13, dash="dashed")
+    for one, other in span.partition.cuts if left > grid.left else ():
+        if one in grid.lanes and other in grid.lanes:
+            ends = left, grid.y(one) or 0.0, left, grid.y(other) or 0.0
+            yield Shape("line", ends, "bad", width=0.13, dash="dashed")
 
 
 def densities(grid: Grid, history: EventIndex) -> Iterator[Shape]:

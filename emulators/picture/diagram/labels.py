@@ -29,12 +29,13 @@ Places = Callable[[float, float], Iterable[tuple[Point, float]]]
 
 
 class Style(NamedTuple):
-    """Colors of a label: of its letters, its ground and its outline."""
+    """Colors of a label: of its letters, its ground and its outline; and how it is set."""
 
     ink: str
     fill: str = "surface"
     outline: str = ""
     bold: bool = False
+    is_one_line: bool = False
 
 
 class Obstacle(NamedTuple):
@@ -60,7 +61,8 @@ class Labels:
     ) -> Box | None:
         """Write a text at its cheapest place, if that costs less than `most`; return its box."""
         best = None
-        for lines, extra in _forms(text, self._area.width - 1, style.bold):
+        forms = _forms(text, self._area.width - 1, style.bold)
+        for lines, extra in forms[:1] if style.is_one_line else forms:
             if extra >= most:
                 continue
             width = max(text_width(line, style.bold) for line in lines) + 0.6
@@ -164,6 +166,21 @@ def around(box: Box, *gaps: float) -> Places:
                 for side in (0, -1, 1):
                     x = box.x + box.width / 2 + side * max(0.0, width / 2 - 0.5)
                     yield Point(x, y), 0.7 * number
+
+    return places
+
+
+def on_line(left: float, right: float, y: float) -> Places:
+    """Return the places on a level line and before it, and then above and below those."""
+
+    def places(width: float, height: float) -> Iterable[tuple[Point, float]]:
+        first, last = left + width / 2 + 1, right - width / 2 - 1
+        xs = [first + share * (last - first) for share in (0, 0.25, 0.5, 0.75, 1)] * (first < last)
+        away = height / 2 + 0.35
+        for x in (*xs, left - width / 2 - 0.3):
+            yield Point(x, y), 0.0 if x > left else 0.5
+        for x, shift in product(xs or [(left + right) / 2], (-away, away)):
+            yield Point(x, y + shift), 1.0
 
     return places
 

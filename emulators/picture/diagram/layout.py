@@ -25,11 +25,12 @@ from emulators.picture.diagram.labels import (
     Style,
     along,
     around,
+    on_line,
 )
 from emulators.picture.drawing import Shape, text_width
 from emulators.picture.history import FLYING, LOST, RECEIVED, Arrow, EventIndex, Span
 from emulators.picture.history import NOBODY as UNDELIVERABLE
-from emulators.picture.sentences import names_of, words_of
+from emulators.picture.sentences import deed_of, names_of, words_of
 from emulators.picture.shapes import Box, Point, distance_to_line
 
 MOST_ARROWS = 1200
@@ -41,11 +42,16 @@ _MOST_LABELS = 6
 _LOST_AT = 0.72
 _REACH = 0.5
 _MOST_FOR_CLOCK = 8.0
-_UNMARKED = frozenset({"lose", "round", "swap", "partition", "heal", "invoke", "respond"})
+_UNMARKED = frozenset(
+    {"lose", "round", "swap", "partition", "heal", "invoke", "respond", "idle", "live"}
+)
+_OF_DEVICE = frozenset({"request", "timeout", "restart", "pause", "resume"})
 _BAD = frozenset({"fail", "crash", "undeliverable", "corrupt"})
 _STROKES = frozenset({"ask", "enter", "leave", "end"})
 _DIAMONDS = frozenset({"pick", "delay", "duplicate", "corrupt"})
 _WRONG = Style("on_color", "bad", "bad", True)
+_PARTITION = Style("bad", bold=True, is_one_line=True)
+_DEED = Style("text", "lit", bold=True)
 _NO_FOCUS = Focus((), ())
 
 
@@ -115,6 +121,9 @@ class Diagram:
             self.labels.obstacles.append(Obstacle(Point(0, y), Point(grid.width, y), 1.2))
         self._light(self._focus.decisive if grid.is_fitted else step.event)
         self.shapes += [*ground.times(grid, history), *ground.lanes(grid, spans, choices.device)]
+        partitions = [span for span in history.partitions if grid.shows(span)]
+        for span in partitions:
+            self.shapes += ground.partition(grid, span)
         if self.is_dense:
             self.shapes += ground.densities(grid, history)
         else:
@@ -124,6 +133,8 @@ class Diagram:
         for row in sorted({choices.row, self._focus.decisive}) if self.is_dense else grid.rows:
             self._event(row)
         self._notes(step)
+        self._name_partitions(partitions, [view.label for view in step.devices])
+        self._deeds()
         self._message_labels([line for line in self.lines if line.weight])
         self._clocks()
         if not self.is_dense:
@@ -193,7 +204,7 @@ class Diagram:
         elif is_level:
             tip = Point(stub if end is None else goal.x, tail.y - short)
         elif fate == LOST:
-            tip = Point(goal.x, tail.y + _LOST_AT * (goal.y - tail.y))
+            tip = Point(goal.x, self._lost_at(arrow, tail.y, goal.y))
         else:
             tip = Point(stub, goal.y - math.copysign(short, goal.y - tail.y))
         if tip.x <= grid.left or tail.x >= grid.width:
@@ -202,6 +213,19 @@ class Diagram:
         tail = _at(tail, tip, grid.left) if tail.x < grid.left else tail
         tip = _at(tail, tip, grid.width + 1) if tip.x > grid.width + 1 else tip
         return Line(arrow, fate, tail, tip, rise, self._relation_of(arrow, fate), weight)
+
+    def _lost_at(self, arrow: Arrow, start: float, goal: float) -> float:
+        """Return the height at which a message is lost: at the line of a partition in its way."""
+        row, borders = arrow.end or 0, []
+        for span in self._history.partitions:
+            if span.start <= row < self.grid.end_of(span):
+                sides = span.partition.sides
+                if arrow.source in sides and arrow.destination in sides:
+                    is_apart = sides[arrow.source] != sides[arrow.destination]
+                    borders = self.grid.borders(span.partition) * is_apart
+        between = (y for y in borders if min(start, goal) < y < max(start, goal))
+        usual = start + _LOST_AT * (goal - start)
+        return min(between, key=lambda y: abs(y - start), default=usual)
 
     def _relation_of(self, arrow: Arrow, fate: str) -> str:
         """Return what a message is to the selected event; only a received one is a cause."""
@@ -295,6 +319,8 @@ class Diagram:
             self.labels.taken.append(Box.around(at, 1.3, 1.3))
         elif kind == "crash":
             self._cross(at, 1.4 * size, ink)
+        elif event.by_person and kind in _OF_DEVICE:
+            shapes.append(Shape("disc", (x, y, size + 0.15), "text", "lit", width=0.15))
         elif kind not in _UNMARKED:
             shapes.append(_mark("" if is_guilty else kind, relation, at, size, ink))
         if is_guilty or relation == SELECTED:
@@ -391,17 +417,42 @@ class Diagram:
                     self.shapes.append(Shape("line", (*tail, *tip), ink))
                     self.labels.obstacles.append(Obstacle(tail, tip, 3))
 
-    def _captions(self, spans: Sequence[Span]) -> None:
-        """Name partitions and crashes."""
+    def _name_partitions(self, spans: Sequence[Span], labels: Sequence[str]) -> None:
+        """Name partitions on their lines, the latest first."""
         grid = self.grid
-        for span in spans:
+        for span in spans[: -_MOST_LABELS - 1 : -1]:
+            (left, right), borders = stretch(grid, span), grid.borders(span.partition)
+            places = on_line(left, right, borders[0] if borders else grid.bottom)
+            self.labels.add(span.partition.name(labels), _PARTITION, places)
+
+    def _deeds(self) -> None:
+        """Say what the person has done, the latest first. A partition has its name instead."""
+        grid, rows = self.grid, self._history.rows
+        deeds = [row for row in (() if self.is_dense else grid.rows) if rows[row].by_person]
+        said = set[tuple[int, str]]()
+        for row in deeds[::-1]:
+            event, x = rows[row], grid.x(row)
+            text, at = deed_of(event), self.spots.get(row)
+            if event.kind == "heal":
+                ended = (span for span in self._history.partitions if span.end == row)
+                heights = [(*grid.borders(span.partition), grid.bottom)[0] for span in ended]
+                at = Point(x, heights[0]) if heights and x >= grid.left else None
+            if text and at and (event.step, text) not in said:
+                said.add((event.step, text))
+                places = around(Box(at.x, at.y - 0.4, 0, 0.8), 0.1, 1.4)
+                self.labels.add(text, _DEED, places)
+
+    def _captions(self, spans: Sequence[Span]) -> None:
+        """Name the crashes that no other label names."""
+        grid, rows = self.grid, self._history.rows
+        for span in (span for span in spans if span.kind == "crashed"):
             is_noted = grid.is_fitted and span.start in self._focus.guilty
-            if span.kind in ("partition", "crashed") and not is_noted:
-                (left, right), y = stretch(grid, span), grid.y(span.device) or grid.bottom
-                text = f"{span.kind} {span.text}" if span.device is None else span.kind
-                box = Box(left, y, min(right - left, text_width(text) + 2), 0)
-                if right - left > 2:
-                    self.labels.add(text, Style("bad"), around(box, 0.2), 3)
+            is_deed = rows[span.start].by_person and span.start in self.spots
+            left, right = stretch(grid, span)
+            if right - left > 2 and not is_noted and not is_deed:
+                width = min(right - left, text_width(span.kind) + 2)
+                box = Box(left, grid.y(span.device) or 0.0, width, 0)
+                self.labels.add(span.kind, Style("bad"), around(box, 0.2), 3)
 
     def _clocks(self) -> None:
         """Write the logical clocks, where there is room."""

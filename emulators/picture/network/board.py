@@ -5,6 +5,7 @@ layout.py and player/src/network_layout.ts put it into a frame.
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Sequence
 from functools import lru_cache
@@ -23,14 +24,19 @@ from emulators.picture.network.links import Link
 from emulators.picture.network.mark_table import Table, tables_of
 from emulators.picture.network.mark_tiles import Company, center_of, hexagon, legend_of_cells
 from emulators.picture.network.score_tile import tile_of_score
-from emulators.picture.tiles import Tile, beside, fitted, room_for, words
+from emulators.picture.partitions import Groups, Partition, partition_of
+from emulators.picture.tiles import Tile, beside, room_for, words
+
+_GAP = 0.4
+"""The room between two groups on a circle, as a share of that of a device."""
 
 
 class Stage(Struct, frozen=True):
     """What seldom changes: the `places` of the devices, the size of their discs, their channels.
 
     `room` is the width and height that a card usually needs; a crowd has none, but one enlarged
-    device. `token` is the sign of a thing that is held.
+    device. `token` is the sign of a thing that is held. A partition has its `groups` and `cuts`;
+    it gives the devices of a table another `order`.
     """
 
     places: Places
@@ -39,6 +45,9 @@ class Stage(Struct, frozen=True):
     room: tuple[float, ...] = ()
     ring: tuple[int, ...] = ()
     token: tuple[Shape, ...] = hexagon(0, 0)
+    groups: Groups = ()
+    cuts: tuple[Link, ...] = ()
+    order: tuple[int, ...] = ()
 
 
 class Board(Struct, frozen=True):
@@ -48,7 +57,7 @@ class Board(Struct, frozen=True):
     `links` are always drawn, and of `routes` that of the selected or acting device. The messages
     at hand are `together` if a broadcast is one step. Of `tables` and of `trees` of blocks the
     first that fits is shown; `notes` stand below the picture, and `hints` if marks are folded.
-    The `score` of a game stands above it.
+    The `score` of a game stands above it. `partition` is the name of one that is in force.
     """
 
     stage: Stage
@@ -64,6 +73,7 @@ class Board(Struct, frozen=True):
     trees: tuple[Tile, ...] = ()
     hints: tuple[Tile, ...] = ()
     score: Tile | None = None
+    partition: Tile | None = None
 
 
 class Boards:
@@ -119,7 +129,7 @@ class Boards:
         logs = _logs(few)
         company = Company(labels, tuple((name, center_of(marks)) for name, marks in logs.items()))
         faces, cards = self._draw(views, company, stage, guilty, has_arrows=not line)
-        notes = _partitions(network, labels)
+        notes, partition = tuple[Tile, ...](), partition_of(network.splits, len(views))
         if not stage.room and any(face.marks for face in faces):
             folded = f"{len(faces) - 1} others folded"
         elif any(mark.numbers for marks in logs.values() for mark in marks):
@@ -134,6 +144,7 @@ class Boards:
             tables=tables_of(faces, company, line == "row", bool(guilty)) if line else (),
             trees=trees_of(step.blocks),
             hints=(words("a click shows all marks", "muted"),) if has_more else (),
+            partition=words(partition.name(labels), "bad", True) if partition else None,
         )
 
     def _draw(
@@ -197,11 +208,17 @@ def _stage(network: Network, labels: tuple[str, ...]) -> tuple[Stage, str]:
     places = network.places if len(network.places) == count else tuple(circle(count))
     across, down = ({place[axis] for place in places} for axis in (0, 1))
     line = "" if count < 2 else "row" if len(down) == 1 else "column" if len(across) == 1 else ""
-    if network.ring:
-        line = ""
+    partition, order = partition_of(network.splits, count), tuple(range(count))
+    line = "" if network.ring else line
+    is_free = network.edges is None and not network.ring  # no place says who deals with whom
+    if partition.groups and is_free and (line or _is_circle(places)):
+        order = partition.ordered(order)
+        places = _in_groups(partition, order)
     elif line:  # for a frame that has no room for the table
         places = tuple((round(x, 4), round(y, 4)) for x, y in circle(count))
-    usual = 1.55 if count <= FEW else 1.05 if count <= SOME else 0.92
+    usual = (
+        (1.25 if line == "column" else 1.55) if count <= FEW else 1.05 if count <= SOME else 0.92
+    )
     widest = max((room_for(label, True) for label in labels), default=0.0)
     stage = Stage(
         places if network.ring else _centered(places),
@@ -209,8 +226,26 @@ def _stage(network: Network, labels: tuple[str, ...]) -> tuple[Stage, str]:
         links.channels_of(replace(network, places=places)),
         (7.3, 4.6) if count <= FEW else (6.4, 3.0) if count <= SOME else (),
         network.ring,
+        groups=partition.groups,
+        cuts=links.cuts_of(partition),
+        order=order if line else (),
     )
     return stage, line if count <= SOME else ""
+
+
+def _is_circle(places: Places) -> bool:
+    return all(math.dist(*pair) < 0.001 for pair in zip(places, circle(len(places)), strict=True))
+
+
+def _in_groups(partition: Partition, order: Sequence[int]) -> Places:
+    """Return places on a circle with a gap after each group, and the first group at the top."""
+    sides, last = partition.sides, len(partition.groups)
+    slots = {device: at + _GAP * sides.get(device, last) for at, device in enumerate(order)}
+    whole, top = slots[order[-1]] + 1 + _GAP, (len(partition.groups[0]) - 1) / 2
+    turns = (math.tau * (slots[device] - top) / whole for device in range(len(order)))
+    return tuple(
+        (round(0.5 + math.sin(at) / 2, 4), round(0.5 - math.cos(at) / 2, 4)) for at in turns
+    )
 
 
 def _centered(places: Places) -> Places:
@@ -220,18 +255,6 @@ def _centered(places: Places) -> Places:
         middle, size = (min(values) + max(values)) / 2, max(0.5, max(values) - min(values))
         axes.append([round((value - middle) / size, 4) for value in values])
     return tuple(zip(*axes, strict=True))
-
-
-@lru_cache(maxsize=256)
-def _partitions(network: Network, labels: tuple[str, ...]) -> tuple[Tile, ...]:
-    notes = []
-    for split in network.splits[-2:]:
-        named = [", ".join(labels[at] for at in group if at < len(labels)) for group in split]
-        text = f"partition: {' | '.join(named)}"
-        if room_for(text, True) > 22:
-            text = f"partition: {' | '.join(str(len(group)) for group in split)} devices"
-        notes.append(words(fitted(text, 22, True), "bad", True))
-    return tuple(notes)
 
 
 @lru_cache(maxsize=256)

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from emulators.network.topology import Graph, circle
+from emulators.picture.description import RunningTimer
 from emulators.picture.drawing import Shape
 from emulators.picture.network.board import Board
 from emulators.picture.network.cards import FEW, WHOLE
@@ -27,8 +28,10 @@ from emulators.picture.network.placing import (
     lines_of,
     sides_of,
 )
+from emulators.picture.network.regions import regions_of
 from emulators.picture.network.score_tile import put_score
 from emulators.picture.network.sheet import LEADING, Line, Piece, Sheet
+from emulators.picture.network.timer_rings import ring_of
 from emulators.picture.shapes import Box, Point, distance_to_line
 from emulators.picture.tiles import LINE, Rows, Tile
 
@@ -37,6 +40,16 @@ LAYOUTS = ("circle", "line", "star", "grid")
 _EDGE, _PANEL, _WIDE_PANEL = 0.3, 3.9, 14
 _LARGE, _PILL = 39, 1.9
 """The width of a frame that shows more, and the height kept above a column for a message."""
+_DIVIDER = 1.9
+"""The height of the name of a partition, and of the gap that it makes in a column."""
+_HEAL = Tile(
+    3.6,
+    1.6,
+    (
+        Shape("box", (0, 0, 3.6, 1.6, 0.4), "muted", "surface", width=0.07),
+        Shape("text", (1.8, 0.8), text="Heal", anchor="middle"),
+    ),
+)
 _ZERO = Tile(2.2, 1.2, (Shape("text", (1.1, 0.6), "muted", "", "id 0", anchor="middle"),))
 
 
@@ -54,7 +67,8 @@ class NetworkPicture:
     """The network in a frame: `pieces` from the back to the front, and the devices' `centers`.
 
     `pills` says what the message of a row says, and the step has so many `rows`. `moved` are the
-    devices that a person has put elsewhere, as shares of the frame.
+    devices that a person has put elsewhere, as shares of the frame. `timers` are shown as they are
+    at a `time`. If a person `can_heal` a partition, its name has a button, whose box is `heal`.
     """
 
     def __init__(
@@ -68,7 +82,12 @@ class NetworkPicture:
         selected: int = -1,
         together: bool = False,
         moved: Mapping[int, Point] | None = None,
+        timers: Sequence[RunningTimer] = (),
+        time: float = 0,
+        can_heal: bool = False,
     ) -> None:
+        self.heal: Box | None = None
+        self._timers, self._can_heal = timers, can_heal
         self._board, self._stage = board, board.stage
         self._front = [
             at for at in dict.fromkeys((selected, *board.front)) if 0 <= at < len(board.cards)
@@ -80,6 +99,7 @@ class NetworkPicture:
         self._table = table = next(
             (table for table in board.tables if self._spare(table) >= 0), None
         )
+        self._divider = self._divider_of(table) if table else 0
         self._notes(size[1] - _EDGE - LINE, is_folded=not table or any(table.rests))
         self._radius, self._panel, self._ring = (
             board.stage.radius,
@@ -90,14 +110,7 @@ class NetworkPicture:
         for index, share in (moved or {}).items():
             if index < len(self.centers):
                 self.centers[index] = Point(share.x * size[0], share.y * size[1])
-        self._channels = [
-            link
-            for link in board.stage.channels
-            if not table or (table.is_row and abs(link.source - link.destination) == 1)
-        ]
-        for link in self._channels:
-            ends = (*self.centers[link.source], *self.centers[link.destination])
-            sheet.back.append(Piece([replace(link.pen, kind="line", at=ends)]))
+        self._ground()
         self._discs(selected)
         if table:
             self._strips(table)
@@ -106,13 +119,23 @@ class NetworkPicture:
         chosen = self._front[0] if self._front else -1
         route = board.routes[chosen] if board.routes and self._front else ()
         messages = (board.together if together else ()) or board.messages
-        LinkLayout(sheet, self.centers, self._radius, table, pills, board.stage.token).draw(
-            [*dict.fromkeys((*board.links, *route))],
+        token, groups = board.stage.token, board.stage.groups
+        LinkLayout(sheet, self.centers, self._radius, table, pills, token, groups).draw(
+            [*dict.fromkeys((*board.stage.cuts, *board.links, *route))],
             [replace(link, row=rows + link.row) for link in messages],
             flights,
             chosen,
         )
-        self.pieces = sheet.back + sheet.front
+        self.pieces = self.at_time(time)
+
+    def at_time(self, time: float) -> list[Piece]:
+        """Return the pieces with the rings of the timers as they are at a time, in ticks."""
+        rings = [
+            Piece(shapes, self.centers[timer.device])
+            for timer in self._timers
+            if (shapes := ring_of(timer, time, self._radius))
+        ]
+        return self._sheet.back + rings + self._sheet.front
 
     def pieces_at(self, point: Point) -> list[Piece]:
         """Return the devices and messages at a point, the foremost first."""
@@ -144,10 +167,46 @@ class NetworkPicture:
     def _notes(self, y: float, is_folded: bool) -> None:
         """Put the notes into the last line, as many as have room."""
         board, x = self._board, _EDGE + 0.2
+        if board.partition and not self._divider:
+            x += self._name_partition(board.partition, x, y + LINE / 2) + 1
         for note in (*board.notes, *(board.hints if is_folded else ())):
             if x + note.width <= _EDGE + self._sheet.frame.width:
                 self._sheet.put(note, x, y)
                 x += note.width + 1
+
+    def _name_partition(self, name: Tile, x: float, middle: float) -> float:
+        """Put the name of the partition and its button at a height; return their width."""
+        ground = Shape("box", (-0.3, 0, name.width + 0.6, LINE, 0.3), fill="surface")
+        self._sheet.put(replace(name, shapes=(ground, *name.shapes)), x, middle - LINE / 2)
+        if not self._can_heal:
+            return name.width
+        place = Box(x + name.width + 0.6, middle - _HEAL.height / 2, _HEAL.width, _HEAL.height)
+        self.heal = place.moved_into(self._sheet.whole.grown(0.2))
+        self._sheet.put(_HEAL, self.heal.x, self.heal.y)
+        return name.width + 0.6 + _HEAL.width
+
+    def _divider_of(self, table: Table) -> int:
+        """Return how many devices of a column stand above the name of a partition, or 0."""
+        order, groups = self._stage.order, self._stage.groups
+        if table.is_row or not groups or self._spare(table) < _DIVIDER:
+            return 0
+        return len(groups[0]) if order[: len(groups[0])] == groups[0] else 0
+
+    def _ground(self) -> None:
+        """Draw the regions of a partition, and the channels: in a table those of neighbors."""
+        sheet, stage, table = self._sheet, self._stage, self._table
+        if stage.groups:
+            sheet.back.insert(0, Piece(regions_of(stage.groups, tuple(self.centers), sheet.frame)))
+        neighbors = [*map(set, itertools.pairwise(stage.order))] if table and table.is_row else []
+        channels = [
+            link
+            for link in stage.channels
+            if not table or {link.source, link.destination} in neighbors
+        ]
+        for link in channels:
+            ends = (*self.centers[link.source], *self.centers[link.destination])
+            sheet.back.append(Piece([replace(link.pen, kind="line", at=ends)]))
+        self._channels = [*channels, *(() if table else stage.cuts)]
 
     def _trees(self) -> None:
         """Put the tree of blocks above the line of notes, and leave the rest of the frame."""
@@ -179,7 +238,8 @@ class NetworkPicture:
             self._radius,
         )
         left, top, width, height = sheet.frame
-        spare = self._spare(table)
+        gap = _DIVIDER if self._divider else 0
+        spare, ranks = self._spare(table) - gap, map(self._stage.order.index, range(count))
         if spare >= _PANEL + 2 * _PILL:
             height -= _PANEL
             self._panel = Box(left, top + height, width, _PANEL)
@@ -187,16 +247,20 @@ class NetworkPicture:
             x = left + (width - table.legend.width - count * wide) / 2
             y = top + min(0.42 * height, height - high - radius - 0.5)
             sheet.put(table.legend, x, y + radius + 0.5)
-            return [Point(x + table.legend.width + (at + 0.5) * wide, y) for at in range(count)]
+            return [Point(x + table.legend.width + (at + 0.5) * wide, y) for at in ranks]
         if spare >= _PILL:
             top, height = top + _PILL, height - _PILL
-        pitch = min(7.0, (height - LINE) / count)
-        x, y = left + min(width - wide, 12), top + (height - LINE - count * pitch) / 2
+        pitch = min(7.0, (height - LINE - gap) / count)
+        x, y = left + min(width - wide, 12), top + (height - LINE - gap - count * pitch) / 2
         if table.band:
-            band = (x + table.band[0], y, table.band[1], LINE + count * pitch, 0.3)
+            band = (x + table.band[0], y, table.band[1], LINE + gap + count * pitch, 0.3)
             sheet.back.append(Piece([Shape("box", band, fill="bad", opacity=0.13)]))
         sheet.put(table.legend, x, y)
-        return [Point(x - radius - 0.6, y + LINE + (at + 0.5) * pitch) for at in range(count)]
+        if self._divider and (name := self._board.partition):
+            start = min(x, left + width - name.width - _HEAL.width - 0.8)
+            self._name_partition(name, start, y + LINE + self._divider * pitch + gap / 2)
+        downs = ((at + 0.5) * pitch + gap * (at >= self._divider) for at in ranks)
+        return [Point(x - radius - 0.6, y + LINE + down) for down in downs]
 
     def _spread(self) -> list[Point]:
         """Return the places of devices that stand freely. A crowd has a panel beside it."""

@@ -15,10 +15,13 @@ from emulators.picture.network.links import WIDEST_PILL, Link, Pill, Saying
 from emulators.picture.network.mark_table import Table
 from emulators.picture.network.placing import MOST_DISCS
 from emulators.picture.network.sheet import Line, Piece, Sheet, crosses
+from emulators.picture.partitions import Groups, Partition
 from emulators.picture.shapes import Box, Point, arrow_head, distance_to_line
 from emulators.picture.tiles import shifted
 
 _MOST_PILLS, _MOST_PLAIN, _MOST_FLIGHTS = 4, 12, 200
+_PARTS = 40
+"""A way is searched for a border in so many parts."""
 _BENDS = (0, 2.4, -2.4, 4.5, -4.5, 7, -7)
 """How far aside the control point of a way may be."""
 _GAPS = (-1, 0.3, 0.9)
@@ -80,7 +83,9 @@ class LinkLayout:
         table: Table | None,
         pills: Callable[[int], Pill],
         token: Sequence[Shape],
+        groups: Groups = (),
     ) -> None:
+        self._sides = Partition(groups).sides
         self._sheet, self._centers, self._radius, self._table = sheet, centers, radius, table
         self._pills, self._token = pills, token
         self._said: set[str] = set()
@@ -149,7 +154,7 @@ class LinkLayout:
         elif table and not table.is_row:
             depth = min(2 * (start.x - left) - 2, 3 + 0.35 * length)
             control = Point(start.x - depth / (1 + 0.4 * len(used or ())), control.y)
-        elif table and (used or abs(source - destination) > 1):
+        elif table and (used or length > 1.5 * table.size[0]):
             control = Point(control.x, start.y - min(2 * (start.y - top) - 3, 2.5 + 0.33 * length))
         return Way(start.towards(control, rim), control, end.towards(control, rim))
 
@@ -265,7 +270,20 @@ class LinkLayout:
             self._said.add(text)
             self._sheet.write((label,), box)
 
+    def _up_to_border(self, link: Link) -> Link:
+        """Return a message so that it ends at the border of its group, if it is lost there."""
+        centers, own = self._centers, self._sides.get(link.source)
+        if link.head != "cross" or own is None or self._sides.get(link.destination, own) == own:
+            return link
+        way = self._way(link.source, link.destination, _BENDS, ())
+        for part in range(2, _PARTS):
+            aways = [math.dist(way.at((part + 0.5) / _PARTS), center) for center in centers]
+            if self._sides.get(aways.index(min(aways)), own) != own:
+                return replace(link, reach=part / _PARTS)
+        return link
+
     def _messages(self, links: Sequence[Link]) -> None:
+        links = [*map(self._up_to_border, links)]
         ways = [*map(self._line, links)]
         if len(ways) <= _MOST_PILLS:
             self._lines += [line for way in ways for line in way.lines]

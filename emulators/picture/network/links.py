@@ -13,12 +13,13 @@ from emulators.picture.description import NOBODY, EventRow, Mark, Network, Step
 from emulators.picture.drawing import Shape, text_width
 from emulators.picture.network.cards import SOME
 from emulators.picture.network.mark_tiles import MOST_DOTS, Company, rows_of
+from emulators.picture.partitions import Partition, partition_of
 from emulators.picture.shapes import short_texts
 from emulators.picture.tiles import Tile, below, dot, fitted, flowed, lit, room_for, words
 
 MOST_POINTERS = 8
 """Of more pointers only those are drawn that begin at the chosen device, or continue its route."""
-_MOST_LOST = 24
+_MOST_LOST, _MOST_CUTS = 24, 66
 WIDEST_PILL, _LONG_PILL = 16.5, 29.0
 """The widths of the text of a message: among cards, and beside a table."""
 
@@ -65,22 +66,25 @@ def _pen(ink: str, width: float, dash: str = "", opacity: float = 1.0) -> Shape:
 
 @lru_cache(maxsize=16)
 def channels_of(network: Network) -> tuple[Link, ...]:
-    """Return the channels that are drawn; those that a partition cuts are red and dashed."""
+    """Return the channels that are drawn. Between groups only a topology keeps them, dotted."""
     count, edges = len(network.places), network.edges
     is_dense = edges is None or len(edges) > 2 * count
     usual = _pen("lane", 0.07) if is_dense else _pen("muted", 0.1, opacity=0.5)
-    if edges is None or network.ring:
+    if edges is None:
         edges = tuple(itertools.combinations(range(count), 2) if count <= SOME else ())
-    sides = [
-        {at: side for side, group in enumerate(split) for at in group} for split in network.splits
-    ]
-    links = []
-    for a, b in edges:
-        if any(a in side and b in side and side[a] != side[b] for side in sides):
-            links.append(Link(a, b, _pen("bad", 0.1, "dashed", 0.7)))
-        elif not network.ring:
+    partition = partition_of(network.splits, count)
+    sides, cuts, links = partition.sides, {*partition.cuts}, []
+    for a, b in () if network.ring else edges:
+        if a in sides and b in sides and sides[a] != sides[b]:
+            links += [] if is_dense else [Link(a, b, replace(usual, dash="dotted"))]
+        elif (min(a, b), max(a, b)) not in cuts:
             links.append(Link(a, b, usual))
     return tuple(links)
+
+
+def cuts_of(partition: Partition) -> tuple[Link, ...]:
+    """Return the cut links, red and dashed."""
+    return tuple(Link(a, b, _pen("bad", 0.13, "dashed")) for a, b in partition.cuts[:_MOST_CUTS])
 
 
 @lru_cache(maxsize=256)

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import contextlib
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from inspect import isfunction
 
 from emulators.base.errors import Unresponsive
 from emulators.network.workload import is_among
@@ -12,15 +13,16 @@ from emulators.picture.description import RequestView, RunningTimer
 from emulators.picture.telling.scene import MOST_INSPECTED
 from emulators.picture.telling.student_calls import beside_run
 from emulators.simulation.live.requests import requests_of, suggested, template_of
-from emulators.simulation.live.timeouts import running_timeouts
+from emulators.simulation.live.timeouts import Timeout, running_timeouts
 from emulators.simulation.simulation import Simulation
 
 
 class Controls:
     """Looks at the requests and timers of a run. What has not changed stays the same object."""
 
-    def __init__(self, run: Simulation) -> None:
-        self._run = run
+    def __init__(self, run: Simulation, hidden_timers: Collection[str] = ()) -> None:
+        self._run, self._hidden = run, hidden_timers
+        self._hidden_codes: dict[type, set[object]] = {}
         self._requests: tuple[RequestView, ...] | None = None
         self._timers: tuple[RunningTimer, ...] = ()
 
@@ -50,10 +52,29 @@ class Controls:
                     yield RequestView(index, name, words, tuple(request.values), values, of_client)
 
     def timers(self) -> tuple[RunningTimer, ...]:
-        """Return the timers that are running, by device and the first to end first."""
+        """Return for each device the timer of its algorithm that ends first."""
         if len(self._run.ports) > MOST_INSPECTED:
             return ()
-        running = sorted(running_timeouts(self._run), key=lambda timer: (timer.device, timer.due))
-        timers = tuple(RunningTimer(*timer) for timer in running)
+        first: dict[int, RunningTimer] = {}
+        for device, began, due, codes in sorted(running_timeouts(self._run), key=_by_end):
+            if device not in first and self._hidden_of(device).isdisjoint(codes):
+                first[device] = RunningTimer(device, began, due)
+        timers = tuple(first.values())
         self._timers = self._timers if timers == self._timers else timers
         return self._timers
+
+    def _hidden_of(self, device: int) -> set[object]:
+        """Return the code of the methods of a device whose timers the lecture hides."""
+        kind = type(self._run.ports[device].device)
+        if kind not in self._hidden_codes:
+            self._hidden_codes[kind] = {
+                method.__code__
+                for base in kind.__mro__
+                for name, method in vars(base).items()
+                if f"{base.__name__}.{name}" in self._hidden and isfunction(method)
+            }
+        return self._hidden_codes[kind]
+
+
+def _by_end(timeout: Timeout) -> tuple[int, int]:
+    return timeout.device, timeout.due

@@ -59,7 +59,7 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
     events = [event for event in draft.events if event.kind not in ("round", "pick")]
     if not events:
         return (), ()
-    main = max(events, key=lambda event: (is_step_row(event) or event.kind in OUTCOMES, event.row))
+    main = max(events, key=_weight)
     names, batch = draft.names, draft.batch
     if main.kind == "respond":  # it names its operation
         events = [
@@ -91,6 +91,12 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
         _afterwards(draft),
     )
     return sentence, tuple(part for told in notes if told for part in (_BETWEEN, *told))[1:]
+
+
+def _weight(event: EventRow) -> tuple[bool, bool, int]:
+    """Return how well an event makes the headline: a person's fault goes before what follows."""
+    is_outcome = event.kind in OUTCOMES
+    return event.by_person and is_outcome, is_step_row(event) or is_outcome, event.row
 
 
 def _told(event: EventRow, draft: Draft) -> Sentence:

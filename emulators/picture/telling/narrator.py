@@ -122,7 +122,7 @@ class Narrator(Observer):
         self._rule = (Part(rule),) if rule else ()
         forget_programs()
         self._batches = Batches(run, self.scene, self._rows, self._layout, self._untraced)
-        self._controls = Controls(run)
+        self._controls = Controls(run, self._layout.picture.hidden_timers)
         self.sightings.watch(run)
         run.scheduler.after_step.append(self._after_task)
         if not self._skipped:

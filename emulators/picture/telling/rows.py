@@ -49,7 +49,8 @@ class EventRows:
         if kind in MESSAGE_KINDS:
             rows.append(self._of_message(event, device, step, line))
         elif kind != "round":
-            text, operation = shown(event_text(kind, subject)), ""
+            text, operation = event_text(kind, subject), ""
+            text = text if kind in ("partition", "heal") else shown(text)  # groups are read from it
             if kind == "invoke":
                 self._calls[device] = text, subject[1] is None
             elif kind == "respond":

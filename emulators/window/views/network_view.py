@@ -127,6 +127,9 @@ class NetworkView(QWidget):
             selected=session.selected_device,
             together=session.step_filter.broadcasts,
             moved=self._moved,
+            timers=step.timers,
+            time=step.time,
+            can_heal=session.story is None,
         )
         self.setAccessibleDescription(self._text_of(*self._chosen()) or _ABOUT)
         self.update()
