@@ -31,6 +31,8 @@ class ClientRequest(NamedTuple):
     """Gets what `do` would get; returns why that cannot be done, or an empty text."""
     only_live: bool = False
     """Whether the automatic clients have to be off. That is so for all of `Workload.clients`."""
+    begins_run: bool = False
+    """Whether a run that is live from its beginning stands still until this request is made."""
 
 
 class Workload(NamedTuple):
@@ -48,6 +50,11 @@ class Workload(NamedTuple):
     """Whether a run can only be live from its beginning. That is so if there are `constants`."""
     waives: tuple[str, ...] = ()
     """The promises besides ``termination`` that count on the automatic work, and are not judged."""
+    idle: Callable[[Any], object] | None = None
+    """What one of the `clients` does again and again between requests; it has to wait. By default
+    the device drops the messages that arrive."""
+    finish: Callable[[Any], object] | None = None
+    """What follows the last request, when a live run is ended. It runs as a task of each device."""
 
     @property
     def needs_start(self) -> bool:

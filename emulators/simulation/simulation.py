@@ -37,6 +37,8 @@ class Simulation(Building):
     """Whether the events of this moment come from the action of a person."""
     is_live = False
     """Whether the run waits for a person when nothing happens, and does not end by itself."""
+    awaits_beginning = False
+    """Whether a live run stands still until the person makes the request that begins it."""
     requests_made: tuple[str, ...] = ()
     """The names of the requests that a person has made."""
     declared_workload: Callable[[], Workload | None] | None = None

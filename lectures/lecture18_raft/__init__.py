@@ -44,6 +44,12 @@ def _workload_of_store() -> Workload:
     return OF_STORE
 
 
+def _no_workload() -> Workload:
+    from emulators.api.lectures import Workload
+
+    return Workload()
+
+
 def _election_time(run: MeasuredRun) -> float | None:
     from lectures.lecture18_raft.measures import election_time
 
@@ -72,7 +78,11 @@ LECTURE = Lecture(
     algorithms={
         "Naive": Algorithm(("state_machine_safety",), (), (5, 9), assumes=_WITH_CLIENTS),
         "Election": Algorithm(
-            _ELECTION, (*_NETWORK, "crash"), (3, 9), assumes=_SERVERS._replace(devices=(3, 5))
+            _ELECTION,
+            (*_NETWORK, "crash"),
+            (3, 9),
+            assumes=_SERVERS._replace(devices=(3, 5)),
+            workload=_no_workload,
         ),
         "Replication": Algorithm(_REPLICATION, (*_NETWORK, "crash")),
         "Recovery": Algorithm(_PERSISTENCE),

@@ -60,7 +60,7 @@ class ProgressProperty(ServerProperty):
     def _disturb(self, event: Event) -> None:
         self.calm_since = max(self.calm_since, event.time)
 
-    on_restart = on_partition = on_heal = on_delay = on_corrupt = on_swap = _disturb
+    on_restart = on_partition = on_heal = on_delay = on_corrupt = on_swap = on_timeout = _disturb
 
     def on_crash(self, event: Event) -> None:
         """Note a fault."""
@@ -131,6 +131,13 @@ class LeaderElected(ProgressProperty):
     def got_append_entries(self, server: ServerState, event: Event, got: AppendEntries) -> None:
         """Note when a server has heard the leader of a term."""
         self._heard[server.device, got.term].append(event)
+
+    def on_timeout(self, event: Event) -> None:
+        """Forget when a server has heard a leader, since its own time has jumped."""
+        self._disturb(event)
+        for server, term in [*self._heard]:
+            if server == event.device:
+                del self._heard[server, term]
 
     def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
         """Judge a server that gives up on a leader."""
@@ -232,6 +239,10 @@ class FewMessages(ServerProperty):
         """Count the entries that leaders make."""
         if now.leads:
             self.entries += max(0, now.last - before.last)
+
+    def on_timeout(self, event: Event) -> None:
+        """Allow as many messages for an early timeout as for an entry."""
+        self.entries += 1
 
     def on_send(self, event: Event) -> None:
         """Count a message that is no answer."""

@@ -9,13 +9,19 @@ from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Li
 from lectures.lecture19_commit.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture19_commit.properties import OF_ALL
 
     return OF_ALL
+
+
+def _workload() -> Workload:
+    from lectures.lecture19_commit.workload import WORKLOAD
+
+    return WORKLOAD
 
 
 def _shown_scenario(constant: Constant) -> dict[str, Any]:
@@ -49,5 +55,6 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("CLOSED", "BLOCKING", "SHOW"),
     picture=PICTURE,
+    workload=_workload,
     network=_shown_scenario,
 )

@@ -13,7 +13,7 @@ PREPARED, REFUSED, COMMITTED, ABORTED = "prepared", "refused", "committed", "abo
 nothing else of a program."""
 JOURNAL = "accounts"
 BALANCE, AMOUNT = 100, 10
-_OF_ACCOUNT = ("_balance", "_entry")
+_OF_ACCOUNT = ("_balance", "_entry", "is_closed")
 """The attributes in which a bank keeps its account. They are always stable."""
 
 
@@ -114,7 +114,7 @@ class Bank(Server):
     def appearance(self) -> dict[str, Any]:
         """Return the marks of the account."""
         is_locked = self._entry == PREPARED
-        role = "uncertain" if is_locked else self._entry
+        role = "uncertain" if is_locked else self._entry or "closed" * bool(self.is_closed)
         return {
             "name": f"bank {self.index}",
             "role": role,

@@ -201,6 +201,10 @@ class AfterFaults(OfAccounts):
 
     on_pause, on_resume = on_crash, on_restart
 
+    def on_timeout(self, event: Event) -> None:
+        """Note a timeout that comes too early."""
+        self._of_devices.append(event)
+
     def on_partition(self, event: Event) -> None:
         """Count the partitions that last."""
         self.cuts += 1 if event.kind == "partition" else -1

@@ -10,7 +10,7 @@ from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
 from lectures.lecture20_eventual_consistency.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _of_replicas(meaning: str, is_exact: bool) -> Sequence[Declared]:
@@ -30,6 +30,12 @@ def _of_quorums() -> Sequence[Declared]:
         *(of.OnlySiblings, of.FreshReads, of.SiblingsAtHome),
         *(of.HandedOff, of.Quorums, of.SloppilyAvailable),
     ]
+
+
+def _workload() -> Workload:
+    from lectures.lecture20_eventual_consistency.workload import WORKLOAD
+
+    return WORKLOAD
 
 
 _VALUES = ("right_values", "convergence", "no_update_lost")
@@ -78,5 +84,6 @@ LECTURE = Lecture(
     limits=Limits(rounds=600, time=60.0, messages=50_000),
     properties=partial(_of_replicas, "AddWins", is_exact=False),
     picture=PICTURE,
+    workload=_workload,
     network=lambda constant: {"clock": [{"offset": [-5, 5]}]},
 )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Event, Property, about, seconds
 from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, Elements, R, W
@@ -28,12 +28,31 @@ class Puts(Observed):
         self.context: dict[int, frozenset[str]] = defaultdict(frozenset)
         self.done: list[str] = []
         self._puts: dict[str, Event] = {}
+        self._is_by_hand = False
+        self._repeated = ""  # a value that a person has put again
+
+    def on_request(self, event: Event) -> None:
+        """Note that a person chooses the values."""
+        self._is_by_hand = True
+
+    def violated(self, *report: Any, **details: Any) -> None:
+        """Report a violation, as long as each value stands for one put."""
+        if not self._repeated:
+            super().violated(*report, **details)
+
+    def not_judged(self) -> str:
+        """Return why the puts cannot be told apart, or what else keeps them from being judged."""
+        if self._repeated:
+            return f"{self._repeated} was put twice, and puts are told apart by their values"
+        return super().not_judged()
 
     def on_invoke(self, event: Event) -> None:
         """Note what a put replaces."""
         super().on_invoke(event)
         if event.subject.name == "put":
             value = event.subject.argument
+            if self._is_by_hand and value in self.replaced:
+                self._repeated = value
             self.replaced[value], self._puts[value] = self.context[event.device], event
             self.context[event.device] |= {value}
 

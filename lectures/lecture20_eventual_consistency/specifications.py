@@ -95,9 +95,10 @@ class LastWrite(Specification):
             return Objection(reason, "", {surely[-1]: "is lost"})
         if not writes:
             return Objection(f"shows {value}, which no write has brought", "", {})
-        later = [write for write in surely if writes[-1].number in write.surely]
-        if not later:
+        overwritten = {number for write in surely for number in write.surely}
+        if any(write.number not in overwritten for write in writes):
             return None
+        later = [write for write in surely if writes[-1].number in write.surely]
         return Objection(
             f"shows {value}, although {later[0].argument} was written after it",
             "a write replaces every write that its replica has seen, whatever the clocks show",

@@ -43,6 +43,8 @@ class Controls:
         workload, made = run.workload(), Counter(run.requests_made)
         for index, port in run.ports.items():
             for name, request in requests_of(port.device, workload).items():
+                if request.begins_run and not run.awaits_beginning:
+                    continue
                 with contextlib.suppress(Exception, Unresponsive):  # the program lacks something
                     values = tuple(map(str, suggested(request, port.device, made[name])))
                     words, of_client = (

@@ -28,6 +28,7 @@ class _Job:
     def __init__(self, name: str, words: str, do: Callable[[], object]) -> None:
         self.name, self.words, self.do = name, words, do
         self.step: int | None = None
+        self.begins_run = False
 
 
 class Clients(Observer):
@@ -60,6 +61,10 @@ class Clients(Observer):
         """Return the request of an action, with all its values. Raises `UsageError`."""
         name, device = action.method, port.device
         request = request_named(name, device, port.index, self._workload)
+        if request.begins_run and not self._run.awaits_beginning:
+            raise UsageError(
+                f"{name} is for a live run that has not begun; start again with --live"
+            )
         if not self.are_off and (request.only_live or self._is_client(port)):
             raise NeedsLiveRun(f"{name} needs the automatic clients switched off: type live")
         if (
@@ -81,6 +86,7 @@ class Clients(Observer):
         self._run.requests_made += (name,)
         job = _Job(name, in_words(name, request, values), partial(request.do, port.device, *values))
         self._jobs[port.index] = job
+        job.begins_run = request.begins_run
         if request is ENTER:
             self._run.critical_section.given[port.index] = partial(self._do, port, job)
         elif not self._is_client(port):
@@ -93,6 +99,7 @@ class Clients(Observer):
         run = self._run
         try:
             job.step = self._steps() + 1
+            run.awaits_beginning &= not job.begins_run
             run.observers.emit("request", port.index, job.words)
             run.stepped(None)
             if isinstance(answer := job.do(), str) and answer:
@@ -100,6 +107,8 @@ class Clients(Observer):
         finally:
             if self._jobs.get(port.index) is job:
                 del self._jobs[port.index]
+        if self._may_end and not self._is_client(port):
+            self._finish_soon(port)
 
     # -- automatic clients
 
@@ -142,10 +151,23 @@ class Clients(Observer):
 
     def let_end(self) -> None:
         """Let the clients end when their requests are done."""
-        self._may_end = True
+        self._may_end, self._run.awaits_beginning = True, False
         for port in self._run.unfinished():
-            if self._is_client(port) and port.index not in self._jobs.keys() | self._to_stop:
+            if port.index in self._jobs.keys() | self._to_stop:
+                continue
+            if self._is_client(port):
                 self._run.scheduler.call_soon(partial(self._take_over, port))
+            else:
+                self._finish_soon(port)
+
+    def _finish_soon(self, port: Port) -> None:
+        if self._workload.finish is not None:
+            self._run.scheduler.spawn(partial(self._finish, port), "finish", port)
+
+    @calls_program
+    def _finish(self, port: Port) -> None:
+        if self._workload.finish is not None:
+            self._workload.finish(port.device)
 
     def let_wait(self) -> None:
         """Take back `let_end`."""
@@ -162,12 +184,17 @@ class Clients(Observer):
             self._to_stop.discard(port.index)
             self._run.lifecycle.replace_main_task(port, partial(self._serve, port))
 
+    @calls_program
     def _serve(self, port: Port) -> None:
         port.begun = True
         if job := self._jobs.get(port.index):
             self._do(port, job)
         while not self._may_end:
-            self._run.await_message(port.index, None)  # a late answer, which nobody needs
+            if self._workload.idle is None:
+                self._run.await_message(port.index, None)  # a late answer, which nobody needs
+            else:
+                self._workload.idle(port.device)
+        self._finish(port)
 
     def _has_failed(self, port: Port) -> bool:
         return port.ended and any(failure.device == port.index for failure in self._run.failures)

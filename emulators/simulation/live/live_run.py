@@ -65,6 +65,10 @@ class LiveRun:
         run.limits = Limits(rounds and run.number_of_rounds + rounds, time, messages)
         run.lifecycle.stop_when_all_ended()
 
+    def wait(self) -> None:
+        """Wait for the person, as a step."""
+        self._idle(self._what_waits(), is_waiting=True)
+
     def _look_again(self) -> None:
         scheduler = self._run.scheduler
         scheduler.call_first_at(scheduler.now + _BETWEEN_LOOKS, _LAST, self._look)
@@ -77,7 +81,7 @@ class LiveRun:
             if stands_still:
                 self._stop()
         elif stands_still:
-            self._idle(self._what_waits(), is_waiting=True)
+            self.wait()
         elif run.scheduler.now >= self._pause_at:
             self._idle(f"{seconds(UNATTENDED):g} virtual seconds have passed", is_waiting=False)
 

@@ -8,6 +8,7 @@ from functools import cached_property
 
 from emulators.base.usage_error import UsageError
 from emulators.network.actions import Action
+from emulators.simulation.live.beginning import Beginning
 from emulators.simulation.live.clients import Clients
 from emulators.simulation.live.live_run import LiveRun
 from emulators.simulation.live.timeouts import EarlyTimeouts
@@ -25,6 +26,7 @@ class Person:
     ) -> None:
         self.clients = Clients(run, steps, open_operations)
         self.live_run: LiveRun | None = None
+        self._beginning: Beginning | None = None
         self._run, self._steps = run, steps
 
     @cached_property
@@ -44,10 +46,14 @@ class Person:
     def request(self, action: Action) -> None:
         """Let a device carry out a request that its lecture declares."""
         self.clients.request(self._run.port_at(action.subject), action)
+        if self._beginning is not None:
+            self._beginning.let_request_pass()
 
     def timeout(self, action: Action) -> None:
         """Let the time of a device pass until it does something."""
         self._need_clock("no timeouts")
+        if self._run.awaits_beginning:
+            raise UsageError("no timer is running, since the run has not begun")
         self._timeouts.time_out(self._run.port_at(action.subject))
 
     def live(self, action: Action) -> None:
@@ -62,6 +68,7 @@ class Person:
         run.observers.emit("live", None, True)
         if self.live_run is None:
             self.live_run = LiveRun(run, self._steps)
+            self._beginning = Beginning(run, self.live_run.wait)
             self.clients.switch_off()
         else:
             self.live_run.open()

@@ -75,6 +75,8 @@ def values_for(
 def _converted(name: str, given: object, usual: Value) -> Value:
     """Return a value with the type of the usual one."""
     if isinstance(usual, str):
+        if not str(given).strip():
+            raise UsageError(f"{name} is a text, such as {usual}, and cannot be empty")
         return str(given)
     kind = type(usual)
     with contextlib.suppress(ValueError):

@@ -1,0 +1,32 @@
+"""Beginning of a live run that waits for a request: until then no device runs, and no time passes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from emulators.kernel.scheduler import Timer
+from emulators.simulation.simulation import Simulation
+
+
+class Beginning:
+    """Keeps the devices back while the run `awaits_beginning`. `wait` tells that to the person."""
+
+    def __init__(self, run: Simulation, wait: Callable[[], object]) -> None:
+        self._run, self._wait, self._ready = run, wait, run.scheduler.ready
+        self._barrier = Timer(self._hold_back)
+        has_request = any(request.begins_run for request in run.workload().requests.values())
+        has_begun = any(port.main is not None and port.main.started for port in run.ports.values())
+        run.awaits_beginning = has_request and not (has_begun or run.scheduler.now)
+        if run.awaits_beginning:
+            self._ready.appendleft(self._barrier)
+
+    def let_request_pass(self) -> None:
+        """Let the request that was just made come before the devices that are kept back."""
+        if self._run.awaits_beginning:
+            self._ready.insert(self._ready.index(self._barrier), self._ready.pop())
+
+    def _hold_back(self) -> None:
+        if self._run.awaits_beginning:
+            self._barrier = Timer(self._hold_back)
+            self._ready.appendleft(self._barrier)
+            self._wait()
