@@ -28,7 +28,8 @@ class ClientRequest(NamedTuple):
     """What the device is asked to do, as in ``put {value} under {key}``. By default the name of the
     request and its values."""
     refuses: Callable[..., str] | None = None
-    """Gets what `do` would get; returns why that cannot be done, or an empty text."""
+    """Gets what `do` would get; returns why that cannot be done, or an empty text. It is asked
+    again when the device begins with the request."""
     only_live: bool = False
     """Whether the automatic clients have to be off. That is so for all of `Workload.clients`."""
     begins_run: bool = False

@@ -6,15 +6,12 @@ from lectures.lecture19_commit.given import COORDINATOR, Bank
 
 def _cannot_close(bank: Bank) -> str:
     if entry := peek.attribute(bank, "entry", str):
-        return f"the account of bank {bank.index} has {entry} already; go back to before that"
+        return f"it is too late: the account of bank {bank.index} has {entry}"
     return f"the account of bank {bank.index} is closed already" * bool(bank.is_closed)
 
 
-def _close(bank: Bank) -> str:
-    if peek.attribute(bank, "entry", str):
-        return "it is too late to close the account"
+def _close(bank: Bank) -> None:
     bank.is_closed = True
-    return ""
 
 
 WORKLOAD = Workload(

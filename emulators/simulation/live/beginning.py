@@ -1,4 +1,4 @@
-"""Beginning of a live run that waits for a request: until then no device runs, and no time passes."""
+"""Beginning of a live run at a request: until then no device runs, and no time passes."""
 
 from __future__ import annotations
 
@@ -20,9 +20,11 @@ class Beginning:
         if run.awaits_beginning:
             self._ready.appendleft(self._barrier)
 
-    def let_request_pass(self) -> None:
-        """Let the request that was just made come before the devices that are kept back."""
-        if self._run.awaits_beginning:
+    def let_pass(self, request: Callable[[], object]) -> None:
+        """Make a request, which comes before the devices that are kept back."""
+        queued = len(self._ready)
+        request()
+        if self._run.awaits_beginning and len(self._ready) > queued:
             self._ready.insert(self._ready.index(self._barrier), self._ready.pop())
 
     def _hold_back(self) -> None:

@@ -23,12 +23,21 @@ class NeedsLiveRun(UsageError):
 
 
 class _Job:
-    """A request that has been made and is not done. It has its `step` once it has begun."""
+    """A request that has been made and is not done. It has its `step` once it has begun.
 
-    def __init__(self, name: str, words: str, do: Callable[[], object]) -> None:
-        self.name, self.words, self.do = name, words, do
+    At that step it has done nothing yet, so the device takes one more, as its `sequel`.
+    """
+
+    def __init__(self, name: str, request: ClientRequest, values: tuple[Value, ...]) -> None:
+        self.name, self.request, self.values = name, request, values
+        self.words = in_words(name, request, values)
         self.step: int | None = None
-        self.begins_run = False
+        self.sequel: _Job | None = None
+
+    def do(self, device: object) -> object:
+        """Carry it out, unless the device has changed since it was made, and refuses by now."""
+        refusal = self.request.refuses and self.request.refuses(device, *self.values)
+        return refusal or self.request.do(device, *self.values)
 
 
 class Clients(Observer):
@@ -53,7 +62,8 @@ class Clients(Observer):
     def has_queued(self) -> bool:
         """Whether a request is about to begin, and waits for nothing but its turn."""
         waiting = (index for index, job in self._jobs.items() if job.step is None)
-        return any(index not in self._to_stop & self._open_operations for index in waiting)
+        has_sequel = any(job.sequel and job.step == self._steps() for job in self._jobs.values())
+        return has_sequel or not (self._to_stop & self._open_operations).issuperset(waiting)
 
     # -- requests
 
@@ -74,7 +84,8 @@ class Clients(Observer):
         ):
             state = "is down" if port.main is None else "has ended"
             raise UsageError(f"device {port.index} {state}; restart it first")
-        if job := self._jobs.get(port.index):
+        job = self._jobs.get(port.index)
+        if job and (job.step != self._steps() or job.sequel or ENTER in (request, job.request)):
             raise UsageError(f"device {port.index} is busy with your request to {job.words}")
         turn = self._run.requests_made.count(name)
         return request, values_for(name, request, device, action.arguments, turn)
@@ -82,15 +93,14 @@ class Clients(Observer):
     def request(self, port: Port, action: Action) -> None:
         """Let a device carry out a request, as soon as it waits."""
         request, values = self.check(port, action)
-        name = action.method
-        self._run.requests_made += (name,)
-        job = _Job(name, in_words(name, request, values), partial(request.do, port.device, *values))
-        self._jobs[port.index] = job
-        job.begins_run = request.begins_run
-        if request is ENTER:
+        self._run.requests_made += (action.method,)
+        job = _Job(action.method, request, values)
+        if (first := self._jobs.setdefault(port.index, job)) is not job:
+            first.sequel = job
+        elif request is ENTER:
             self._run.critical_section.given[port.index] = partial(self._do, port, job)
         elif not self._is_client(port):
-            self._run.scheduler.spawn(partial(self._do, port, job), name, port)
+            self._run.scheduler.spawn(partial(self._do, port, job), job.name, port)
         elif port.index not in self._to_stop:
             self._run.scheduler.call_soon(partial(self._take_over, port))
 
@@ -99,15 +109,18 @@ class Clients(Observer):
         run = self._run
         try:
             job.step = self._steps() + 1
-            run.awaits_beginning &= not job.begins_run
+            run.awaits_beginning &= not job.request.begins_run
             run.observers.emit("request", port.index, job.words)
             run.stepped(None)
-            if isinstance(answer := job.do(), str) and answer:
+            if isinstance(answer := job.do(port.device), str) and answer:
                 run.log(port.index, answer)
         finally:
             if self._jobs.get(port.index) is job:
                 del self._jobs[port.index]
-        if self._may_end and not self._is_client(port):
+        if job.sequel is not None:
+            self._jobs[port.index] = job.sequel
+            self._do(port, job.sequel)
+        elif self._may_end and not self._is_client(port):
             self._finish_soon(port)
 
     # -- automatic clients

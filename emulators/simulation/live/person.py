@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 
 from emulators.base.usage_error import UsageError
 from emulators.network.actions import Action
@@ -45,9 +45,11 @@ class Person:
 
     def request(self, action: Action) -> None:
         """Let a device carry out a request that its lecture declares."""
-        self.clients.request(self._run.port_at(action.subject), action)
-        if self._beginning is not None:
-            self._beginning.let_request_pass()
+        request = partial(self.clients.request, self._run.port_at(action.subject), action)
+        if self._beginning is None:
+            request()
+        else:
+            self._beginning.let_pass(request)
 
     def timeout(self, action: Action) -> None:
         """Let the time of a device pass until it does something."""
