@@ -3,14 +3,78 @@
 from tests.framework.workloads.cases import Case
 
 
-def _is_stored(run):
-    return all("seven" in str(server.log) for server in run.devices[:3])
+def results(run):
+    """Return the results of all operations, as texts."""
+    return [str(event.subject) for event in run.stepper.trace.of("respond")]
+
+
+def logged(run):
+    return [str(event.subject) for event in run.stepper.trace.of("log")]
+
+
+def _all_have_applied(run):
+    return all(server.applied_commands == [(1, "seven")] for server in run.devices[:3])
+
+
+def _first_asked(run):
+    sent = [event.envelope for event in run.stepper.trace.of("send") if event.device == 3]
+    return [envelope.destination for envelope in sent[:1]]
+
+
+def _all_show(value):
+    return lambda run: all(replica.value() == value for replica in run.devices)
+
+
+def _balances(run):
+    return [bank.appearance()["values"]["balance"] for bank in run.devices[1:]]
 
 
 _SUBMIT = "wait 2; " + "".join(f"request {server} submit seven; " for server in range(3)) + "wait 1"
-_PUT = "request 3 put x seven; wait 3; request 4 get x; wait 2"
+_STORE = "request 3 put x a; wait 3; request 3 append x b; wait 1; request 4 get x; wait 2"
+_CONFLICT = "request 0 add tea; wait 2; isolate 0; request 0 remove tea; request 1 add tea; wait 1"
 
 CASES = [
-    Case(18, "Replication", 4, _SUBMIT, _is_stored),
-    Case(18, "Store", 5, _PUT, _is_stored),
+    Case(18, "Replication", 4, _SUBMIT, _all_have_applied),
+    Case(18, "Replication", 4, "request 3 submit seven; wait 3", _all_have_applied),
+    Case(18, "Naive", 5, _SUBMIT, _all_have_applied),
+    Case(18, "Store", 5, _STORE, lambda run: results(run) == ["None", "ab", "ab"]),
+    Case(
+        18,
+        "CompactStore",
+        5,
+        "request 3 prefer 2; request 3 get; wait 2",
+        lambda run: _first_asked(run) == [2],
+    ),
+    Case(19, "TwoPhaseCommit", 3, "request 0 begin; wait", lambda run: _balances(run) == [90, 110]),
+    Case(
+        19,
+        "TwoPhaseCommit",
+        3,
+        "request 2 close; wait; restart 2; request 0 begin; wait",
+        lambda run: sorted(logged(run)) == ["aborted", "prepared", "refused"],
+        "sync",
+    ),
+    Case(
+        20,
+        "SharedCounter",
+        2,
+        "request 0 increment 7; request 1 decrement 2; wait 2",
+        _all_show(5),
+    ),
+    Case(20, "RegisterOnce", 2, "request 1 write tea; wait", _all_show("tea"), "sync"),
+    Case(20, "SharedSet", 2, f"{_CONFLICT}; heal; wait 2", _all_show({"tea"})),
+    Case(
+        20,
+        "SendOnce",
+        2,
+        "isolate 0; request 0 add; wait; heal; request 0 share; wait",
+        _all_show({"tea"}),
+    ),
+    Case(
+        20,
+        "Dynamo",
+        7,
+        "request 5 put tea; request 6 put jam; wait 1; request 5 get; wait 1",
+        lambda run: "{jam, tea}" in results(run),
+    ),
 ]
