@@ -110,6 +110,29 @@ def test_one_that_is_refused_does_not():
     assert (walked.is_live, walked.position, walked.branch.actions) == (False, 5, [])
 
 
+def test_a_device_without_requests_says_so():
+    with pytest.raises(UsageError, match="device 0 takes no requests"):
+        after(STORE, "request 0 submit")
+
+
+def test_a_device_takes_a_request_at_the_step_of_the_one_before():
+    _, walked = after(STORE, "live", "request 4 prefer 2", "request 4 get k", 1)
+    assert walked.last.envelope.destination == 2
+
+
+def test_a_run_that_a_request_begins_stands_still_and_is_then_the_plain_run():
+    commit = RunConfig(19, "TwoPhaseCommit", "async", 3, 1, SOLUTIONS)
+    _, live = after(commit, "live", 5)
+    assert (live.is_waiting, live.emulator.scheduler.now) == (True, 0)
+    _, live = after(commit, "live", 5, "request 0 begin", 12)
+    _, plain_run = after(commit, 12)
+    assert [event[:3] for event in live.trace.of("receive")] == [
+        event[:3] for event in plain_run.trace.of("receive")
+    ]
+    with pytest.raises(UsageError, match="begin is for a live run that has not begun"):
+        plain_run.do("request 0 begin")
+
+
 def test_a_request_and_its_operation_are_one_step():
     _, walked = after(STORE, "live", "request 4 put k v", 1)
     assert (walked.position, walked.last.kind) == (2, "send")
@@ -119,7 +142,7 @@ def test_a_request_and_its_operation_are_one_step():
     ("line", "error"),
     [
         ("request 9 submit", "there is no device 9"),
-        ("request 5 submit", "device 5 takes no requests"),
+        ("request 1 submit ' '", "command is a text, such as X, and cannot be empty"),
         ("request 1 sumbit", "did you mean submit"),
         ("request 1 submit A B", "submit takes command"),
         ("end", "not live"),

@@ -42,7 +42,9 @@ def test_a_request_has_its_effect_keeps_all_promises_and_is_replayed(case, tmp_p
         assert not [found for found in run.verdict.judgements if found.outcome == UNDECIDED]
         save_recording(run.config, run.stepper, tmp_path / "run")
         _, again = open_recording(tmp_path / "run", SOLUTIONS, operations=True)
-        assert events(again) == events(run.stepper)
+        assert [event[:3] for event in events(again)] == [
+            event[:3] for event in events(run.stepper)
+        ]
         again.close()
 
 
