@@ -51,6 +51,10 @@ _CONTROLS = 0.875
 _POINTS_PER_INCH = 72
 _MOST_FOR_ANSWER = 0.45
 """Share of the height below the headline that an answer takes by itself."""
+_USUAL, _WIDE = (6, 7), (3, 2)
+"""Shares of the width for the network and the diagram; the latter if the network is crowded."""
+_LEAST_NETWORK = 14.5
+"""Lines that the network keeps beside an answer: enough for six devices in a table."""
 _ROOMY = 56
 """Height of a window, in lines, that has room for an answer beside state and code."""
 
@@ -86,6 +90,8 @@ class MainWindow(QMainWindow):
         self._before_queue: tuple[bool, int] | None = None  # the lists before Tab was pressed
         self._usual = self.geometry()
         self._clocks = CLOCKS[0]
+        self._is_crowded = False
+        self._shares: tuple[int, int] = _USUAL
         self._lay_out()
         self._build_menus()
         self._look = QTimer(self)
@@ -106,7 +112,7 @@ class MainWindow(QMainWindow):
     def _lay_out(self) -> None:
         self.side, self.lists = Card(self.inspector), Card(self.panels)
         right = _splitter(Qt.Orientation.Vertical, [Card(self.spacetime), self.side], [13, 7])
-        self.pictures = _splitter(Qt.Orientation.Horizontal, [Card(self.network), right], [6, 7])
+        self.pictures = _splitter(Qt.Orientation.Horizontal, [Card(self.network), right], _USUAL)
         self.answer = Card(self.why)
         parts = [self.pictures, self.answer, self.lists]
         self._whole = whole = _splitter(Qt.Orientation.Vertical, parts, [2, 1, 1])
@@ -168,6 +174,7 @@ class MainWindow(QMainWindow):
         self.caption.double_clicked.connect(self.editor.begin)
         self.editor.toggled.connect(self.caption.cover)
         self.editor.toggled.connect(lambda on: on or self.network.setFocus())
+        self.network.crowded.connect(self._on_crowded, Qt.ConnectionType.QueuedConnection)
         self.why.more.toggled.connect(self.pictures.setHidden)
         self.questions.changed.connect(self._on_answer)
         self.why.laid_out.connect(self._fitting.start)
@@ -325,7 +332,7 @@ class MainWindow(QMainWindow):
 
     def _on_opened(self, run: RunConfig | Story | None) -> None:
         self.banner.hide()
-        self._said = ()
+        self._said, self._is_crowded = (), False
         if isinstance(run, RunConfig):
             self.setWindowTitle(f"{run.heading.replace(', ', ': ', 1)}, {run.devices} devices")
         elif run is not None:
@@ -334,7 +341,7 @@ class MainWindow(QMainWindow):
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Update the legend, and the banner with the errors of the program, for a new snapshot."""
         legend = next((one.legend for one in snapshot.devices if one.legend), "")
-        self.legend.setText(f"<big>{escape(legend)}</big>")
+        self.legend.setText(f"<span style='font-size:{LEAST_TYPE}px'>{escape(legend)}</span>")
         self.legend.setVisible(bool(legend))
         self._make_room()
         said = () if snapshot.step.failure else snapshot.failures  # or else the strip tells them
@@ -358,7 +365,8 @@ class MainWindow(QMainWindow):
         if self.answer.isHidden() or self.pictures.isHidden():
             return
         pictures, answer, lists = self._whole.sizes()
-        most = round(_MOST_FOR_ANSWER * (pictures + answer))
+        both = pictures + answer
+        most = round(min(_MOST_FOR_ANSWER * both, both - _LEAST_NETWORK * LEAST_TYPE))
         needed = self.why.needed_height + self.answer.height() - self.why.height()
         height = min(most, needed)
         self.why.more.setVisible(needed > most)
@@ -379,10 +387,22 @@ class MainWindow(QMainWindow):
         return is_focused or self.spacetime.is_comparing or is_presented or is_low
 
     def _make_room(self) -> None:
-        """Fold state and code away while the diagram needs their room."""
+        """Fold state and code away while the diagram needs their room. In a presentation, or
+        above an answer, a crowded network takes width from the diagram.
+        """
         is_wanted = self._wants_side[self._needs_room]
         self.actions_table["side"].setChecked(is_wanted)
         self.side.setVisible(is_wanted)
+        is_tight = self.actions_table["present"].isChecked() or self.questions.answer is not None
+        shares = _WIDE if self._is_crowded and is_tight and not is_wanted else _USUAL
+        if shares != self._shares:  # or else the person's own division stays
+            self._shares = shares
+            self.pictures.setSizes([1000 * share for share in shares])
+
+    def _on_crowded(self) -> None:
+        if not self._is_crowded:
+            self._is_crowded = True
+            self._make_room()
 
     def _on_remote(self, on: bool) -> None:
         """Show whether the keys of a presenter remote are read."""

@@ -40,6 +40,12 @@ LAYOUTS = ("circle", "line", "star", "grid")
 _EDGE, _PANEL, _WIDE_PANEL = 0.3, 3.9, 14
 _LARGE, _PILL = 39, 1.9
 """The width of a frame that shows more, and the height kept above a column for a message."""
+_ABOVE_ROW = 2.6
+"""The least height above a row of devices, for arcs and a message."""
+_MOST_AIR = 4.0
+"""The most room between two devices of a column."""
+_NO_TABLE = 100
+"""What is `folded` if a table has no room at all."""
 _DIVIDER = 1.9
 """The height of the name of a partition, and of the gap that it makes in a column."""
 _HEAL = Tile(
@@ -69,6 +75,8 @@ class NetworkPicture:
     `pills` says what the message of a row says, and the step has so many `rows`. `moved` are the
     devices that a person has put elsewhere, as shares of the frame. `timers` are shown as they are
     at a `time`. If a person `can_heal` a partition, its name has a button, whose box is `heal`.
+    `folded` says how much of the marks has had no room; 0 if nothing has. A picture that
+    `is_cramped` could use more width.
     """
 
     def __init__(
@@ -96,11 +104,15 @@ class NetworkPicture:
         if board.score:
             put_score(sheet, board.score)
         self._trees()
-        self._table = table = next(
-            (table for table in board.tables if self._spare(table) >= 0), None
-        )
+        self._table = table = next(filter(self._fits, board.tables), None)
+        self.folded = table.folded if table else _NO_TABLE * bool(board.tables)
+        self.is_cramped = bool(board.tables) or len(board.cards) > FEW
         self._divider = self._divider_of(table) if table else 0
-        self._notes(size[1] - _EDGE - LINE, is_folded=not table or any(table.rests))
+        if table and self._spare(table) < _DIVIDER * bool(self._divider):
+            sheet.frame = sheet.frame._replace(height=sheet.frame.height + LINE)
+        else:
+            self._notes(size[1] - _EDGE - LINE, is_folded=not table or any(table.rests))
+        self._radii: dict[int, float] = {}
         self._radius, self._panel, self._ring = (
             board.stage.radius,
             Box(0, 0, 0, 0),
@@ -133,7 +145,7 @@ class NetworkPicture:
         rings = [
             Piece(shapes, self.centers[timer.device])
             for timer in self._timers
-            if (shapes := ring_of(timer, time, self._radius))
+            if (shapes := ring_of(timer, time, self._radii.get(timer.device, self._radius)))
         ]
         return self._sheet.back + rings + self._sheet.front
 
@@ -188,7 +200,7 @@ class NetworkPicture:
     def _divider_of(self, table: Table) -> int:
         """Return how many devices of a column stand above the name of a partition, or 0."""
         order, groups = self._stage.order, self._stage.groups
-        if table.is_row or not groups or self._spare(table) < _DIVIDER:
+        if table.is_row or not groups or self._spare(table) + self._room_of_notes < _DIVIDER:
             return 0
         return len(groups[0]) if order[: len(groups[0])] == groups[0] else 0
 
@@ -220,14 +232,23 @@ class NetworkPicture:
                 break
         sheet.frame = Box(left, top, width, height - 0.1)
 
+    @property
+    def _room_of_notes(self) -> float:
+        """The height that a table gains if the notes are left out."""
+        return 0 if self._board.trees else LINE
+
+    def _fits(self, table: Table) -> bool:
+        """Return whether a table has room, if need be without the notes. A partition is named."""
+        return self._spare(table) + (0 if self._board.partition else self._room_of_notes) >= 0
+
     def _spare(self, table: Table) -> float:
         """Return how much of the frame's height a table leaves; less than 0 if it has no room."""
         _, _, width, height = self._sheet.frame
         (wide, high), count, disc = table.size, len(table.strips), 2 * self._stage.radius
         if table.is_row:
-            return height - 1.45 * high if table.legend.width + count * wide <= width else -1
-        pitch = max(high + 0.15, disc + 0.1)
-        return height - LINE - count * pitch if wide + disc + 3 <= width else -1
+            is_narrow = table.legend.width + count * wide <= width
+            return height - _ABOVE_ROW - disc - high if is_narrow else -math.inf
+        return height - LINE - sum(table.heights) if wide + disc + 3 <= width else -math.inf
 
     def _in_line(self, table: Table) -> list[Point]:
         """Return the places of devices that stand in a table, and put its legend."""
@@ -239,7 +260,7 @@ class NetworkPicture:
         )
         left, top, width, height = sheet.frame
         gap = _DIVIDER if self._divider else 0
-        spare, ranks = self._spare(table) - gap, map(self._stage.order.index, range(count))
+        spare = self._spare(table) - gap
         if spare >= _PANEL + 2 * _PILL:
             height -= _PANEL
             self._panel = Box(left, top + height, width, _PANEL)
@@ -247,20 +268,27 @@ class NetworkPicture:
             x = left + (width - table.legend.width - count * wide) / 2
             y = top + min(0.42 * height, height - high - radius - 0.5)
             sheet.put(table.legend, x, y + radius + 0.5)
+            ranks = map(self._stage.order.index, range(count))
             return [Point(x + table.legend.width + (at + 0.5) * wide, y) for at in ranks]
         if spare >= _PILL:
             top, height = top + _PILL, height - _PILL
-        pitch = min(7.0, (height - LINE - gap) / count)
-        x, y = left + min(width - wide, 12), top + (height - LINE - gap - count * pitch) / 2
+        air = min(_MOST_AIR, (height - LINE - gap - sum(table.heights)) / count)
+        whole = LINE + gap + sum(table.heights) + count * air
+        x, y = left + min(width - wide, 12), top + (height - whole) / 2
         if table.band:
-            band = (x + table.band[0], y, table.band[1], LINE + gap + count * pitch, 0.3)
+            band = (x + table.band[0], y, table.band[1], whole, 0.3)
             sheet.back.append(Piece([Shape("box", band, fill="bad", opacity=0.13)]))
         sheet.put(table.legend, x, y)
-        if self._divider and (name := self._board.partition):
-            start = min(x, left + width - name.width - _HEAL.width - 0.8)
-            self._name_partition(name, start, y + LINE + self._divider * pitch + gap / 2)
-        downs = ((at + 0.5) * pitch + gap * (at >= self._divider) for at in ranks)
-        return [Point(x - radius - 0.6, y + LINE + down) for down in downs]
+        centers, y = [Point(0, 0)] * count, y + LINE
+        for rank, index in enumerate(self._stage.order):
+            if gap and rank == self._divider and (name := self._board.partition):
+                start = min(x, left + width - name.width - _HEAL.width - 0.8)
+                self._name_partition(name, start, y + gap / 2)
+                y += gap
+            pitch = table.heights[index] + air
+            self._radii[index] = min(radius, max(table.radius, pitch / 2 - RIM))
+            centers[index], y = Point(x - radius - 0.6, y + pitch / 2), y + pitch
+        return centers
 
     def _spread(self) -> list[Point]:
         """Return the places of devices that stand freely. A crowd has a panel beside it."""
@@ -283,13 +311,12 @@ class NetworkPicture:
         return board.acting if board.acting and index == board.front[0] else board.cards[index].disc
 
     def _discs(self, selected: int) -> None:
-        sheet, cards, radius = self._sheet, self._board.cards, self._radius
+        sheet, cards, usual = self._sheet, self._board.cards, self._stage.radius
         for index, (center, card) in enumerate(zip(self.centers, cards, strict=True)):
+            radius, is_whole = self._radii.get(index, self._radius), self._radius == usual
             box = Box.around(center, 2 * radius, 2 * radius)
-            is_whole = radius == self._stage.radius
-            shapes = (
-                self._disc(index) if is_whole else [Shape("disc", (0, 0, radius), fill=card.ink)]
-            )
+            dot = [Shape("disc", (0, 0, radius), fill=card.ink)]
+            shapes = _scaled(self._disc(index), radius / usual) if is_whole else dot
             sheet.front.append(Piece(shapes, center, box, index))
             if len(cards) <= MOST_DISCS:
                 sheet.taken.append(box.grown(RIM))
@@ -304,7 +331,8 @@ class NetworkPicture:
                 Piece(spot.tile.shapes, Point(left + spot.x, top + spot.y), owner=index)
                 for spot in strip
             ]
-            self._sheet.taken.append(Box(left, top, wide, high))
+            own = high if table.is_row else min(high, table.heights[index])
+            self._sheet.taken.append(Box(left, top + (high - own) / 2, wide, own))
         self._enlarge({index: table.rests[index] for index in self._front if table.rests[index]})
 
     def _cards(self) -> None:
@@ -318,7 +346,11 @@ class NetworkPicture:
                 ways = cards[index].front if index in front else cards[index].back
                 at_home = ways if index not in front and len(cards) > FEW else ways[:WHOLE]
                 at_home = (*cards[index].front[:2], *at_home) if is_large else at_home
-                self._card(index, ways, at_home, sides[index], lines)
+                rows = self._card(index, ways, at_home, sides[index], lines)
+                if ways and rows not in (*ways[:WHOLE], *at_home[:WHOLE]):
+                    self.folded += 1 if rows else 2
+        else:
+            self.folded += len(cards) * bool(stage.room)
         if not stage.room:
             self._enlarge({index: cards[index].front or ((),) for index in self._front})
         if self._ring:
@@ -336,8 +368,11 @@ class NetworkPicture:
         at_home: Sequence[Rows],
         sides: Sequence[Side],
         lines: Sequence[Line],
-    ) -> None:
-        """Put a card where it covers no line; or else on its own side, on any side, or folded."""
+    ) -> Rows | None:
+        """Put a card where it covers no line; or else on its own side, on any side, or folded.
+
+        Return the way in which it is shown.
+        """
         center = self.centers[index]
         tries = itertools.chain(
             itertools.product(at_home[:WHOLE], sides[:1], [lines]),
@@ -354,7 +389,9 @@ class NetworkPicture:
                 share = (center.x - box.x) / (box.width or 1)
                 align = 0 if share < 0.4 else 1 if share > 0.6 else 0.5
                 self._sheet.write(rows, box, align, index)
-                return
+                self.is_cramped |= bool(lines) and not avoided
+                return rows
+        return None
 
     def _enlarge(self, devices: Mapping[int, Sequence[Rows]]) -> None:
         """Show some devices in the panel, each in the first of its ways that has room."""
@@ -379,6 +416,13 @@ class NetworkPicture:
                 sheet.put(row, left + indent + x, top + drop + y, index)
             sheet.taken.append(Box(left, top, width, high))
             top, height = top + high + 0.4, height - high - 0.4
+
+
+def _scaled(shapes: Sequence[Shape], share: float) -> Sequence[Shape]:
+    """Return a disc that is a share as large, with letters of the usual size."""
+    if share == 1:
+        return shapes
+    return [replace(shape, at=tuple(share * at for at in shape.at), size=1.0) for shape in shapes]
 
 
 def _flow(rows: Rows, width: float) -> tuple[list[tuple[Tile, float, float]], float]:

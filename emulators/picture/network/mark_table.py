@@ -39,6 +39,10 @@ from emulators.picture.tiles import (
 
 _FRAMES = (40.0, 34.5, 31.0, 25.0)
 """The widths for which there is a table."""
+_LOW_FRAMES = (40.0, 31.0)
+"""The widths for which a few devices have a low one, too."""
+_ONE_LINE, _TWO_LINES = 1.6, 2.9
+_ENOUGH_CELLS = 4
 _BEFORE_STRIPS = 6.0
 """In a column: the least room for arcs and discs."""
 _HEAD, _LEAST_COLUMN, _WIDEST_COLUMN = 6.3, 5.0, 9.0
@@ -61,6 +65,8 @@ class Table(Struct, frozen=True):
 
     The `legend` has the names of the marks, and stands before the strips. `rests` are the ways to
     show what each strip has folded. A `band` is the left and the width of a column that is guilty.
+    In a column each device needs one of the `heights`, and its disc a `radius`. `folded` says how
+    much is left out.
     """
 
     is_row: bool
@@ -69,6 +75,9 @@ class Table(Struct, frozen=True):
     strips: tuple[tuple[Spot, ...], ...]
     rests: tuple[tuple[Rows, ...], ...]
     band: tuple[float, ...] = ()
+    heights: tuple[float, ...] = ()
+    radius: float = 0.0
+    folded: int = 0
 
 
 @lru_cache(maxsize=256)
@@ -77,7 +86,8 @@ def tables_of(
 ) -> tuple[Table, ...]:
     """Return the tables for frames of several sizes, the largest first.
 
-    Where a row has too little room for each device, they stand in a column.
+    Where a row has too little room for each device, they stand in a column. The last ones
+    have one line for each device.
     """
     tables, count = [], len(faces)
     for frame in _FRAMES:
@@ -88,6 +98,8 @@ def tables_of(
             continue
         for lines in (2,) if count <= 5 else (2, 1) if count <= 9 else (1,):
             tables.append(_column(faces, company, frame - _BEFORE_STRIPS, lines, is_focused))
+    for frame in _LOW_FRAMES if is_row or count <= 5 else ():
+        tables.append(_column(faces, company, frame - _BEFORE_STRIPS, 1, is_focused))
     return tuple(table for at, table in enumerate(tables) if table not in tables[at + 1 :])
 
 
@@ -128,9 +140,17 @@ def _rest(
         tile = below(rows if align else flowed(rows, width, 0.7), align, 0.1)
         if tile.height <= height + 0.01:
             break
+    if kept < len(entries) and face.marks and (face.kind or face.flags == ("ended",)):
+        plainer = face._replace(kind="") if face.kind else face._replace(flags=(), condition="")
+        return _rest(plainer, width, height, company, align)  # they give way to the marks
     folded = entries_of(face, FLAT, company)[kept:] if kept < len(entries) else []
     sizes = range(len(folded), -1, -1) if folded else ()
     return tile, tuple(stacked(folded[:size], len(folded) - size, FLAT) for size in sizes)
+
+
+def _count(ways: Sequence[Rows]) -> int:
+    """Return how many marks are folded, from the ways to show them."""
+    return max(0, len(ways) - 1)
 
 
 # -- in a row
@@ -180,6 +200,7 @@ def _row(
         (width, highest),
         tuple(map(tuple, strips)),
         tuple(ways for _, ways in rests),
+        folded=sum(_count(ways) for _, ways in rests),
     )
 
 
@@ -193,12 +214,13 @@ class _Column(NamedTuple):
     head: Tile
     parts: Sequence[Tile]
     band: tuple[float, ...] = ()
+    folded: int = 0
 
 
 def _column(
     faces: Sequence[Face], company: Company, width: float, lines: int, is_focused: bool
 ) -> Table:
-    height, shared = 1.6 if lines == 1 else 2.9, _keys(faces)
+    height, shared = _ONE_LINE if lines == 1 else _TWO_LINES, _keys(faces)
     log = next((key for key in shared if key[0] == "cells"), None)
     if log:  # the others have its room for their marks
         shared = _keys([face for face, mark in zip(faces, _marks(faces, log), strict=True) if mark])
@@ -218,12 +240,15 @@ def _column(
     if log:
         columns = {log: _logs(_marks(faces, log), left, lines, is_focused), **columns}
     head = head if log else min(9.0, head + left) if columns else width
-    legend, strips, rests = list[Shape](), [], []
+    legend, strips, rests, heights = list[Shape](), [], [], []
+    radius = round(max(0.75, *(room_for(label, True) / 2 + 0.1 for label in company.labels)), 2)
     for face in faces:
         rest = _without(face, [*columns])
-        tile, ways = _rest(rest, head - 0.3 if rest != face else width, height, company, 0)
+        own = _ONE_LINE if log and rest == face else height  # such as a client
+        tile, ways = _rest(rest, head - 0.3 if rest != face else width, own, company, 0)
         strips.append([_spot(tile, 0, (height - tile.height) / 2)])
         rests.append(ways)
+        heights.append(round(max(own, 2 * radius) + 0.15, 2))
     x, band = head, tuple[float, ...]()
     for column in columns.values():
         legend += shifted(column.head.shapes, x, 0)
@@ -237,7 +262,9 @@ def _column(
             name.shapes, head + 0.2 if marks[0].is_set else head - 0.3 - name.width, 0
         )
     names = Tile(width, LINE, tuple(legend))
-    return Table(False, names, (width, height), tuple(map(tuple, strips)), tuple(rests), band)
+    folded = sum(map(_count, rests)) + sum(column.folded for column in columns.values())
+    shown = names, (width, height), tuple(map(tuple, strips)), tuple(rests)
+    return Table(False, *shown, band, tuple(heights), radius, folded)
 
 
 def _plain(
@@ -275,7 +302,9 @@ def _logs(marks: Sequence[Mark | None], room: float, lines: int, is_focused: boo
         _cells(mark, span, start, widths, has_captions, room, is_focused) if mark else Tile()
         for mark in marks
     ]
-    return _Column(room, Tile(room, LINE, tuple(head)), parts, band)
+    lacks_captions = not has_captions and any(cell.caption for log in logs for cell in log.cells)
+    missing = max(0, min(_ENOUGH_CELLS, max(map(length_of, logs))) - len(span))
+    return _Column(room, Tile(room, LINE, tuple(head)), parts, band, missing + 2 * lacks_captions)
 
 
 def _lefts(start: float, widths: Sequence[float]) -> list[float]:

@@ -29,16 +29,17 @@ from emulators.picture.asking.questions import question_of, subject_of_mark
 from emulators.picture.drawing import Shape
 from emulators.picture.network.board import Boards
 from emulators.picture.network.cards import in_words
-from emulators.picture.network.layout import LAYOUTS, NetworkPicture, em_of, positions
+from emulators.picture.network.layout import LAYOUTS, NetworkPicture, positions
 from emulators.picture.network.link_layout import Flight
 from emulators.picture.network.links import ends_of, pill_of
 from emulators.picture.network.sheet import Piece
+from emulators.picture.network.type_size import TypeSize
 from emulators.picture.shapes import Point
 from emulators.window.actions import device_menu, message_menu
 from emulators.window.model.answers import Question
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
-from emulators.window.widgets.basic import describe_widget, open_menu
+from emulators.window.widgets.basic import describe_widget, open_menu, signal
 from emulators.window.widgets.painting import paint
 from emulators.window.widgets.theme import (
     LEAST_TYPE,
@@ -56,7 +57,12 @@ _ABOUT = "Devices, and the messages on their way between them"
 
 
 class NetworkView(QWidget):
-    """View of the network, in which devices and messages can be selected."""
+    """View of the network, in which devices and messages can be selected.
+
+    It is `crowded` when it could use more width.
+    """
+
+    crowded = signal()
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -68,7 +74,7 @@ class NetworkView(QWidget):
         self._question: Question = None
         self._on_message = False
         self._zoom, self._corner = 1.0, QPointF()
-        self._boards = Boards()
+        self._boards, self._type = Boards(), TypeSize(LEAST_TYPE)
         self.picture: NetworkPicture | None = None
         self.em = float(LEAST_TYPE)
         self.is_animated = False
@@ -117,20 +123,27 @@ class NetworkView(QWidget):
         if self.layout_name != LAYOUTS[0]:
             places = positions(count, self.layout_name)
             step = replace(step, network=replace(step.network, places=places, ring=()))
-        self.em = em_of(self.width(), self.height(), LEAST_TYPE * session.theme.font_scale)
-        self.picture = NetworkPicture(
-            self._boards.of(step, rows, len(flying)),
-            (self.width() / self.em, self.height() / self.em),
-            [Flight(*ends_of(row), row.row) for row in flying],
-            lambda row: pill_of(rows[row].text, rows[row].marks, count),
-            rows=step.rows,
-            selected=session.selected_device,
-            together=session.step_filter.broadcasts,
-            moved=self._moved,
-            timers=step.timers,
-            time=step.time,
-            can_heal=session.story is None,
-        )
+        board = self._boards.of(step, rows, len(flying))
+
+        def lay_out(em: float) -> NetworkPicture:
+            return NetworkPicture(
+                board,
+                (self.width() / em, self.height() / em),
+                [Flight(*ends_of(row), row.row) for row in flying],
+                lambda row: pill_of(rows[row].text, rows[row].marks, count),
+                rows=step.rows,
+                selected=session.selected_device,
+                together=session.step_filter.broadcasts,
+                moved=self._moved,
+                timers=step.timers,
+                time=step.time,
+                can_heal=session.story is None,
+            )
+
+        wanted = LEAST_TYPE * session.theme.font_scale
+        self.em, self.picture = self._type.fitted(self.width(), self.height(), wanted, lay_out)
+        if self.picture.is_cramped or self.picture.folded or self.em < wanted - 1:
+            self.crowded.emit()
         self.setAccessibleDescription(self._text_of(*self._chosen()) or _ABOUT)
         self.update()
 
