@@ -17,8 +17,9 @@ from benchmarks.measuring import report
 from emulators.base.input_limits import read_toml
 from emulators.course.declaration import NO_LECTURE
 from emulators.runs.config import RunConfig
+from emulators.runs.failure_model import Model
 from emulators.stress.finds import shrink_find
-from emulators.stress.model import Model, models_of
+from emulators.stress.model import models_of
 from emulators.stress.search import stress
 from emulators.stress.series import Attacker
 

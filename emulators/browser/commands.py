@@ -8,11 +8,13 @@ import tempfile
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
-from emulators.browser.handles import MOST_SHOWN, handle_of
+from emulators.browser.handles import MOST_SHOWN, handle_of, live_handle
 from emulators.browser.messages import Command, CommandNews, Options, Outcome, Row, Table, Tell
 from emulators.browser.site_host import SiteHost
+from emulators.browser.site_page import site_page
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.main import perform
+from emulators.commands.configuration import config_for
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.run_request import RunRequest
@@ -39,6 +41,10 @@ def do(request: Command | Options, tell: Tell = lambda news: None) -> Outcome:
         site = SiteHost(Path(folder), tell)
         try:
             result = _result_of(request, site, tell)
+            if site.live is not None:
+                from emulators.browser.playing import play
+
+                return play(live_handle(config_for(site.live)), 0, "show", tell)
         except UsageError as error:
             print(f"{PROGRAM}: {error}", file=sys.stderr)
             asked = isinstance(error, UnknownAlgorithm) and _asked_for(site.options)
@@ -55,8 +61,9 @@ def _result_of(request: Command | Options, site: SiteHost, tell: Tell) -> Comman
         if isinstance(request, Command):
             return perform(request.words, site, {})
         asked = _request_class(request.command)(**request.options | {"named": (*request.options,)})
-        tell(CommandNews(asked.words()))
-        return perform([asked.command], site, asked.plain())
+        flags = ["--live"] * request.live
+        tell(CommandNews([*asked.words(), *flags]))
+        return perform([asked.command, *flags], site, asked.plain())
     except KeyboardInterrupt:
         print("Interrupted", file=sys.stderr)
         return 130
@@ -124,7 +131,7 @@ def _replayed(run: RecordedRun, ending: Ending, most: int, why: Why | None) -> t
     if ending.tone != GOOD:
         hint, place = advice_on(result.emulator)
         ending = ending._replace(hint=ending.hint or hint, place=ending.place or place)
-    return ending, Run(page_of(story, why), None, handle_of(recording, checks, exercises))
+    return ending, Run(site_page(story, why), None, handle_of(recording, checks, exercises))
 
 
 def _table(result: CommandResult) -> Table | None:

@@ -21,12 +21,18 @@ _QUIET_MOVES = 100
 
 
 class Continuation:
-    """Watches a run from the moment in which somebody acts in it, and ends it in time."""
+    """Watches a run from the moment in which somebody acts in it, and ends it in time.
 
-    def __init__(self, run: SteppingEmulator) -> None:
+    One that `was_live` finds by itself that its devices stand still.
+    """
+
+    def __init__(self, run: SteppingEmulator, was_live: bool = False) -> None:
         self._run = run
         self._end = time.monotonic() + BUDGET
         run.stop_condition = self._stop_if_late
+        run.scheduler.after_step.append(lambda item: self._stop_if_late())
+        if was_live:
+            return
         run.scheduler.after_step.append(self._after_task)
         if isinstance(run.timing, ScheduleTiming):
             run.timing.on_quiescent = _Standstill(run.timing).look
@@ -52,7 +58,6 @@ class Continuation:
 
     def _after_task(self, item: object) -> None:
         self._run.looks_for_deadlock = not self._run.timing.is_scheduled  # a fault turns it off
-        self._stop_if_late()
 
 
 class _Standstill:

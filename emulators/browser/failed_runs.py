@@ -10,13 +10,13 @@ from tempfile import TemporaryDirectory
 from msgspec import structs
 
 from emulators.browser.handles import handle_of
+from emulators.browser.site_page import site_page
 from emulators.check.violation import Violation
 from emulators.feedback.results import CaseResult, Run
 from emulators.feedback.wording import sentences
 from emulators.grading.evidence import MOST_PLAYED, described, is_costly
 from emulators.grading.graded_run import GradedRun, graded_run
 from emulators.grading.outcome import Evidence
-from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
 from emulators.page.run_data import MOST_SEEN, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
@@ -96,7 +96,7 @@ def failed_run(evidence: Evidence, happened: str, file: Path, why: Why | None = 
         handle = handle_of(evidence.recording, evidence.checks)
     else:
         return None
-    return Run(page_of(story, why), story.start, handle)
+    return Run(site_page(story, why), story.start, handle)
 
 
 def watched(config: RunConfig, recorder: RunRecorder) -> tuple[GradedRun, str]:

@@ -13,7 +13,8 @@ from emulators.kernel.decisions import Decision
 from emulators.network.actions import Action
 from emulators.runs.config import REAL, RunConfig
 from emulators.runs.default_checks import with_promises
-from emulators.runs.recording_header import config_of
+from emulators.runs.loaded_run import with_seed
+from emulators.runs.recording_header import config_of, header_of
 from emulators.runs.recording_reader import following
 from emulators.trace.recording import Header, Recorded
 
@@ -33,7 +34,7 @@ class Deed(msgspec.Struct, array_like=True):
 class Handle(msgspec.Struct):
     """A run as the `header` of its recording has it, with `deeds` in place of its actions.
 
-    `decisions` are those that come from no seed.
+    `decisions` are those that come from no seed. A live run has been done for so many `steps`.
     """
 
     header: Header
@@ -41,9 +42,16 @@ class Handle(msgspec.Struct):
     exercises: str | None
     decisions: list[Decision]
     deeds: list[Deed]
+    steps: int | None = None
 
     def __str__(self) -> str:
         return msgspec.json.encode(self).decode()
+
+    @property
+    def is_live(self) -> bool:
+        """Whether the run is live after its last action."""
+        turns = [deed.action.kind for deed in self.deeds if deed.action.kind in ("live", "end")]
+        return turns[-1:] == ["live"]
 
     def original(self) -> RunConfig:
         """Return the run as it was recorded."""
@@ -60,7 +68,7 @@ class Handle(msgspec.Struct):
             checks=tuple(self.checks),
             decisions=tuple(self.decisions),
             actions=tuple(deed.action for deed in self.deeds),
-            steps=None,
+            steps=self.steps,
             plan=plan and plan._replace(moves=(plan.moves or 0) + _MORE_MOVES),
             attack=attack,
         )
@@ -81,3 +89,9 @@ def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = N
     deeds = [Deed(action, action.step) for action in config.actions]
     folder = None if exercises is None else str(exercises)
     return str(Handle(header, [*checks], folder, [*config.decisions], deeds))
+
+
+def live_handle(config: RunConfig) -> Handle:
+    """Return the handle of a run that is live from its beginning."""
+    header, deeds = header_of(with_seed(config)[0]), [Deed(Action(0, "live"), 0)]
+    return Handle(header, [*config.checks], str(config.exercises), [], deeds)

@@ -27,6 +27,7 @@ class Options(Struct, tag_field="kind", tag="options"):
 
     command: Literal["run", "explore", "stress"]
     options: dict[str, Any]
+    live: bool = False
 
 
 class Row(Struct):
@@ -92,6 +93,12 @@ class IfStopped(Struct, tag_field="kind", tag="if stopped"):
     verdict: Verdict | None
 
 
+class Judged(Struct, tag_field="kind", tag="judged"):
+    """News of the verdict of a job, which Stop does not lose from now on."""
+
+    verdict: Verdict
+
+
 class Seen(Struct, tag_field="kind", tag="seen"):
     """News that the program has reached a line."""
 
@@ -108,14 +115,15 @@ class Ended(Struct, tag_field="kind", tag="ended"):
     verdict: Verdict
 
 
-class Outcome(Struct):
-    """The answer to a request."""
+class Outcome(Struct, rename="camel"):
+    """The answer to a request. After one that `is_refusal`, the run stays as it is."""
 
     verdict: Verdict | None = None
     run: Run | None = None
     table: Table | None = None
     answer: Answer | None = None
+    is_refusal: bool = False
 
 
 Request = Command | Options | Check | Act | Ask
-Tell = Callable[[CaseNews | CommandNews | IfStopped], object]
+Tell = Callable[[CaseNews | CommandNews | Judged], object]

@@ -9,12 +9,12 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.browser.failed_runs import watched
+from emulators.browser.site_page import site_page
 from emulators.check.judgement import BAD, GOOD
 from emulators.feedback.results import Run
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.graded_run import GradedRun
 from emulators.grading.submission import Submission
-from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import with_promises
@@ -108,4 +108,4 @@ def _shown(config: RunConfig, may_fail: bool) -> Run | None:
         return None
     if not may_fail and not end.lights:  # only the cases have judged the program
         story = replace(story, steps=(*steps, replace(end, tone=GOOD, detail=_PASSED)))
-    return Run(page_of(story), None, handle)
+    return Run(site_page(story), None, handle)

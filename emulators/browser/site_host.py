@@ -6,9 +6,10 @@ import argparse
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
-from emulators.browser.messages import IfStopped, Tell
+from emulators.browser.messages import Judged, Tell
 from emulators.cli.host import Host
 from emulators.commands.result import CommandResult
+from emulators.commands.run_request import RunRequest
 from emulators.feedback.verdicts import ending_of, verdict_from
 from emulators.runs.config import REAL
 from emulators.runs.schedule import SIMULATED
@@ -46,7 +47,7 @@ class SiteHost(Host):
     """Host in a browser, which has one process, no window, and no files that a student sees.
 
     Runs are recorded in a `folder`. `remarks` say what has become of the files that were asked for.
-    `options` are those of the command.
+    `options` are those of the command, and `live` is its request if that is for a live run.
     """
 
     budget = 20.0
@@ -59,6 +60,7 @@ class SiteHost(Host):
         self.scratch = folder / "run.jsonl"
         self.remarks: list[str] = []
         self.options = argparse.Namespace()
+        self.live: RunRequest | None = None
 
     def objection(self, words: str) -> UsageError | None:
         """Return that a command or an option needs an installation, if it does."""
@@ -71,9 +73,16 @@ class SiteHost(Host):
         return None if instead is None else _needs_installation(words, instead)
 
     def judged(self, result: CommandResult) -> None:
-        """Tell the page the verdict on a failed run, so that Stop loses only its chain."""
+        """Tell the page the verdict on a failed run, so that Stop loses only its picture."""
         if result.failed:
-            self._tell(IfStopped(verdict_from(ending_of(result))))
+            self._tell(Judged(verdict_from(ending_of(result))))
+
+    def takes_live_run(self, request: RunRequest) -> bool:
+        """Keep the request of a live run, which is played in its picture."""
+        if request.replay:
+            raise UsageError("--live begins a new run; to make a replay live, click Go live in it")
+        self.live = request
+        return True
 
     def adjust(self, command: str, options: argparse.Namespace) -> None:
         """Refuse options that need an installation, and keep a command short."""

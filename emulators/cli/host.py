@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from emulators.base.usage_error import UsageError
     from emulators.commands.job import Job
     from emulators.commands.result import CommandResult
+    from emulators.commands.run_request import RunRequest
 
 
 class Host:
@@ -36,6 +37,10 @@ class Host:
 
     def judged(self, result: CommandResult) -> None:
         """Take note of the verdict on a run, before that is traced for its report."""
+
+    def takes_live_run(self, request: RunRequest) -> bool:
+        """Return whether the host shows a live run itself, in place of window and terminal."""
+        return False
 
     def adjust(self, command: str, options: argparse.Namespace) -> None:
         """Change the options of a command, which were just read, or raise `UsageError`."""

@@ -205,6 +205,7 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
         question, answer = _searched(question, request.schedule, seconds)
         example, recorded = answer.counterexample, None
         if example is not None:
+            listener.found(ExploreResult(request, question, answer))
             if _is_one_run(example) and not (question.in_rounds or listener.is_confined):
                 _explain(example, question)
             if not (example.is_goal or answer.todos):

@@ -3,6 +3,10 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from emulators.commands.result import CommandResult
 
 
 class Listener:
@@ -17,6 +21,9 @@ class Listener:
 
     def announce(self, line: str) -> None:
         """Hear what the command is about to do."""
+
+    def found(self, result: CommandResult) -> None:
+        """Hear that a search has found a failing run, before that is made short or traced."""
 
     def tell(self, line: str) -> None:
         """Hear a line of the report, as soon as it is known."""

@@ -19,6 +19,7 @@ from emulators.commands.stress_request import StressRequest
 from emulators.network.fault_kinds import FAULTS
 from emulators.processes.child_process import cores
 from emulators.runs.config import RunConfig
+from emulators.runs.failure_model import Model
 from emulators.runs.recording_reader import following, read_recording
 from emulators.runs.replay_hint import commands
 from emulators.runs.signal_handlers import ENDINGS, handling, suspend
@@ -28,7 +29,7 @@ from emulators.start.progress import Progress
 from emulators.stress import answer as words
 from emulators.stress import search
 from emulators.stress.finds import Find, shrink_find, shrink_run
-from emulators.stress.model import Model, models_of
+from emulators.stress.model import models_of
 from emulators.stress.search import Answer
 from emulators.stress.series import Attacker
 from emulators.stress.story import Story, save, story_of
@@ -162,6 +163,7 @@ class _Stress:
                 go_on=go_on,
             )
         if answer.found is not None:
+            self._listener.found(StressResult(words.BROKEN, words.found_line(answer.found), BAD))
             with self._counting(_SHRINKING) as go_on:
                 answer.find = shrink_find(answer.found, Attacker(models), go_on=go_on)
         return answer
@@ -187,6 +189,7 @@ class _Stress:
         request, config = self._request, find.run.config
         record = request.record or self._listener.scratch
         result.counterexample, result.hint = find, find.run.flaw.violation.hint
+        self._listener.found(result)
         with Progress("Repeating the run that was found"), self._deferring():
             result.story = story_of(config)
             result.why = None if find.run.flaw.is_costly else find.trace()

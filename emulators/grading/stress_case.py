@@ -11,9 +11,10 @@ from emulators.grading.graded_run import Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
 from emulators.grading.runs import EFFORT, LONGEST, Runs, affordable
+from emulators.runs.failure_model import Model
 from emulators.simulation.watchdog import strictly
 from emulators.stress.finds import shrink_find
-from emulators.stress.model import Model, named_checks
+from emulators.stress.model import named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
 from emulators.stress.shrink import FailingRun, Shrinker, only
 from emulators.stress.trial import Flaw

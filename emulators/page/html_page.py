@@ -16,9 +16,10 @@ PLAYER = Path(__file__).with_name("player.html")
 """The page without a run, built from `player/`."""
 
 
-def page_of(story: Story, why: Why | None = None) -> str:
-    """Return the HTML page of a story, with `why` it fails."""
+def page_of(story: Story, why: Why | None = None, playing: object = None) -> str:
+    """Return the HTML page of a story, with `why` it fails, and what `playing` it needs."""
     data = {"title": story.title, "about": story.about, "story": packed(illustrated(story))}
+    data |= {} if playing is None else {"playing": packed(playing)}
     return page(data | {"why": why.as_dict()} if why else data)
 
 
@@ -35,7 +36,7 @@ def page(data: dict[str, Any]) -> str:
 
 def for_player(data: dict[str, Any]) -> str:
     """Return what the player reads of the data of a run. Not every run has a ``why``."""
-    return in_html({name: data[name] for name in ("story", "why") if name in data})
+    return in_html({name: data[name] for name in ("story", "why", "playing") if name in data})
 
 
 def in_html(value: Any) -> str:

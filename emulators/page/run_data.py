@@ -106,6 +106,19 @@ class RunRecorder(Observer):
         about = about or about_run(result.config, result.seed)
         return story_of(result.config.algorithm, about, narrator, findings)
 
+    def story_so_far(self, result: Result, is_idle: bool, about: str) -> Story:
+        """Return the story of a live run, without the last steps unless it `is_idle`.
+
+        Those would be shown otherwise when the run has gone on.
+        """
+        narrator = self._narrator
+        last = narrator.count if is_idle else narrator.settled
+        narrator.wait()
+        findings = findings_of(result, narrator)
+        self.violation = findings.violation
+        narrator.steps = {number: step for number, step in narrator.steps.items() if number <= last}
+        return story_of(result.config.algorithm, about, narrator, findings)
+
     def data(
         self, result: Result, verdict: Verdict | None = None, about: str = ""
     ) -> dict[str, Any]:

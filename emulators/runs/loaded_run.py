@@ -63,6 +63,10 @@ class LoadedRun:
         config = self._config
         is_given = GivenCode(config.lecture).is_given
         watching = [*observers, FirstTodo(), *(self._witnesses if source_lines else ())]
+        if config.type == "stepping":
+            from emulators.runs.assumptions import SteppedEvents
+
+            watching.append(SteppedEvents(self._kind))
         for observer in watching:
             if isinstance(observer, SourceLocations):
                 observer.is_given = is_given

@@ -46,7 +46,7 @@ class Verdict:
 
     Its `tone` is `GOOD` only if something was judged and all holds. `ending` is the part of the
     headline that says how the run has ended, if it has one. `setbacks` are those of the notes that
-    name losses, crashes and liars.
+    name losses, crashes and liars, and `assumed` is the one on assumptions that actions broke.
     """
 
     tone: str
@@ -55,6 +55,7 @@ class Verdict:
     judgements: Sequence[Judgement] = ()
     ending: str = ""
     setbacks: Sequence[str] = ()
+    assumed: str = ""
 
     def __str__(self) -> str:
         if not self.notes:
@@ -68,10 +69,18 @@ class Verdict:
 
 
 def verdict_of(result: Result) -> Verdict:
-    """Return the verdict of a run that is over.
+    """Return the verdict of a run that is over, with the assumptions that actions have broken."""
+    verdict = _plain_verdict(result)
+    if not result.config.actions or result.todos or result.departure:
+        return verdict
+    from emulators.runs.assumptions import broken_assumptions
 
-    What comes first is the cause of the rest: a missing part, a failure, a violation.
-    """
+    broken = broken_assumptions(result.config, result.emulator, verdict.tone == BAD)
+    return replace(verdict, notes=[*verdict.notes, broken], assumed=broken) if broken else verdict
+
+
+def _plain_verdict(result: Result) -> Verdict:
+    """Return first what is the cause of the rest: a missing part, a failure, a violation."""
     config, todos = result.config, _todos(result)
     judgements = judgements_of(result, todos)
     violated = _violated(judgements)

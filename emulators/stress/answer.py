@@ -9,9 +9,10 @@ from typing import Any
 from emulators.base.errors import SourceLocation, listed
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.runs.config import NO_CHECKS
+from emulators.runs.failure_model import Model
 from emulators.stress.finds import Find
-from emulators.stress.model import Model
 from emulators.stress.search import Answer
+from emulators.stress.series import Found
 from emulators.stress.size import Size, faults_in_words
 from emulators.stress.story import WAITED, Story
 from emulators.stress.trial import EFFORT, NO_FAILURE
@@ -42,11 +43,10 @@ def last_line(answer: Answer) -> str:
     """Return the answer in one line."""
     tally, verdict = answer.tally, verdict_of(answer)
     if answer.found is not None:
-        beginning = f"Broken after {_runs(answer.found.number)}"
         if answer.find is not None:
-            return find_line(answer.find, beginning)
+            return find_line(answer.find, f"Broken after {_runs(answer.found.number)}")
         return (
-            f"{beginning} ({_cause(answer.found.kind)}), but not when that run is repeated: "
+            f"{found_line(answer.found)}, but not when that run is repeated: "
             "the program is not deterministic."
         )
     if (lost := answer.lost) is not None:
@@ -65,6 +65,11 @@ def last_line(answer: Answer) -> str:
     elif unjudged := _unjudged(answer):
         notes.append(f"Never judged: {listed(unjudged)}.")
     return " ".join([f"Not broken in {_runs(tally.runs)}.", *notes])
+
+
+def found_line(found: Found) -> str:
+    """Return what is known of a failing run before it is repeated."""
+    return f"Broken after {_runs(found.number)} ({_cause(found.kind)})"
 
 
 def endless_line(place: SourceLocation) -> str:

@@ -9,7 +9,8 @@ from typing import NamedTuple
 from emulators.base.errors import DEADLOCK
 from emulators.base.usage_error import UsageError
 from emulators.runs.config import RunConfig
-from emulators.stress.model import Model, models_of, named_checks
+from emulators.runs.failure_model import Model
+from emulators.stress.model import models_of, named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
 from emulators.stress.shrink import EFFORT, FailingRun, Shrinker, only
 from emulators.stress.size import Size

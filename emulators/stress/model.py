@@ -1,52 +1,25 @@
-"""Failure model: the faults that an adversary may cause, and the runs in which it tries them."""
+"""Models of a search: the faults that an adversary may cause, and the runs it tries them in."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from itertools import product
 from typing import Any
 
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.course.declaration import Assumptions, Count
-from emulators.course.roles import devices_with_roles
+from emulators.course.declaration import Assumptions
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.network.fault_kinds import FAULTS
 from emulators.runs.config import NO_CHECKS, RunConfig, check_options
+from emulators.runs.failure_model import Model, model_of
 from emulators.runs.program import check, constant_of, load, usual_devices
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import capture_output
 
 _MOST_SIZES = 6
 """Numbers of devices that are tried, the smallest ones: few mistakes need more devices."""
-
-
-@dataclass(frozen=True)
-class Model:
-    """A configuration, with the `faults` that may happen in its runs and their bounds.
-
-    The bounds are those of `Assumptions`, worked out for this number of devices. A model with a
-    lower `rank` has fewer devices, or constants that make shorter runs.
-    """
-
-    config: RunConfig
-    faults: frozenset[str]
-    victims: tuple[int, ...]
-    most_crashes: int
-    most_liars: int
-    most_losses: int | None = None
-    longest_delay: float | None = None
-    longest_outage: float | None = None
-    faults_until: float | None = None
-    plausible_lies: bool = False
-    rank: tuple[int, int] = (0, 0)
-
-    @property
-    def is_asynchronous(self) -> bool:
-        """Whether nothing bounds delays and speeds, so that each device may have its own clock."""
-        is_unbounded = self.longest_delay is None and self.faults_until is None
-        return "delay" in self.faults and is_unbounded and self.config.type == "async"
 
 
 def models_of(
@@ -78,7 +51,7 @@ def models_of(
         _limited(replace(config, type=kind, devices=size, settings=settings), assumes)
         for size, settings, kind in product(sorted(devices), _settings(config, assumes), kinds)
     ]
-    models = (_model(*fitting, allowed, victims, assumes) for fitting in _runnable(candidates))
+    models = (model_of(*fitting, allowed, victims, assumes) for fitting in _runnable(candidates))
     return [replace(model, rank=(model.config.devices, at)) for at, model in enumerate(models)]
 
 
@@ -144,43 +117,3 @@ def _runnable(configs: Sequence[RunConfig]) -> Iterator[tuple[RunConfig, object]
             yield config, kind
     if len(refusals) == len(configs):
         raise refusals[0]
-
-
-def _model(
-    config: RunConfig,
-    kind: object,
-    faults: frozenset[str],
-    named: Collection[int] | None,
-    assumes: Assumptions,
-) -> Model:
-    def constant(name: str, default: Any) -> Any:
-        found = config.settings[name] if name in config.settings else constant_of(config, name)
-        return default if found is None else found
-
-    if named is None and callable(assumes.victims):
-        named = [*assumes.victims(config.devices, constant)]
-    elif named is None:
-        named = range(config.devices)
-        if isinstance(assumes.victims, (tuple, list)):
-            named = devices_with_roles(kind, config.devices, assumes.victims)
-    elif any(isinstance(name, str) for name in named):
-        named = devices_with_roles(kind, config.devices, map(str, named))
-    victims = tuple(sorted({device for device in named if 0 <= device < config.devices}))
-
-    def counted(count: Count | None, usual: int) -> int:
-        return usual if count is None else count if isinstance(count, int) else count(len(victims))
-
-    bound = assumes.longest_delay
-    longest_delay = bound(constant) if callable(bound) else bound
-    return Model(
-        config,
-        faults - {"delay"} if longest_delay == 0 else faults,
-        victims,
-        counted(assumes.most_crashes, max(1, (len(victims) - 1) // 2)),
-        counted(assumes.most_liars, (len(victims) - 1) // 3),
-        assumes.most_losses,
-        longest_delay,
-        assumes.longest_outage,
-        assumes.faults_until,
-        assumes.plausible_lies,
-    )

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.kernel.time_units import ticks
 from emulators.network.attack import Step
+from emulators.runs.failure_model import Model
 from emulators.stress.draws import Drawn, KeptDraws
-from emulators.stress.model import Model
 from emulators.stress.novelty import kind_of
 from emulators.trace.events import Observer, RawEnvelope, RawEvent
 

@@ -9,9 +9,9 @@ from concurrent.futures import Future
 from dataclasses import dataclass, field
 
 from emulators.base.usage_error import UsageError
+from emulators.runs.failure_model import Model
 from emulators.stress.finds import Find, shrink_find
 from emulators.stress.jobs import do_series
-from emulators.stress.model import Model
 from emulators.stress.series import Attacker, Found, Report, Series, Tally, all_series
 from emulators.stress.shrink import EFFORT
 from emulators.workers.local import ElasticPool

@@ -19,11 +19,11 @@ from typing import NamedTuple
 from emulators.check.judgement import BLOCKED, HOLDS
 from emulators.network.attack import Step
 from emulators.runs.config import RunConfig
+from emulators.runs.failure_model import Model
 from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 from emulators.stdlib.loader import Program
 from emulators.stress.constellations import Constellation
-from emulators.stress.model import Model
 from emulators.stress.survey import Survey, survey
 from emulators.stress.timed_adversary import TimedAdversary
 from emulators.stress.trial import Flaw, Trial

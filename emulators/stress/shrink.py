@@ -18,10 +18,10 @@ from emulators.kernel.decisions import Seeded
 from emulators.network.attack import Attack, MessageName
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
+from emulators.runs.failure_model import Model
 from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.stdlib.loader import Program
 from emulators.stress.draws import Drawn, KeptDraws
-from emulators.stress.model import Model
 from emulators.stress.moves import ENDLESS, Move, Player, Transcript
 from emulators.stress.size import Size
 from emulators.stress.trial import NO_FAILURE, Flaw, Trial

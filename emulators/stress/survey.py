@@ -14,10 +14,10 @@ from typing import Any
 
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.runs.config import RunConfig
+from emulators.runs.failure_model import Model
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stdlib.loader import Program
 from emulators.stress.lies import Vocabulary
-from emulators.stress.model import Model
 from emulators.stress.novelty import shape_of
 from emulators.stress.trial import Trial
 from emulators.trace.events import RawEvent

@@ -18,9 +18,9 @@ from emulators.network.byzantine import Byzantine
 from emulators.network.fault_kinds import FAULT_KINDS, FAULTS
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
+from emulators.runs.failure_model import Model
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stress.lies import Lies
-from emulators.stress.model import Model
 from emulators.stress.novelty import Shape, changes, kind_of, shape_of
 from emulators.stress.survey import Survey, length_of
 from emulators.trace.events import RawEvent

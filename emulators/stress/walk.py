@@ -18,8 +18,8 @@ from typing import TYPE_CHECKING
 from emulators.kernel.time_units import ticks
 from emulators.network.attack import Attack, Step
 from emulators.runs.config import RunConfig
+from emulators.runs.failure_model import Model
 from emulators.stress.constellations import Constellation, ListHistory
-from emulators.stress.model import Model
 from emulators.stress.moves import ENDLESS, MOMENT, Channels
 from emulators.stress.novelty import kind_of, shape_of
 from emulators.stress.survey import Survey

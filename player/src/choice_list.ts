@@ -1,14 +1,15 @@
 /** The list "Play the network": the messages on their way, the devices and the links, with what can be done to each. */
 
-import { type Choice, Choices, placeWithPick } from "./choices";
-import { NOBODY } from "./description";
+import { type Choice, type Choices, placeWithPick } from "./choices";
+import { NOBODY, type RequestView } from "./description";
 import { button, coloured, find, make } from "./elements";
+import { typed } from "./offers";
 import type { Player } from "./player";
 import { nameOf } from "./run";
 import type { Action } from "./site_messages";
 
 const HEADINGS = ["Messages on their way", "Devices", "Links"];
-const EXAMPLES = ["lose from 0 to 1", "hold all for 0.5", "release", "heal", "crash 2 for 1", "pause 1", "resume 1", "cue 0 submit 7"];
+const EXAMPLES = ["lose from 0 to 1", "hold all for 0.5", "release", "crash 2 for 1", "partition 0 | 1 | 2", "change 5 term 3"];
 /** So many rows has a part of the list, until somebody asks for more. */
 const ROWS = 30;
 /** From so many devices on, the list can be narrowed to one. */
@@ -17,13 +18,24 @@ const CROWD = 6;
 /** Where the focus is in the list: in which part, in which row, and on which kind of action. */
 export type Spot = [part: number, row: number, kind: string];
 
+/** Who carries out what is chosen. Its `choices` are those of the step at hand. */
+export interface Hands {
+  readonly choices: Choices;
+  act(action: Action): void;
+  askForValues(request: RequestView, place: DOMRect): void;
+}
+
 /** Return the buttons of a choice. Each says whom it is about, for those who do not see its row. */
-export function offersOf({ name, offers }: Choice, act: (action: Action) => void): HTMLElement[] {
-  return offers.map(([words, action]) => {
-    const offer = button("offer", words, () => act(action));
+export function offersOf({ name, offers }: Choice, hands: Hands): HTMLElement[] {
+  const about = name.map(({ text }) => text).join("");
+  return offers.map(([words, action, request]) => {
+    const offer = button("offer", words, () => hands.act(action));
     offer.dataset.kind = action.kind;
-    offer.setAttribute("aria-label", `${words}: ${name.map(({ text }) => text).join("")}`);
-    return offer;
+    offer.setAttribute("aria-label", `${words}: ${about}`);
+    if (!request?.fields.length) return offer;
+    const other = button("offer", "…", () => hands.askForValues(request, offer.getBoundingClientRect()));
+    other.setAttribute("aria-label", `${other.title = `With another ${request.fields.join(" or ")}`}: ${request.name}, ${about}`);
+    return make("div", "request", offer, other);
   });
 }
 
@@ -39,7 +51,7 @@ export class ChoiceList {
   private readonly parts = make("div", "parts");
   private readonly filter = make("select");
 
-  constructor(private readonly player: Player, private readonly act: (action: Action) => void) {
+  constructor(private readonly player: Player & Hands) {
     const { devices } = player.story.steps.at(-1)!;
     this.filter.append(new Option("all devices", String(NOBODY)), ...devices.map((view) => new Option(`only ${nameOf(view)}`, String(view.index))));
     this.filter.setAttribute("aria-label", "Whose messages and links are listed");
@@ -56,7 +68,7 @@ export class ChoiceList {
     const [field, label] = [make("input"), make("label", "", "Or type an action, and press Enter")];
     field.placeholder = "partition 0 1 | 2";
     field.onkeydown = ({ key }) => {
-      if (key === "Enter" && field.value.trim()) this.act({ kind: field.value, subjects: [] });
+      if (key === "Enter" && field.value.trim()) this.player.act(typed(field.value));
     };
     label.append(field);
     return make("div", "typing", label, make("p", "soft", `For example: ${EXAMPLES.join(" · ")}`));
@@ -80,12 +92,11 @@ export class ChoiceList {
   }
 
   show(): void {
-    const { run, step } = this.player;
-    const [spot, choices] = [this.spot, new Choices(run, step)];
+    const [{ step, choices }, { spot }] = [this.player, this];
     this.filter.value = String(this.device);
     this.parts.replaceChildren(...step.is_end ? [this.ending()] : choices.things(this.device).map((things, part) => {
       const rows = things.slice(0, this.most[part]).map((thing) => choices.of(thing))
-        .map((choice) => make("li", "", make("span", "", ...titleOf(choice)), ...offersOf(choice, this.act)));
+        .map((choice) => make("li", "", make("span", "", ...titleOf(choice)), ...offersOf(choice, this.player)));
       const more = button("", `Show more (${things.length - rows.length} are left)`, () => {
         this.most[part]! += ROWS;
         this.player.show();
@@ -111,6 +122,6 @@ export class ChoiceList {
   private onward(): HTMLElement[] {
     const { run, at, last } = this.player;
     const place = placeWithPick(run, at, 1);
-    return [button("onward", place < 0 ? "Go on to the end" : "Go on to the next message", () => this.player.go(place < 0 ? last : place))];
+    return [button("onward", place < 0 ? "Go on to the last step" : "Go on to the next message", () => this.player.go(place < 0 ? last : place))];
   }
 }

@@ -1,12 +1,13 @@
 /** What a person can do to the network at a step, as `emulators/simulation/faults/interventions.py` allows it. No DOM here. */
 
-import { type Arrow, type DeviceView, NOBODY, type Part, type Sentence, type Step } from "./description";
+import { type Arrow, type DeviceView, NOBODY, type Part, type RequestView, type Sentence, type Step } from "./description";
 import type { Thing } from "./network";
+import { type Offer, typed } from "./offers";
 import { nameOf, type Run } from "./run";
 import type { Action } from "./site_messages";
 
 /** A message, a device or a link: its name, a word on how it is, and what can be done to it. */
-export interface Choice { name: Sentence; remark: string; offers: [words: string, action: Action][] }
+export interface Choice { name: Sentence; remark: string; offers: [words: string, action: Action, request?: RequestView | null][] }
 
 const plain = (text: string): Part => ({ text, device: NOBODY, is_message: false });
 const named = (view: DeviceView): Part => ({ text: nameOf(view), device: view.index, is_message: false });
@@ -21,10 +22,12 @@ function splitsBetween({ network }: Step, ends: number[]): number[][][] {
 }
 
 export class Choices {
-  constructor(private readonly run: Run, private readonly step: Step) {}
+  /** `menus` are those of the devices, as Python has made them. */
+  constructor(private readonly run: Run, private readonly step: Step, private readonly menus: Offer[][] = []) {}
 
   of(thing: Thing): Choice {
-    const choice = "device" in thing ? this.ofDevice(thing.device) : "link" in thing ? this.ofLink(thing.link) : this.ofMessage(thing.arrow);
+    if ("device" in thing) return this.ofDevice(thing.device);
+    const choice = "link" in thing ? this.ofLink(thing.link) : this.ofMessage(thing.arrow);
     return this.step.is_end ? { ...choice, offers: [] } : choice;
   }
 
@@ -69,9 +72,8 @@ export class Choices {
   }
 
   private ofDevice(device: number): Choice {
-    const [view, subjects] = [this.step.devices[device]!, [device]];
-    const offers: Choice["offers"] = [["Crash", { kind: "crash", subjects }], ["Restart", { kind: "restart", subjects }], ["Isolate", { kind: "isolate", subjects }]];
-    return { name: [named(view)], remark: view.condition, offers: offers.slice(isRunning(view) ? 0 : 1) };
+    const view = this.step.devices[device]!;
+    return { name: [named(view)], remark: view.condition, offers: (this.menus[device] ?? []).map(({ title, line, request }) => [title, typed(line), request]) };
   }
 
   /** Only a link that was cut by itself can be mended; those across a partition heal together. */

@@ -44,7 +44,7 @@ function unfold(selector: string, on = find(selector).getAttribute("aria-expande
 
 function connectButtons(player: Player): void {
   const clicks: Record<string, () => void> = {
-    first: () => player.go(0),
+    first: () => player.goToBeginning(),
     back: () => player.advance(-1),
     next: () => player.advance(1),
     change: () => player.move(1, { changes: true }),
@@ -80,16 +80,21 @@ function connectButtons(player: Player): void {
 function connectFilters(player: Player): void {
   const { steps, rows } = player.story;
   const [device, type] = [find<HTMLSelectElement>("#device"), find<HTMLSelectElement>("#type")];
-  const set = (change: Partial<StepFilter>) => {
-    player.filter = { ...player.filter, ...change };
+  const showFilter = () => {
+    [device.value, type.value] = [String(player.filter.device), player.filter.type];
     find("#together").setAttribute("aria-pressed", String(player.filter.broadcasts));
     device.classList.toggle("on", player.filter.device !== NOBODY);
     type.classList.toggle("on", player.filter.type !== "");
     find("#more").classList.toggle("on", Boolean(find("#tools").querySelector(".on, #together[aria-pressed=true]")));
+  };
+  const set = (change: Partial<StepFilter>) => {
+    player.filter = { ...player.filter, ...change };
+    showFilter();
     player.show();
   };
   device.append(...steps.at(-1)!.devices.map((view) => new Option(`only ${nameOf(view)}`, String(view.index))));
-  type.append(...[...new Set(rows.map((row) => row.type))].filter(Boolean).sort().map((name) => new Option(`only ${name}`, name)));
+  type.append(...[...new Set([player.filter.type, ...rows.map((row) => row.type)])].filter(Boolean).sort().map((name) => new Option(`only ${name}`, name)));
+  showFilter();
   device.onchange = () => set({ device: Number(device.value) });
   type.onchange = () => set({ type: type.value });
   find("#together").onclick = () => set({ broadcasts: !player.filter.broadcasts });
@@ -141,7 +146,7 @@ function connectKeys(player: Player): void {
     const { key, ctrlKey, metaKey, altKey } = press;
     const within = (selector: string) => press.target instanceof Element && press.target.closest(selector);
     const action = actions[key.length === 1 ? key.toLowerCase() : key];
-    if (!action || ctrlKey || metaKey || altKey || within("#search, .typing")) return;
+    if (!action || ctrlKey || metaKey || altKey || within("#search, .typing, .form")) return;
     if (within("#answer") && ["PageUp", "PageDown"].includes(key)) return;
     if (key === "Enter" ? within("a, button, select") : key !== " " && within("select")) return;
     press.preventDefault();

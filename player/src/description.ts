@@ -27,6 +27,7 @@ export interface Network { places: [number, number][]; edges: [number, number][]
 export interface EventRow {
   row: number; kind: string; time: number; device: number | null; step: number; text: string; line: number;
   message: number; source: number | null; destination: number | null; type: string; marks: Mark[]; operation: string;
+  begins_step?: boolean; by_person?: boolean;
 }
 
 export interface Arrow {
@@ -35,6 +36,9 @@ export interface Arrow {
 }
 
 export interface Span { kind: string; device: number | null; start: number; end: number | null; text: string }
+
+export interface RunningTimer { device: number; began: number; due: number }
+export interface RequestView { device: number; name: string; words: string; fields: string[]; values: string[]; of_client: boolean }
 
 export interface Light { name: string; title: string; holds: boolean | null; text: string; step: number }
 
@@ -56,6 +60,7 @@ export interface Step {
   devices: DeviceView[]; network: Network; lights: Light[]; is_rule: boolean; changes_mark: boolean;
   is_inner: boolean; broadcast: Broadcast | null; blocks: Block[]; failure: Failure | null; is_focused: boolean;
   tone: "" | "good" | "bad" | "open"; is_end: boolean; left_out: string; verdict: string; score: Score | null; batch?: number[];
+  time?: number; timers?: RunningTimer[]; is_live?: boolean;
 }
 
 export interface Excerpt { file: string; first: number; lines: string[] }

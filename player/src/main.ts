@@ -2,6 +2,7 @@
 
 import { connect, followLinks } from "./controls";
 import type { Story } from "./description";
+import { type Playing, WATCHING } from "./offers";
 import { unpacked } from "./packing";
 import { Player } from "./player";
 import { SITE } from "./site_messages";
@@ -10,7 +11,8 @@ import { SitePlayer } from "./site_player";
 const data = JSON.parse(document.getElementById("run")!.textContent!);
 const story = unpacked<Story>(data.story);
 if (window.name.startsWith(SITE)) {
-  const player = new SitePlayer(story, data.why ?? null, JSON.parse(window.name.slice(SITE.length)));
+  const playing = data.playing ? unpacked<Playing>(data.playing) : WATCHING;
+  const player = new SitePlayer(story, data.why ?? null, JSON.parse(window.name.slice(SITE.length)), playing);
   connect(player);
   player.open();
 } else {

@@ -11,17 +11,17 @@ export class Menu {
 
   constructor() {
     // After the click has done its work: closing may paint the picture anew.
-    addEventListener("click", () => {
+    addEventListener("click", ({ target }) => {
       const { closed } = this;
-      if (closed) setTimeout(() => { if (this.closed === closed) this.close(); });
+      if (closed && !(target as Element).closest?.("#menu .form")) setTimeout(() => { if (this.closed === closed) this.close(); });
     }, true);
     addEventListener("blur", () => this.close());
     this.box.onkeydown = (press) => {
-      const buttons = [...this.box.querySelectorAll("button")];
+      const buttons = [...this.box.querySelectorAll<HTMLElement>("button:enabled, input")];
       const distance = { ArrowDown: 1, ArrowUp: -1, Tab: press.shiftKey ? -1 : 1 }[press.key];
       if (press.key === "Escape" || (press.key === "Tab" && !buttons.length)) this.close();
       else if (distance && buttons.length) {
-        const at = buttons.indexOf(document.activeElement as HTMLButtonElement);
+        const at = buttons.indexOf(document.activeElement as HTMLElement);
         buttons.at(at < 0 ? Math.min(0, distance) : (at + distance) % buttons.length)!.focus();
       } else return;
       press.preventDefault();
@@ -43,7 +43,9 @@ export class Menu {
     const isBelow = place.bottom + height + 2 * GAP <= innerHeight;
     box.style.left = within(place.left, width, innerWidth);
     box.style.top = within(isBelow ? place.bottom + GAP : place.top - height - GAP, height, innerHeight);
-    box.focus();
+    const field = box.querySelector("input");
+    (field ?? box).focus();
+    field?.select();
   }
 
   close(): void {

@@ -4,7 +4,7 @@ import type { Arrow, Step } from "./description";
 import { painted, type Shape } from "./drawing";
 import { emOf, NetworkPicture } from "./network_layout";
 import type { Run } from "./run";
-import { grown, type Piece } from "./sheet";
+import { grown, type Piece, type Point } from "./sheet";
 
 /** The least size of letters: in a hall, and in a frame that is narrower than so many pixels. */
 const [HALL, SMALL, NARROW] = [16, 13, 1200];
@@ -28,6 +28,8 @@ function draw(tag: string, ...inside: (Node | string)[]): SVGElement {
 }
 
 export class NetworkView {
+  /** Where the devices stand, in pixels. */
+  centers = new Map<number, Point>();
   private shown: Step | undefined;
 
   constructor(private readonly svg: SVGSVGElement, private readonly run: Run, private readonly clicks: Clicks) {}
@@ -39,6 +41,7 @@ export class NetworkView {
     const flying = this.run.inTransit(step);
     const { pieces } = new NetworkPicture(boards[this.run.placeOf(step.number)]!, [width / em, height / em],
       flying.map(({ source, destination, start }) => [source, destination, start]), (row) => pills[row]!, step.rows, selected, together);
+    this.centers = new Map(pieces.flatMap(({ device, at }) => (device === undefined || !at ? [] : [[device, [em * at[0], em * at[1]]]])));
     const arrows = new Map(flying.map((arrow) => [arrow.start, arrow]));
     const moves = step !== this.shown;
     this.shown = step;

@@ -19,7 +19,7 @@ const PHONE = "(max-width: 599px)";
 export class Player implements Clicks, WhyClicks {
   readonly run: Run;
   readonly spacetime: SpaceTimeView;
-  private readonly network: NetworkView;
+  protected readonly network: NetworkView;
   readonly why: WhyCard;
   readonly hasState: boolean;
   /** The place of the step at hand among those of the story. */
@@ -59,6 +59,11 @@ export class Player implements Clicks, WhyClicks {
     return this.story.steps[this.at]!;
   }
 
+  /** Whether no step comes after the one at hand. */
+  protected get isAtEnd(): boolean {
+    return this.at >= this.last;
+  }
+
   get caption(): Caption | undefined {
     return this.story.captions.find(({ step }) => step === this.step.number);
   }
@@ -81,6 +86,10 @@ export class Player implements Clicks, WhyClicks {
     this.isAnswered &&= this.at === before;
     this.show();
     if (location.protocol !== "about:") history.replaceState(null, "", `#step=${this.step.number}`); // not inside another page
+  }
+
+  goToBeginning(): void {
+    this.go(0);
   }
 
   goToStep(number: number): void {
@@ -116,11 +125,11 @@ export class Player implements Clicks, WhyClicks {
   }
 
   play(on = !this.timer): void {
-    if (on && this.at >= this.last) this.go(0);
+    if (on && this.isAtEnd) this.go(0);
     clearInterval(this.timer);
     this.timer = on ? window.setInterval(() => {
       this.move(1);
-      if (this.at >= this.last || this.caption) this.play(false);
+      if (this.isAtEnd || this.caption) this.play(false);
     }, 1000 / this.speed) : 0;
     this.showPlaying(on);
   }
@@ -217,7 +226,7 @@ export class Player implements Clicks, WhyClicks {
   protected showPosition(): void {
     const { number, is_end } = this.story.steps[this.last]!;
     const steps = number - Number(is_end);
-    const count = `step ${Math.min(this.step.number, steps)} of ${steps}`;
+    const count = `step ${Math.min(this.step.number, steps)}${is_end ? ` of ${steps}` : ""}`;
     find("#count").textContent = count;
     find("#count").style.minWidth = `${7 + 2 * String(steps).length}ch`;
     find<HTMLInputElement>("#position").value = String(this.at);

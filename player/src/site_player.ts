@@ -1,17 +1,23 @@
 /** The player in a frame of the course's web site: it fits into the frame, tells the site its lines, and lets a student ask why and play the network. */
 
-import { ChoiceList, offersOf, type Spot, titleOf } from "./choice_list";
+import { ChoiceList, type Hands, offersOf, type Spot, titleOf } from "./choice_list";
 import { Choices } from "./choices";
-import { type DeviceView, NOBODY, type Story } from "./description";
+import { DeedBar } from "./deed_bar";
+import { type DeviceView, NOBODY, type RequestView, type Story } from "./description";
 import { button, find, make } from "./elements";
 import { showFoldedLights } from "./folded_lights";
+import { partitionForm, requestForm } from "./forms";
+import { Gesture } from "./gesture";
 import { Inquiry } from "./inquiry";
 import { LineMarks } from "./line_mark";
 import { Menu } from "./menu";
 import type { Target } from "./network";
+import { partitionOf, type Playing, typed } from "./offers";
 import { Player } from "./player";
 import { aboutMessage, aboutSending, aboutValue, offersAboutMessage, type Question } from "./questions";
+import { nameOf } from "./run";
 import type { Action, FromPlayer, Opening, ToPlayer } from "./site_messages";
+import { EVERY_STEP, type StepFilter } from "./step_filter";
 import { Tour } from "./tour";
 import { isEmpty, type Why, type WhyLine } from "./why";
 
@@ -22,7 +28,10 @@ const FEW_MESSAGES = 8;
 const SCALES = [1, 0.9, 0.8, 0.7, 0.6];
 
 /** What a student has opened. It outlasts an action, after which the run is another page. */
-interface View { picture: string; hasList: boolean; hasState: boolean; selected: number; listed: number; spot: Spot | null }
+interface View { picture: string; hasList: boolean; hasState: boolean; selected: number; listed: number; spot: Spot | null; filter: StepFilter; speed: number }
+
+/** A move that has led beyond a page, and that the next one completes. */
+interface Onward { direction: 1 | -1; narrowed: Partial<StepFilter>; plays: boolean }
 
 const tell = (message: FromPlayer) => parent.postMessage(message, "*");
 
@@ -31,7 +40,7 @@ function furnish(): void {
   const parts = find<HTMLTemplateElement>("template#site").content;
   document.documentElement.classList.add("site");
   find("header").append(parts.querySelector("#all-lights")!);
-  find("#network").after(parts.querySelector("#views")!, parts.querySelector("#choices")!);
+  find("#network").after(parts.querySelector("#views")!, parts.querySelector("#deeds")!, parts.querySelector("#choices")!);
   find("#views").append(find("#unfold"), find("#show-why"));
   find("#why-bar").append(parts.querySelector("#ask")!);
   find("main").append(find("#events"));
@@ -42,31 +51,35 @@ function furnish(): void {
   for (const selector of ["#code", "#theme"]) find(selector).hidden = true;
 }
 
-export class SitePlayer extends Player {
-  private readonly view: View = { picture: "network", hasList: false, hasState: false, selected: NOBODY, listed: NOBODY, spot: null };
+export class SitePlayer extends Player implements Hands {
+  private readonly view: View & { onward?: Onward } =
+    { picture: "network", hasList: false, hasState: false, selected: NOBODY, listed: NOBODY, spot: null, filter: EVERY_STEP, speed: this.speed };
   private readonly marks: LineMarks;
   private readonly tour: Tour = new Tour(this, () => this.showPlaying());
   private readonly menu: Menu;
   private readonly list: ChoiceList;
+  private readonly bar: DeedBar;
   private readonly inquiry: Inquiry;
   private isBusy = false;
   /** What the site knows: the marks as JSON, and whether the card "Why" is open. */
   private told: { marks?: string; isExplaining?: boolean } = {};
 
-  constructor(story: Story, ofFailure: Why | null, private readonly opening: Opening) {
+  constructor(story: Story, ofFailure: Why | null, private readonly opening: Opening, private readonly playing: Playing) {
     super(story, ofFailure);
     furnish();
     this.marks = new LineMarks(this.run, opening.ofVerdict);
     this.menu = new Menu();
-    this.list = new ChoiceList(this, (action) => this.act(action));
+    this.list = new ChoiceList(this);
+    this.bar = new DeedBar(playing.deeds, (action) => this.act(action), (place) =>
+      this.openForm(place, "Which devices are cut off from the others?", partitionForm(this.step.devices, (action) => this.act(action))));
     this.inquiry = new Inquiry(this, this.menu, (step, question) => this.send(step, question), (device) => this.showStateOf(device));
     Object.assign(this.view, JSON.parse(opening.view || "{}"));
     this.view.hasList &&= opening.canAct;
     this.why.isOpen = ofFailure !== null && !isEmpty(ofFailure) && !opening.view; // it takes the place of the diagram
-    [this.selected, this.list.device] = [this.view.selected, this.view.listed];
+    [this.selected, this.list.device, this.filter, this.speed] = [this.view.selected, this.view.listed, this.view.filter, this.view.speed];
     if (story.arrows.length <= FEW_MESSAGES) this.spacetime.unfoldFailures();
     find("h1").title = document.title;
-    find("#act").hidden = !opening.canAct || !this.last;
+    find("#act").hidden = find("#deeds").hidden = !opening.canAct || !this.last;
     find("#show-why").hidden &&= !opening.canAct;
     find("#ask").hidden = !opening.canAct;
     this.sayFailure(!opening.saysFailure);
@@ -85,9 +98,20 @@ export class SitePlayer extends Player {
     // A frame may learn its size only after this script has run, and then no `resize` tells it.
     new ResizeObserver(() => { this.showLights(); this.show(); }).observe(document.body);
     addEventListener("message", ({ data, source }) => { if (source === parent) this.hear(data); });
+    if (this.opening.canAct) new Gesture(find("#network svg"), {
+      begin: () => {
+        this.play(false);
+        this.menu.close();
+        return this.network.centers;
+      },
+      end: (groups) => this.act(typed(partitionOf(groups))),
+    });
     const { start, steps, captions } = this.story;
     const isTold = this.opening.plays || captions.length > 0; // else the end has the whole diagram
     this.goToStep(this.opening.step ?? (start || isTold ? start : steps.at(-1)!.number));
+    const { onward } = this.view;
+    if (onward) super.move(onward.direction, onward.narrowed);
+    if (onward?.plays && !this.isAtEnd) this.play(true);
     requestAnimationFrame(() => requestAnimationFrame(() => tell({ kind: "drawn", devices: this.step.devices.length })));
     if (this.opening.plays && !matchMedia("(prefers-reduced-motion: reduce)").matches) this.play(true);
   }
@@ -98,7 +122,7 @@ export class SitePlayer extends Player {
       this.showBusy();
     } else if (message?.kind === "focus") {
       if (this.view.hasList && this.view.spot) this.list.focus(this.view.spot);
-      else if (!this.tour.isOn) find(this.at === this.last ? "#back" : "#next").focus();
+      else if (!this.tour.isOn) find(this.isAtEnd ? "#back" : "#next").focus();
       this.view.spot = null;
     } else if (message?.kind === "verdict gone") {
       this.sayFailure(true);
@@ -125,11 +149,12 @@ export class SitePlayer extends Player {
     if (key === "Enter" && (ctrlKey || metaKey)) {
       press.preventDefault();
       tell({ kind: "enter", shiftKey });
-    } else if (key === "Escape" && this.view.hasList && within("#choices")) this.toggleList();
+    } else if (key === "z" && (ctrlKey || metaKey) && !within("input")) find("#undo").click();
+    else if (key === "Escape" && this.view.hasList && within("#choices")) this.toggleList();
     else if (key === "Escape" && within("#why")) {
       this.toggleWhy();
       find("#show-why").focus();
-    } else if (key.toLowerCase() !== "t" && !(key === " " && within("button, select")) && !(key === "Enter" && within("#menu"))) return;
+    } else if (key.toLowerCase() !== "t" && !(key === " " && within("button, select")) && !(key === "Enter" && within("#menu") && !within("input"))) return;
     press.stopPropagation();
   }
 
@@ -138,6 +163,22 @@ export class SitePlayer extends Player {
   override go(place: number): void {
     this.menu.close();
     super.go(place);
+  }
+
+  protected override get isAtEnd(): boolean {
+    return super.isAtEnd && !this.playing.has_later;
+  }
+
+  /** At an edge of a page that has only a part of its run, ask Python for the page beyond it. */
+  override move(direction: 1 | -1, narrowed: Partial<StepFilter> = {}): void {
+    const isAtEdge = direction > 0 ? this.at === this.last && this.playing.has_later : !this.at && this.playing.has_earlier;
+    if (isAtEdge) this.act(typed("show"), this.step.number, { direction, narrowed, plays: this.timer !== 0 });
+    else super.move(direction, narrowed);
+  }
+
+  override goToBeginning(): void {
+    if (this.playing.has_earlier) this.act(typed("show"), 0);
+    else super.goToBeginning();
   }
 
   override play(on = !this.timer && !this.tour.isOn): void {
@@ -213,8 +254,8 @@ export class SitePlayer extends Player {
     this.menu.close();
     if ("mark" in thing) return this.inquiry.ask({ about: "mark", device: thing.owner, name: thing.mark });
     if ("message" in thing) return this.inquiry.ask(aboutMessage(this.run, this.step, thing.message));
-    const choice = new Choices(this.run, this.step).of(thing);
-    const items = offersOf(choice, (action) => this.act(action));
+    const choice = this.choices.of(thing);
+    const items = offersOf(choice, this);
     if (this.step.is_end && this.last) items.push(button("", "Go back to play the network", () => this.toggleList(true)));
     if ("arrow" in thing) items.push(...this.inquiry.buttonsOf(offersAboutMessage(thing.arrow.message)));
     if ("device" in thing) {
@@ -229,11 +270,29 @@ export class SitePlayer extends Player {
     this.showBusy();
   }
 
-  private act(action: Action): void {
+  get choices(): Choices {
+    return new Choices(this.run, this.step, this.playing.menus[this.at]);
+  }
+
+  askForValues(request: RequestView, place: DOMRect): void {
+    const title = `Request to ${nameOf(this.step.devices[request.device]!)}: ${request.name}`;
+    this.openForm(place, title, requestForm(request, (action) => this.act(action)));
+  }
+
+  private openForm(place: DOMRect, title: string, form: HTMLElement): void {
+    this.play(false);
+    this.menu.close();
+    this.menu.open(place, [title], [form]);
+    this.showBusy();
+  }
+
+  act(action: Action, step = this.step.number, onward?: Onward): void {
     if (this.isBusy) return;
     this.play(false);
-    const view: View = { ...this.view, selected: this.view.hasState ? this.selected : NOBODY, listed: this.list.device, spot: this.list.spot };
-    tell({ kind: "act", step: this.step.number, action, view: JSON.stringify(view) });
+    const { filter, speed, list } = this;
+    const view = { ...this.view, selected: this.view.hasState ? this.selected : NOBODY, listed: list.device, spot: list.spot, filter, speed, onward };
+    this.menu.close();
+    tell({ kind: "act", step, action, view: JSON.stringify(view) });
   }
 
   private toggleList(on = !this.view.hasList): void {
@@ -277,6 +336,7 @@ export class SitePlayer extends Player {
     find("#choices").hidden = !hasList;
     super.show();
     if (hasList) this.list.show();
+    this.bar.show(this.step);
     this.showBusy();
     const { isOpen, answer } = this.why;
     const marks = this.marks.at(this.step, this.selected, isOpen ? answer : undefined);
@@ -328,8 +388,8 @@ export class SitePlayer extends Player {
     super.showPosition();
     if (!this.isAsking) find("#next").replaceChildren(make("span", "wide", "Next "), "▶");
     find("#next").setAttribute("aria-label", this.isAsking ? "Answer" : "Next");
-    for (const selector of ["#first", "#back"]) find(selector).setAttribute("aria-disabled", String(!this.at));
-    find("#next").setAttribute("aria-disabled", String(this.at === this.last && !this.isAsking));
+    for (const selector of ["#first", "#back"]) find(selector).setAttribute("aria-disabled", String(!this.at && !this.playing.has_earlier));
+    find("#next").setAttribute("aria-disabled", String(this.isAtEnd && !this.isAsking));
     find("#count").replaceChildren(make("span", "wide", "step "), find("#count").textContent!.replace("step ", ""));
     find("#count").style.setProperty("--digits", String(String(this.story.steps.at(-1)!.number).length));
     this.showPlaying();
@@ -338,7 +398,7 @@ export class SitePlayer extends Player {
   /** A run that moves by itself says nothing to a screen reader. */
   protected override showPlaying(): void {
     const on = this.timer !== 0 || this.tour.isOn;
-    find("#play").textContent = on ? "Pause" : this.at === this.last && !this.isAsking ? "Replay" : "Play";
+    find("#play").textContent = on ? "Pause" : this.isAtEnd && !this.isAsking ? "Replay" : "Play";
     find("#play").removeAttribute("aria-pressed");
     find("#step").setAttribute("aria-live", on ? "off" : "polite");
   }

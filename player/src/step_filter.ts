@@ -8,10 +8,10 @@ export const EVERY_STEP: StepFilter = { broadcasts: false, changes: false, devic
 
 /** Return whether a step is told; `event` is that of its message. */
 export function stopsAt({ broadcasts, changes, device, type }: StepFilter, step: Step, event: EventRow | undefined): boolean {
-  if (!event || step.is_focused) return true;
+  if (!event || step.is_focused || event.by_person || event.kind === "idle") return true;
   if ((changes && !step.changes_mark) || (type && type !== event.type)) return false;
   if (device !== NOBODY) {
-    const isOwn = device === event.source || device === event.destination;
+    const isOwn = [event.source, event.destination, event.device].includes(device);
     return isOwn && !(broadcasts && step.is_inner && step.actor === device);
   }
   return changes || !(broadcasts && step.is_inner);

@@ -116,6 +116,7 @@ get("show-log").onclick = () => unfold("log");
 get("watch").onclick = actions.watch;
 get("points").onclick = actions.check;
 get("go").onclick = get("options").onsubmit = withCode(() => desk.do(options.oneRun));
+get("go-live").onclick = withCode(() => desk.do({ ...options.oneRun, live: true }));
 get("explore").onclick = withCode(() => desk.do(options.search("explore")));
 get("stress").onclick = withCode(() => desk.do(options.search("stress")));
 get("typed").onsubmit = withCode(() => desk.do({ kind: "command", words: words(get<HTMLInputElement>("command").value || "--help") }));

@@ -41,6 +41,8 @@ def show(options: argparse.Namespace) -> CommandResult | int:
 def present(request: RunRequest, options: argparse.Namespace) -> CommandResult | int:
     """Do a run in steps, twice or at once, and print it as the `options` of its output say."""
     if options.live:
+        if options.host.takes_live_run(request):
+            return 0
         request = _in_steps(request, options)
     _check_together(options)
     _warn_of_unused(options)

@@ -30,6 +30,10 @@ class Printer(Listener):
         if not (self.options.quiet or self.options.json):
             print(line, flush=True)
 
+    def found(self, result: CommandResult) -> None:
+        """Let the host know the verdict."""
+        self.options.host.judged(result)
+
     def tell(self, line: str) -> None:
         """Print a line of the report."""
         print(line, flush=True)

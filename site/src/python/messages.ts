@@ -21,7 +21,7 @@ export interface Action { kind: string; subjects: number[]; text?: string }
 export interface Table { columns: string[]; rows: { cells: string[]; tone: Tone; request: WithOptions | null }[] }
 
 /** A command with its options, by the names that they have in a script. */
-export interface WithOptions { kind: "options"; command: "run" | "explore" | "stress"; options: Record<string, unknown> }
+export interface WithOptions { kind: "options"; command: "run" | "explore" | "stress"; options: Record<string, unknown>; live?: boolean }
 
 /** A command: what was typed behind `exercise_runner.py`, or what a form has chosen. */
 export type Command = { kind: "command"; words: string[] } | WithOptions;
@@ -57,10 +57,11 @@ export type News =
 /** The answer to why, with the question in words. */
 export interface Answer { question: string; why: Why }
 
-/** What Python says at the end. */
-export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null; answer?: Answer | null }
+/** What Python says at the end. After what `isRefusal`, the run stays as it is. */
+export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null; answer?: Answer | null; isRefusal?: boolean }
 
-/** What the worker says to the page, beside news. `if stopped` is the verdict that Stop would deserve from now on.
+/** What the worker says to the page, beside news. `if stopped` is the verdict that Stop would deserve from now on;
+ * `judged` is that of the job, which Stop does not lose.
  * A worker that has `ended`, or that `isSpent`, can do no further job; one that is `tainted`, none with other files. */
 export type Report =
   | Exclude<News, { kind: "output" }>
@@ -70,5 +71,6 @@ export type Report =
   | { kind: "seen"; place: Place }
   | { kind: "tainted" }
   | { kind: "if stopped"; verdict: Verdict | null }
+  | { kind: "judged"; verdict: Verdict }
   | { kind: "done"; outcome: Outcome; isSpent: boolean }
   | { kind: "ended"; verdict: Verdict };

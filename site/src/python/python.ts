@@ -9,7 +9,7 @@ export type State = "loading" | "ready" | "broken";
 /** A job that has no outcome yet, with the line at which its program was last `seen`. */
 interface Work {
   job: Job; hear(news: News): void; end(outcome: Outcome): void;
-  lines: Lines; ifStopped: Verdict | null; seen: Place | null;
+  lines: Lines; ifStopped: Verdict | null; judged: Verdict | null; seen: Place | null;
 }
 
 /** A job that takes so many milliseconds gets a successor for its worker, so that nobody waits after Stop. */
@@ -24,7 +24,8 @@ const only = (verdict: Verdict): Outcome => ({ verdict, run: null, table: null }
 const named = ({ file, line }: Place) => `line ${line} of ${file.split("/").pop()}`;
 
 /** Return the verdict on a job that is stopped. */
-function stopped({ seen: place, ifStopped }: Work, isSilent: boolean): Verdict {
+function stopped({ seen: place, ifStopped, judged }: Work, isSilent: boolean): Verdict {
+  if (judged) return { ...judged, hint: [judged.hint, "you pressed Stop before the run was drawn; do the same again to see it"].filter(Boolean).join("; ") };
   if (!place) return ifStopped ?? { text: "Stopped", tone: "open", hint: "", place };
   if (isSilent) return { text: `Stopped in a single operation that took long, in or after ${named(place)}`, tone: "bad",
     hint: "look for a huge number in a call or a power, as in sum(range(10**13))", place };
@@ -55,7 +56,7 @@ export class Python {
   ask(job: Job, hear: (news: News) => void): Promise<Outcome> {
     this.stop();
     return new Promise((end) => {
-      this.#work = { job, hear, end, lines: new Lines((lines) => hear({ kind: "output", lines })), ifStopped: null, seen: null };
+      this.#work = { job, hear, end, lines: new Lines((lines) => hear({ kind: "output", lines })), ifStopped: null, judged: null, seen: null };
       if (!this.#worker || (this.#taintedBy && this.#taintedBy !== JSON.stringify(job.files))) this.#replaceWorker();
       else if (this.#isReady) this.#begin(this.#work);
     });
@@ -122,10 +123,14 @@ export class Python {
       case "ready": return this.#goOn();
       case "ended": return this.#lose(report.verdict);
       case "printed": return this.#work?.lines.add(report.text);
+      case "command":
       case "progress":
       case "case": return this.#work?.hear(report);
       case "if stopped":
         if (this.#work) this.#work.ifStopped = report.verdict;
+        return;
+      case "judged":
+        if (this.#work) this.#work.judged = report.verdict;
         return;
       case "seen":
         if (this.#work) this.#work.seen = report.place;

@@ -168,7 +168,10 @@ export class Desk {
     if (!this.#shown || !this.isFree()) return;
     const { run: { handle }, files } = this.#shown;
     const outcome = await this.ask({ kind: "act", handle, step, action }, files, "Going on from there");
-    if (outcome) this.tell(outcome, files);
+    if (outcome?.isRefusal && outcome.verdict) {
+      this.#stage.forgetVerdict();
+      say(outcome.verdict.text, "open");
+    } else if (outcome) this.tell(outcome, files);
   }
 
   /** Ask Python why, with the files that have made the run. Verdict, log and picture stay as they are, whatever comes of it. */

@@ -17,7 +17,7 @@ export interface StageListener {
   /** The student asks why something is as it is at a step. */
   ask(step: number, question: string): Promise<Answer>;
   /** The student wants something done to the network after so many steps. */
-  act(step: number, action: Action): void;
+  act(step: number, action: Action): Promise<void>;
 }
 
 export class Stage {
@@ -111,7 +111,8 @@ export class Stage {
       dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", ctrlKey: true, shiftKey: message.shiftKey === true, cancelable: true }));
     else if (message?.kind === "act" && this.canAct && !this.isBusy && isCount(message.step) && isAction(message.action)) {
       this.view = typeof message.view === "string" ? message.view : "";
-      this.listener.act(message.step, { kind: message.action.kind, subjects: message.action.subjects, text: message.action.text ?? "" });
+      void this.listener.act(message.step, { kind: message.action.kind, subjects: message.action.subjects, text: message.action.text ?? "" })
+        .then(() => { this.view = ""; });
     }
   }
 

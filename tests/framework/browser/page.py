@@ -4,7 +4,9 @@ import json
 import shlex
 
 from emulators.browser import answer
-from emulators.picture.description import EventRow, Step
+from emulators.browser.site_page import Playing
+from emulators.picture.description import EventRow, RequestView, Step
+from emulators.picture.offers import Offer
 from emulators.picture.packing import unpacked
 from emulators.picture.story import Story
 
@@ -30,6 +32,10 @@ def data_of(outcome):
 
 def story(outcome):
     return unpacked(data_of(outcome)["story"], [Story, Step, EventRow])
+
+
+def playing(outcome):
+    return unpacked(data_of(outcome)["playing"], [Playing, Offer, RequestView])
 
 
 def lines_of(why):

@@ -134,14 +134,29 @@ def test_an_earlier_action_takes_back_the_later_ones():
     assert "crash" not in {row.kind for row in story(act(crashed, 2, "pick", 2)).rows}
 
 
+def test_an_action_at_the_end_is_done_at_the_step_before():
+    run = do(f"{PING_PONG} --seed 1")
+    end = story(run).steps[-1].number
+    outcome = act(run, end, "restart", 0)
+    assert said(outcome)[1].startswith("You restarted device 0. At the end: ")
+    assert outcome["run"]["step"] == end - 1
+
+
+def test_undo_takes_back_the_last_action_only():
+    once = act(do(f"{PING_PONG} --seed 1"), 1, "crash", 1)
+    undone = act(act(once, 2, "crash", 2), 3, "undo")
+    assert said(undone)[1].startswith("You took back “crash device 2”. At the end: ")
+    assert (story(undone).rows, undone["run"]["step"]) == (story(once).rows, 2)
+
+
 def test_what_is_impossible_gets_one_sentence_and_no_run():
     run = do(f"{PING_PONG} --seed 1")
     for step, *action, reason in [
         (1, "drop", 7, "message 7 is not in transit"),
         (1, "crash", 7, "there is no device 7; there are 0 to 2"),
-        (1, "cut", 1, 1, "there is no link between devices 1 and 1"),
+        (1, "cut", 1, 1, "device 1 has no link to itself"),
         (1, "hael", "there is no action 'hael'; did you mean heal?"),
-        (99, "restart", 0, "the run is over; go back before you act"),
+        (1, "undo", "you have done nothing to this run so far"),
     ]:
         outcome = act(run, step, *action)
         assert outcome["verdict"]["text"] == f"That cannot be done at step {step}: {reason}"

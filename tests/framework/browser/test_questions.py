@@ -95,5 +95,5 @@ def test_stop_has_the_verdict_on_a_run_that_is_being_traced(course, monkeypatch)
     (course / "exercises/exercise42.py").write_text(PROGRAM.replace(WRITES, "1 / 0"), "utf-8")
     monkeypatch.setattr("emulators.why.questions.trace", lambda *given: known.extend(news))
     answer(json.dumps({"kind": "command", "words": RUN.split()}), news.append)
-    assert json.loads(known[-1])["kind"] == "if stopped"
+    assert json.loads(known[-1])["kind"] == "judged"
     assert "ZeroDivisionError" in known[-1]

@@ -1,0 +1,75 @@
+/** The gesture for a partition: a mouse, a pen or a finger draws a stroke in the picture of the network. */
+
+import { painted, textWidth } from "./drawing";
+import { partitionOf } from "./offers";
+import { distance, type Point } from "./sheet";
+import { groupsOf, isLoop } from "./stroke";
+
+/** Pixels: a pointer that moves less has clicked, and a shorter stroke is a slip of the hand. */
+const [CLICK, SLIP] = [10, 45];
+const EM = 15;
+
+export interface Cutting {
+  /** Return where the devices stand, in pixels. The picture stands still from now on. */
+  begin(): Map<number, Point>;
+  end(groups: number[][]): void;
+}
+
+export class Gesture {
+  private stroke: Point[] = [];
+  private centers: Map<number, Point> | null = null;
+  private readonly preview = document.createElementNS("http://www.w3.org/2000/svg", "g");
+
+  constructor(private readonly svg: SVGSVGElement, private readonly cutting: Cutting) {
+    svg.classList.add("drawable");
+    svg.onpointerdown = (event) => {
+      this.cancel();
+      if (event.isPrimary && !event.button) this.stroke = [this.pointOf(event)];
+    };
+    svg.onpointermove = (event) => (event.buttons ? this.extend(event) : this.cancel());
+    svg.onpointercancel = () => this.cancel();
+    svg.onpointerup = () => {
+      const { groups } = this;
+      this.cancel();
+      if (groups.length) cutting.end(groups);
+    };
+    addEventListener("keydown", ({ key }) => { if (key === "Escape") this.cancel(); });
+  }
+
+  private get groups(): number[][] {
+    const { stroke, centers } = this;
+    return centers && stroke.some((point) => distance(stroke[0]!, point) > SLIP) ? groupsOf(stroke, centers) : [];
+  }
+
+  private pointOf({ clientX, clientY }: PointerEvent): Point {
+    const { left, top } = this.svg.getBoundingClientRect();
+    return [clientX - left, clientY - top];
+  }
+
+  private extend(event: PointerEvent): void {
+    const [start, point] = [this.stroke[0], this.pointOf(event)];
+    if (!start || (!this.centers && distance(start, point) < CLICK)) return;
+    if (!this.centers) this.svg.setPointerCapture(event.pointerId);
+    this.centers ??= this.cutting.begin();
+    this.stroke.push(point);
+    this.show(this.centers);
+  }
+
+  /** Show the stroke, the smaller group, and the action that letting go would be. */
+  private show(centers: Map<number, Point>): void {
+    const { stroke, groups } = this;
+    const inEm = (points: Point[]) => points.flat().map((pixels) => pixels / EM);
+    const text = groups.length ? partitionOf(groups) : "Draw between the devices";
+    this.preview.replaceChildren(
+      ...(groups[0] ?? []).map((device) => painted({ kind: "disc", at: [...inEm([centers.get(device)!]), 1.7], fill: "bad", opacity: 0.2 }, EM)),
+      painted({ kind: "line", at: inEm(isLoop(stroke) ? stroke : [stroke[0]!, stroke.at(-1)!]), ink: "bad", width: 0.16, dash: "dashed" }, EM),
+      painted({ kind: "box", at: [0.3, 0.3, textWidth(text, true) + 0.8, 1.6, 0.3], fill: "surface", ink: "bad" }, EM),
+      painted({ kind: "text", at: [0.7, 1.1], ink: "bad", text, bold: true }, EM));
+    this.svg.append(this.preview);
+  }
+
+  private cancel(): void {
+    [this.stroke, this.centers] = [[], null];
+    this.preview.remove();
+  }
+}

@@ -1,0 +1,22 @@
+/** What a student can do in a story. `emulators/browser/site_page.py` and `emulators/picture/offers.py` explain each field. */
+
+import type { RequestView } from "./description";
+import type { Action } from "./site_messages";
+
+export interface Offer { title: string; line: string; request: RequestView | null }
+export interface Playing { menus: Offer[][][]; deeds: [step: number, kind: string, words: string][]; has_earlier: boolean; has_later: boolean }
+
+export const WATCHING: Playing = { menus: [], deeds: [], has_earlier: false, has_later: false };
+
+/** Return the action of a line, as it is typed in the terminal. */
+export function typed(line: string): Action {
+  const [, kind = "", text = ""] = /^\s*(\S*)(.*)$/s.exec(line)!;
+  return { kind, subjects: [], text };
+}
+
+/** Return the action of a request, with a text for each of its fields. */
+export function withValues({ device, name }: RequestView, values: string[]): Action {
+  return typed(["request", device, name, ...values.map((value) => JSON.stringify(value))].join(" "));
+}
+
+export const partitionOf = (groups: number[][]): string => `partition ${groups.map((group) => group.join(" ")).join(" | ")}`;
