@@ -27,13 +27,12 @@ class Continuation:
     """
 
     def __init__(self, run: SteppingEmulator, was_live: bool = False) -> None:
-        self._run = run
+        self._run, self._was_live = run, was_live
         self._end = time.monotonic() + BUDGET
         run.stop_condition = self._stop_if_late
-        run.scheduler.after_step.append(lambda item: self._stop_if_late())
+        run.scheduler.after_step.append(self._after_task)
         if was_live:
             return
-        run.scheduler.after_step.append(self._after_task)
         if isinstance(run.timing, ScheduleTiming):
             run.timing.on_quiescent = _Standstill(run.timing).look
         else:
@@ -57,7 +56,9 @@ class Continuation:
         return is_late
 
     def _after_task(self, item: object) -> None:
-        self._run.looks_for_deadlock = not self._run.timing.is_scheduled  # a fault turns it off
+        if not self._was_live:
+            self._run.looks_for_deadlock = not self._run.timing.is_scheduled  # a fault turns it off
+        self._stop_if_late()
 
 
 class _Standstill:
