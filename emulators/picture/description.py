@@ -18,6 +18,8 @@ from emulators.picture.block_tree import Block
 STEPS = ("send", "receive", "undeliverable")
 """Kinds of the events of messages that are steps. Any other step has a row that `begins_step`."""
 NOBODY = -1
+ERROR = "error"
+"""The title of a failure that is an exception."""
 
 
 class Part(Struct, frozen=True):
@@ -185,6 +187,7 @@ class Light(Struct, frozen=True):
     """The verdict of a property so far: `holds` is None while it is neither kept nor violated.
 
     `title` says what is the case in a word or two. One that is violated has the `step` of that.
+    One that is blocked or is not judged has that `outcome`, from its `step` on if it has one.
     """
 
     name: str
@@ -192,6 +195,7 @@ class Light(Struct, frozen=True):
     holds: bool | None
     text: str
     step: int = -1
+    outcome: str = ""
 
 
 class Focus(Struct, frozen=True):
@@ -214,6 +218,7 @@ class Failure(Struct, frozen=True):
     """What has gone wrong first: a `title` such as a property's name, and one sentence.
 
     `waits` says who waits for whom. A `heading` stands before the sentence in place of the title.
+    `beyond` says what a person has done before that the algorithm is not meant to survive.
     """
 
     title: str
@@ -223,6 +228,7 @@ class Failure(Struct, frozen=True):
     focus: Focus | None = None
     waits: tuple[tuple[int, int], ...] = ()
     heading: str = ""
+    beyond: str = ""
 
 
 class Broadcast(Struct, frozen=True):

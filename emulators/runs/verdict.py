@@ -37,7 +37,7 @@ _OPTIONS_OF_LIMITS = {
     "seconds": "--max-time",
     "messages": "--max-messages",
 }
-_BY_HAND = "the automatic clients were switched off"
+BY_HAND = "the automatic clients were switched off"
 
 
 @dataclass(frozen=True)
@@ -139,6 +139,18 @@ def _verdict_of_properties(
     return Verdict(GOOD if is_good else OPEN, ending, notes, judgements, short, hit)
 
 
+def beyond_by_hand(result: Result, judgements: Sequence[Judgement], step: int) -> str:
+    """Return in words what a person has done up to a step for which nothing is promised."""
+    actions = tuple(action for action in result.config.actions if action.step <= step)
+    if not actions:
+        return ""
+    config, too_late = (
+        replace(result.config, actions=actions),
+        _too_late(result, _violated(judgements)),
+    )
+    return unpromised(config, result.statistics, result.emulator.liars, too_late)
+
+
 def _too_late(result: Result, violated: Sequence[Judgement]) -> set[str]:
     """Return the kinds of faults that began only after a run had gone wrong."""
     if _is_in_processes(result):
@@ -192,7 +204,7 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:
 
     def fair(judgement: Judgement) -> Judgement:
         if judgement.name.partition("=")[0] in waived:
-            return Judgement(judgement.name, judgement.sentence, NOT_JUDGED, _BY_HAND)
+            return Judgement(judgement.name, judgement.sentence, NOT_JUDGED, BY_HAND)
         violation, why = judgement.violation, reason if judgement.tone == GOOD else ""
         if judgement.name == "deadlock" and stuck and not todos:
             waiting = violation or Violation("deadlock", judgement.sentence, _waiting(result))

@@ -18,6 +18,8 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
+from emulators.picture.description import NOBODY
+from emulators.picture.failure.wording import raiser_of
 from emulators.picture.network.layout import LAYOUTS
 from emulators.picture.sentences import named
 from emulators.picture.story import Story
@@ -55,6 +57,7 @@ _USUAL, _WIDE = (6, 7), (3, 2)
 """Shares of the width for the network and the diagram; the latter if the network is crowded."""
 _LEAST_NETWORK = 14.5
 """Lines that the network keeps beside an answer: enough for six devices in a table."""
+_USUALLY, _NO_ROOM, _AT_ERROR = "usually", "without room", "at an error"
 _ROOMY = 56
 """Height of a window, in lines, that has room for an answer beside state and code."""
 
@@ -85,7 +88,7 @@ class MainWindow(QMainWindow):
         self.questions = Questions(session)
         self.why = WhyPane(session, self.questions, self.actions_table)
         self._said: tuple[str, ...] = ()
-        self._wants_side = {False: session.story is None, True: False}
+        self._wants_side = {_USUALLY: session.story is None, _NO_ROOM: False, _AT_ERROR: True}
         self._hidden: list[QWidget] = []
         self._before_queue: tuple[bool, int] | None = None  # the lists before Tab was pressed
         self._usual = self.geometry()
@@ -192,9 +195,9 @@ class MainWindow(QMainWindow):
         self.actions_table["bottom"].setChecked(not shown)
 
     def show_side(self, on: bool) -> None:
-        """Show or hide state and code; the wish is kept for moments with as much room as this."""
-        self._wants_side[self._needs_room] = on
-        self.side.setVisible(on)
+        """Show or hide state and code; the wish is kept for moments like this."""
+        self._wants_side[self._occasion] = on
+        self._make_room()
 
     def show_lists(self, on: bool) -> None:
         """Show or hide the lists below the diagrams; the network takes the keyboard from them."""
@@ -386,11 +389,23 @@ class MainWindow(QMainWindow):
         is_low = self.questions.answer is not None and self.height() < _ROOMY * LEAST_TYPE
         return is_focused or self.spacetime.is_comparing or is_presented or is_low
 
+    @property
+    def _occasion(self) -> str:
+        """What decides whether state and code are shown. The line of an exception is, unless an
+        answer has it.
+        """
+        snapshot, answer = self.session.snapshot, self.questions.answer
+        is_error = snapshot is not None and raiser_of(snapshot.step) != NOBODY
+        is_answered = answer is not None and any(line.is_marked for line in answer.why.lines)
+        if is_error and not is_answered and not self.spacetime.is_comparing:
+            return _AT_ERROR
+        return _NO_ROOM if self._needs_room else _USUALLY
+
     def _make_room(self) -> None:
         """Fold state and code away while the diagram needs their room. In a presentation, or
         above an answer, a crowded network takes width from the diagram.
         """
-        is_wanted = self._wants_side[self._needs_room]
+        is_wanted = self._wants_side[self._occasion]
         self.actions_table["side"].setChecked(is_wanted)
         self.side.setVisible(is_wanted)
         is_tight = self.actions_table["present"].isChecked() or self.questions.answer is not None

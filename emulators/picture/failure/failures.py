@@ -16,7 +16,7 @@ from emulators.check.describe_violations import DEVICES, mentioned
 from emulators.check.properties.invariant import IS_FALSE
 from emulators.check.setbacks import Setback
 from emulators.check.violation import Violation
-from emulators.picture.description import Failure, Focus, Part, Sentence
+from emulators.picture.description import ERROR, Failure, Focus, Part, Sentence
 from emulators.picture.failure.answers import sources_of
 from emulators.picture.failure.focus import Clue, Past, focus_on
 from emulators.picture.failure.waits import Wait, circle_in, waits_of
@@ -160,11 +160,11 @@ class Failures:
         problem = " ".join(error.problem.split())
         problem = problem if len(problem) <= _MOST_OF_ERROR else f"{problem[:_MOST_OF_ERROR]}…"
         blamed = self._among([error.device])
-        guilty = [Clue(row, f"fails in line {place.line}" if place else "fails")] if row else []
+        guilty = [Clue(row, _NOTES["fail"])] if row else []
         focus = focus_on(past, guilty) if blamed and row else None
         focus = focus or focus_on(past, [], self._last_events(past, blamed))
         sentence = self._sentence(f"{who} fails{where}: {problem}")
-        return Failure("error", sentence, step, blamed, focus)
+        return Failure(ERROR, sentence, step, blamed, focus)
 
     # -- a deadlock
 

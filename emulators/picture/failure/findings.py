@@ -9,14 +9,31 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.base import errors
-from emulators.check.judgement import BAD, GOOD, HOLDS, NOT_OVER, Judgement, exempt_in_words, worst
+from emulators.check.judgement import (
+    BAD,
+    BLOCKED,
+    GOOD,
+    HOLDS,
+    NOT_JUDGED,
+    NOT_OVER,
+    Judgement,
+    exempt_in_words,
+    worst,
+)
 from emulators.check.violation import Violation
 from emulators.picture.description import EventRow, Failure, Light, Part, Step
 from emulators.picture.failure.failures import DEADLOCK, Failures, title_of
 from emulators.picture.sentences import names_of, sentence_of, shown
 from emulators.picture.telling.narrator import Narrator
 from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import Verdict, is_stuck, judgements_of, verdict_of
+from emulators.runs.verdict import (
+    BY_HAND,
+    Verdict,
+    beyond_by_hand,
+    is_stuck,
+    judgements_of,
+    verdict_of,
+)
 
 _FINISHED = "Finished"
 _NO_FAILURE = "no_failure"
@@ -45,7 +62,10 @@ def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = No
     judgements = verdict.judgements if verdict else judgements_of(result, result.todos)
     failures = Failures(result, narrator)
     steps = [failures.step_of(found.violation) if found.violation else -1 for found in judgements]
-    lights = tuple(map(_light, judgements, steps))
+    lights = tuple(
+        _light(found, step if found.violation else _unjudged_from(found, narrator.rows))
+        for found, step in zip(judgements, steps, strict=True)
+    )
     rules = tuple(
         Light(light.name, _kept(light.title), None, judgement.sentence)
         for light, judgement in zip(lights, judgements, strict=True)
@@ -57,9 +77,18 @@ def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = No
     failure = told.get(key) or first.describe()
     if first.step < narrator.count:  # no later event belongs to that step
         told[key] = failure
+    failure = replace(failure, beyond=shown(beyond_by_hand(result, judgements, failure.step)))
     guilty = [narrator.rows[row] for row in failure.focus.guilty[-1:]] if failure.focus else []
     deeds = (row for row in guilty if row.step == failure.step and not row.message)
     return Findings(lights, rules, failure, verdict, next(deeds, None), first.violation)
+
+
+def _unjudged_from(judgement: Judgement, rows: Sequence[EventRow]) -> int:
+    """Return the step from which it is clear that a property is not judged, or -1."""
+    if judgement.outcome != NOT_JUDGED or judgement.detail == NOT_OVER:
+        return -1
+    causes = ("live",) if judgement.detail == BY_HAND else ("todo", "fail")
+    return next((row.step for row in rows if row.kind in causes), -1)
 
 
 class _Way(NamedTuple):
@@ -121,10 +150,10 @@ def judged(step: Step, findings: Findings) -> Step:
         step = replace(step, sentence=sentence, detail="", above=above, is_rule=False)
     if step.is_end and verdict is not None:
         return replace(_with_verdict(step, verdict), lights=lights)
-    is_violated = [0 <= light.step <= step.number for light in lights]
-    if any(is_violated):
-        pairs = zip(lights, rules, is_violated, strict=True)
-        rules = tuple(light if violated else rule for light, rule, violated in pairs)
+    is_settled = [0 <= light.step <= step.number for light in lights]
+    if any(is_settled):
+        pairs = zip(lights, rules, is_settled, strict=True)
+        rules = tuple(light if settled else rule for light, rule, settled in pairs)
     return replace(step, lights=rules)
 
 
@@ -177,4 +206,5 @@ def _light(judgement: Judgement, step: int) -> Light:
         return Light(name, _kept(title), True, shown(text))
     is_open = judgement.detail == NOT_OVER
     text = judgement.sentence if is_open else f"{judgement.outcome}: {judgement.detail}"
-    return Light(name, _kept(title), None, shown(text))
+    outcome = "" if is_open else BLOCKED if judgement.outcome == BLOCKED else NOT_JUDGED
+    return Light(name, _kept(title), None, shown(text), step, outcome)

@@ -143,6 +143,9 @@ def _rest(
     if kept < len(entries) and face.marks and (face.kind or face.flags == ("ended",)):
         plainer = face._replace(kind="") if face.kind else face._replace(flags=(), condition="")
         return _rest(plainer, width, height, company, align)  # they give way to the marks
+    alarm = next((flag for flag in face.flags if flag in ALARMS), face.condition)
+    if not kept and face.condition != alarm:  # "failed" has room where "failed at line 9" has none
+        return _rest(face._replace(condition=alarm), width, height, company, align)
     folded = entries_of(face, FLAT, company)[kept:] if kept < len(entries) else []
     sizes = range(len(folded), -1, -1) if folded else ()
     return tile, tuple(stacked(folded[:size], len(folded) - size, FLAT) for size in sizes)
@@ -238,10 +241,11 @@ def _column(
         if column.width <= room + 0.5 and all(part.height <= height + 0.5 for part in column.parts):
             columns[key], left = column, left - column.width
     if log:
-        columns = {log: _logs(_marks(faces, log), left, lines, is_focused), **columns}
+        values = {key: column for key, column in columns.items() if key[0] == "values"}
+        columns = {**values, log: _logs(_marks(faces, log), left, lines, is_focused), **columns}
     head = head if log else min(9.0, head + left) if columns else width
     legend, strips, rests, heights = list[Shape](), [], [], []
-    radius = round(max(0.75, *(room_for(label, True) / 2 + 0.1 for label in company.labels)), 2)
+    radius = round(max(0.68, *(room_for(label, True) / 2 + 0.1 for label in company.labels)), 2)
     for face in faces:
         rest = _without(face, [*columns])
         own = _ONE_LINE if log and rest == face else height  # such as a client
@@ -250,21 +254,26 @@ def _column(
         rests.append(ways)
         heights.append(round(max(own, 2 * radius) + 0.15, 2))
     x, band = head, tuple[float, ...]()
-    for column in columns.values():
+    for key, column in columns.items():
+        if key == log:
+            legend += _name_of_log(key[1], x, marks[0].is_set, is_first=x == head)
         legend += shifted(column.head.shapes, x, 0)
         for strip, part in zip(strips, column.parts, strict=True):
             strip.append(_spot(part, x, (height - part.height) / 2))
         band = (round(x + column.band[0], 2), column.band[1]) if column.band else band
         x += column.width
-    if log:
-        name = words(fitted(log[1], _HEAD - 0.3), "muted", anchor="end")
-        legend += shifted(
-            name.shapes, head + 0.2 if marks[0].is_set else head - 0.3 - name.width, 0
-        )
     names = Tile(width, LINE, tuple(legend))
     folded = sum(map(_count, rests)) + sum(column.folded for column in columns.values())
     shown = names, (width, height), tuple(map(tuple, strips)), tuple(rests)
     return Table(False, *shown, band, tuple(heights), radius, folded)
+
+
+def _name_of_log(name: str, x: float, is_set: bool, is_first: bool) -> tuple[Shape, ...]:
+    """Return the name of a column of cells: above a set, or before the indices if it has room."""
+    tile = words(fitted(name, _HEAD - 0.3), "muted", anchor="end")
+    if is_set:
+        return shifted(tile.shapes, x + 0.2, 0)
+    return shifted(tile.shapes, x - 0.3 - tile.width, 0) if is_first else ()
 
 
 def _plain(

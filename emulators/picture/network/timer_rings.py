@@ -17,9 +17,10 @@ def ring_of(timer: RunningTimer, time: float, radius: float) -> tuple[Shape, ...
     left = min(1.0, (timer.due - time) / max(1, timer.due - timer.began))
     if left <= 0:
         return ()
-    parts, reach = math.ceil(_PARTS * left), radius + _AWAY
+    scale = min(1.0, radius)
+    parts, reach = math.ceil(_PARTS * left), radius + scale * _AWAY
     turns = (math.tau * left * part / parts for part in range(parts + 1))
     points = tuple(
         way for turn in turns for way in (reach * math.sin(turn), -reach * math.cos(turn))
     )
-    return (Shape("line", points, "muted", width=_WIDTH, opacity=0.75),)
+    return (Shape("line", points, "muted", width=scale * _WIDTH, opacity=0.75),)

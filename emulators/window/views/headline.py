@@ -6,12 +6,15 @@ from collections.abc import Sequence
 from html import escape
 from math import ceil
 
-from PyQt6.QtCore import QEvent, Qt
+from msgspec.structs import replace
+from PyQt6.QtCore import QEvent, QPoint, Qt
 from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent
-from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolTip, QWidget
+from PyQt6.QtWidgets import QFrame, QHBoxLayout, QLabel, QSizePolicy, QWidget
 
-from emulators.check.judgement import BAD, OPEN
+from emulators.check.judgement import BAD
 from emulators.picture.description import Light, Part, Step
+from emulators.picture.failure.lights import Label, label_of, lines_of
+from emulators.picture.failure.wording import headed_by_failure
 from emulators.picture.sentences import plain
 from emulators.window.model.session import Session
 from emulators.window.widgets.basic import changes_room
@@ -41,7 +44,7 @@ class Headline(QWidget):
         self._session = session
         self._step = _LOADING
         self.blocks: list[TextBlock] = []
-        session.moved.connect(lambda snapshot: self._show(snapshot.step))
+        session.moved.connect(lambda snapshot: self._show(headed_by_failure(snapshot.step)))
         session.failed.connect(self._on_failed)
         session.theme_changed.connect(lambda theme: self._lay_out())
 
@@ -109,7 +112,7 @@ class Headline(QWidget):
 
 
 class Header(QWidget):
-    """Line at the top: which run this is, and a light for each property it is judged by."""
+    """Line at the top: which run this is, and the lights of its properties; they open a `listing`."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -123,6 +126,12 @@ class Header(QWidget):
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
         self.lights.setFocusPolicy(Qt.FocusPolicy.NoFocus)
         self.lights.linkActivated.connect(self._on_link)
+        self.listing = QLabel(self, Qt.WindowType.Popup)
+        self.listing.setAccessibleName("All properties")
+        self.listing.setTextFormat(Qt.TextFormat.RichText)
+        self.listing.setWordWrap(True)
+        self.listing.setMargin(12)
+        self.listing.setFrameShape(QFrame.Shape.Box)
         layout = QHBoxLayout(self)
         layout.setContentsMargins(MARGIN, 6, MARGIN, 2)
         layout.addWidget(self.title, 1)
@@ -132,10 +141,17 @@ class Header(QWidget):
 
     def _on_link(self, link: str) -> None:
         if link == _NAMES:
-            below = self.lights.mapToGlobal(self.lights.rect().bottomLeft())
-            QToolTip.showText(below, self.lights.toolTip(), self.lights)
+            self._open_listing()
         else:
             self._session.request("go_to", int(link))
+
+    def _open_listing(self) -> None:
+        """Show all properties with what they mean, below the lights."""
+        width = min(self.width() - 2 * MARGIN, _LISTING * LEAST_TYPE)
+        self.listing.setFont(sized(self.font(), LEAST_TYPE))
+        self.listing.resize(width, self.listing.heightForWidth(width))
+        self.listing.move(self.mapToGlobal(QPoint(self.width() - MARGIN - width, self.height())))
+        self.listing.show()
 
     def event(self, event: QEvent | None) -> bool:
         """Show as much as there is room for, when the width or the type changes."""
@@ -153,15 +169,19 @@ class Header(QWidget):
             return
         self._shown = shown
         room = self.width() - 2 * MARGIN - self._width(f"{snapshot.title}{_GAP}", bold=True)
-        lights = sorted(snapshot.lights, key=lambda light: light.holds is not False)
-        links, width = self._links(lights, len(lights), snapshot.ended)
-        for named in reversed(range(len(lights))):
-            if width > room:
-                links, width = self._links(lights, named, snapshot.ended)
-        self.lights.setText(links)
-        self.lights.setToolTip(
-            "<br>".join(escape(f"{_label(light)}: {light.text}") for light in lights)
-        )
+        for line in lines_of(snapshot.lights, snapshot.ended):
+            width = self._width(_OPENS) + sum(
+                self._width(label.text + _GAP, label.tone == BAD) for label in line
+            )
+            if width <= room:
+                break
+        if line and line[-1].step < 0:
+            line[-1] = line[-1]._replace(text=line[-1].text + _OPENS)
+        elif line:
+            line.append(Label(_OPENS, BAD))
+        self.lights.setText(_GAP.join(map(self._link, line)))
+        self.lights.setToolTip("Click to see all properties" if line else "")
+        self.listing.setText(self._table(snapshot.lights, snapshot.ended))
         about = snapshot.about
         while about and self._width(about + _GAP) > room - width:
             about = about[: max(0, about.rfind(" · "), about.rfind(", "))]
@@ -171,24 +191,21 @@ class Header(QWidget):
         )
         self.title.setToolTip(escape(snapshot.about))
 
-    def _links(self, lights: Sequence[Light], named: int, has_ended: bool) -> tuple[str, float]:
-        """Return HTML that names the first lights and counts the others, and its width."""
-        theme, others = self._session.theme, [light.holds for light in lights[named:]]
-        inks = {False: theme.bad, True: theme.good, None: theme.of_tone(OPEN)}
-        inks[None] = inks[None] if has_ended else theme.muted
-        counted = (
-            Light("", f"{others.count(holds)} more", holds, "") for holds in dict.fromkeys(others)
-        )
-        links, width = [], 0.0
-        for light in (*lights[:named], *counted):
-            is_bad = light.holds is False
-            style = (
-                f"color:{inks[light.holds]}; text-decoration:none" + "; font-weight:bold" * is_bad
-            )
-            link = light.step if is_bad and light.step >= 0 else _NAMES
-            links.append(f"<a style='{style}' href='{link}'>{escape(_label(light))}</a>")
-            width += self._width(_label(light) + _GAP, is_bad)
-        return _GAP.join(links), width
+    def _link(self, label: Label) -> str:
+        """Return a label as HTML that leads to the step of a violation, or to the listing."""
+        style = f"color:{self._session.theme.of_tone(label.tone)}; text-decoration:none"
+        style += "; font-weight:bold" * (label.tone == BAD)
+        target = label.step if label.step >= 0 else _NAMES
+        return f"<a style='{style}' href='{target}'>{escape(label.text)}</a>"
+
+    def _table(self, lights: Sequence[Light], has_ended: bool) -> str:
+        """Return HTML with the name of each property, and what is known of it."""
+        rows = []
+        for light in sorted(lights, key=lambda light: light.holds is not False):
+            text, tone, _ = label_of(replace(light, outcome=""), has_ended or bool(light.outcome))
+            style = f"color:{self._session.theme.of_tone(tone)}; white-space:nowrap"
+            rows.append(f"<tr><td style='{style}'>{escape(text)}<td>{escape(light.text)}")
+        return f"<table cellspacing='0' cellpadding='4'>{''.join(rows)}</table>"
 
     def _width(self, text: str, bold: bool = False) -> float:
         font = sized(self.font(), self.fontInfo().pixelSize(), bold)
@@ -196,8 +213,6 @@ class Header(QWidget):
 
 
 _GAP = "\u00a0" * 4
-_SIGNS = {True: "✓", False: "✗", None: "○"}
-
-
-def _label(light: Light) -> str:
-    return f"{_SIGNS[light.holds]} {light.title}"
+_OPENS = "\u00a0▾"
+_LISTING = 60
+"""The width of the listing, in sizes of its letters."""

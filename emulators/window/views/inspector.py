@@ -8,19 +8,23 @@ from PyQt6.QtCore import QEvent
 from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QWidget
 
 from emulators.picture.description import NOBODY
+from emulators.picture.failure.wording import raiser_of
 from emulators.picture.sentences import named
 from emulators.window.model.session import NONE, Session
 from emulators.window.views.state_view import CodeView, Lines, StateView, link, monospaced
 from emulators.window.widgets.basic import TextTabs, changes_room
 
 _MOST_MESSAGES = 200
+_FOR_BOTH = 50
+"""Width, in sizes of the letters, that has room for the state beside the line of an exception."""
 _RESULTS = "Results\n"
 
 
 class Inspector(QWidget):
     """Panel with details of the selected device, or of the last one that sent or received.
 
-    At the end of the run it shows the results, until a device is selected.
+    At the end of the run it shows the results, until a device is selected. At an exception it
+    shows the line that has raised it; in a narrow panel that takes the room of the state.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
@@ -47,10 +51,12 @@ class Inspector(QWidget):
 
     @property
     def index(self) -> int:
-        """Index of the device that is shown: the selected one, or the last one that has acted."""
+        """Index of the device that is shown: the selected, the failed or the last acting one."""
         session = self.session
         if session.selected_device != NONE:
             return session.selected_device
+        if session.snapshot is not None and (raiser := raiser_of(session.snapshot.step)) != NOBODY:
+            return raiser
         if session.snapshot is not None and session.snapshot.step.actor != NOBODY:
             return session.snapshot.step.actor
         return next((row.device for row in reversed(session.events) if row.device is not None), 0)
@@ -69,6 +75,11 @@ class Inspector(QWidget):
         if device is None or snapshot is None or not self.isVisible():
             return
         results = snapshot.ended and session.selected_device == NONE and _RESULTS in snapshot.output
+        is_error = device.index == raiser_of(snapshot.step)
+        results = results and not is_error
+        self.tabs.setVisible(
+            not is_error or self.width() >= _FOR_BOTH * self.fontInfo().pixelSize()
+        )
         name = device.name or f"device {device.index}"
         self.tabs.setTabText(0, "Results" if results else f"State of {name}")
         place = None if results else device.place

@@ -8,6 +8,7 @@ from PyQt6.QtCore import QEvent, Qt
 from PyQt6.QtGui import QMouseEvent, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QWidget
 
+from emulators.picture.failure.wording import heading_of, is_headline
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import changes_room, paint_strip
@@ -82,7 +83,7 @@ class Strip(QWidget):
 
 
 class FailureStrip(Strip):
-    """Red strip that says what has gone wrong, from that step on. A click goes there."""
+    """Red strip that says what has gone wrong at an earlier step. A click goes there."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(session, parent)
@@ -94,11 +95,13 @@ class FailureStrip(Strip):
 
     def spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
         """Return the title of the failure and its sentence."""
-        failure = snapshot.step.failure
-        if failure is None:
+        step = snapshot.step
+        if (failure := step.failure) is None or is_headline(step):
             return []
-        title = Span(f"✗ {failure.heading or failure.title}: ", size, theme.bad, bold=True)
-        return [title, *spans_of(failure.sentence, theme, size, theme.text)]
+        title = Span(heading_of(step, failure), size, theme.bad, bold=True)
+        spans = [title, *spans_of(failure.sentence, theme, size, theme.text)]
+        is_new = failure.beyond not in step.detail
+        return [*spans, Span(f"   {failure.beyond}", size, theme.muted)] if is_new else spans
 
     def ground(self, theme: Theme) -> str:
         """Return a pale red."""

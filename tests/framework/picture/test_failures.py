@@ -141,7 +141,7 @@ def opened(config):
             "breaks one leader",
         ),
         ("Relay", ":Odd", "Device 2 delivers an even number", "deliver 2"),
-        ("Clumsy", "none", "Device 2 fails in line 44 of relay.py: ZeroDivisionError", "fails in"),
+        ("Clumsy", "none", "Device 2 fails in line 44 of relay.py: ZeroDivisionError", "fails"),
         ("Stale", "linearizable", "Device 2 reads 7, which nobody has written", "fits no order"),
     ],
 )
