@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from functools import partial
 from html import escape
 from typing import TYPE_CHECKING, Any
 
@@ -17,13 +16,11 @@ from PyQt6.QtGui import QAction, QKeySequence
 from PyQt6.QtWidgets import QInputDialog, QMenu, QWidget
 
 from emulators.check import subjects
-from emulators.picture.asking.questions import subject_of_mark
 from emulators.runs.stepping.action_syntax import SYNTAX
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.theme import Theme, short
 
 if TYPE_CHECKING:
-    from emulators.picture.description import DeviceView
     from emulators.window.model.session import Session
     from emulators.window.model.snapshot import MessageInTransit
 
@@ -106,7 +103,7 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("round", "Next round", ("Shift+Space",),
           "Go on to the first message of the next round", "session.request", "Run",
           arguments=("next_round",)),
-    ActionEntry("run", "Run or pause", ("R", "F5"),
+    ActionEntry("run", "Play or pause", ("R", "F5"),
           "Go on by itself at the chosen speed, or pause; stops at breakpoints",
           "session.toggle_running", "Run"),
     ActionEntry("fast", "Fast-forward", ("F",),
@@ -116,7 +113,8 @@ ACTIONS: tuple[ActionEntry, ...] = (
           "Go on to the next message that the selected device sends or receives",
           "session.next_of_device", "Run"),
     ActionEntry("end", "Run to the end", ("Return", "Enter"),
-          "Go to the end of the run", "session.request", "Run", arguments=("finish",)),
+          "Go to the end of the run; a live run stops waiting for you, and is judged",
+          "session.request", "Run", arguments=("finish",)),
     ActionEntry("until", "Run until …", ("U",),
           "Write a condition: a message type, a round, an expression over the devices",
           "footer.ask_until", "Run"),
@@ -139,6 +137,18 @@ ACTIONS: tuple[ActionEntry, ...] = (
           "session.request", "Run", arguments=("restart", False)),
     ActionEntry("new-seed", "Restart with a new seed", ("Ctrl+Shift+R",),
           "Begin again with another seed", "session.request", "Run", arguments=("restart", True)),
+    ActionEntry("device", "Act on a device …", ("X",),
+          "Open the menu of the selected device, or of all: requests, a timeout, faults",
+          "network.open_menu", "Network"),
+    ActionEntry("partition", "Partition …", ("P",),
+          "Cut some devices off from the others; or drag a line between them", "ask_partition",
+          "Network"),
+    ActionEntry("clients", "Clients: automatic ⇄ by hand", ("V",),
+          "By hand, the run is live: it waits for your requests, and does not end by itself",
+          "session.switch_clients", "Network"),
+    ActionEntry("undo", "Undo", ("Ctrl+Z",),
+          "Take back your last action; the run with it stays in History", "session.request",
+          "Network", arguments=("undo",)),
     ActionEntry("swap", "Sync ⇄ async", ("E",),
           "Change between the synchronous and the asynchronous network",
           "session.request", "Network",
@@ -176,7 +186,7 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("heal", "Heal the network", ("Ctrl+Shift+I",),
           "End all partitions and rules, and let the held messages go on", "session.request",
           "Network", arguments=("act_as_typed", "heal")),
-    ActionEntry("type", "Partition, or another action …", ("Ctrl+T",),
+    ActionEntry("type", "Type an action …", ("Ctrl+T",),
           "Type an action as in the terminal: a partition into groups, a one-way cut, a cue",
           "ask_action", "Network"),
     ActionEntry("messages", "All events", ("M",),
@@ -302,37 +312,10 @@ _MOST = 12
 """So many messages have a menu each where several are at one place."""
 
 
-def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
-    """Return the entries of the menu for a device, such as to crash it."""
-    menu, index = QMenu(parent), view.index
-    menu.setTitle(view.name or f"device {index}")
-    menu.addAction("&Select", lambda: session.select_device(index))
-    menu.addAction(
-        "&Only its steps", lambda: session.set_filter(session.step_filter._replace(device=index))
-    )
-    if session.story is not None:
-        return menu
-    why = QMenu("&Why", menu)
-    menu.addMenu(why)
-    why.addAction("Where does it wait?", lambda: session.ask(subjects.device(index)))
-    for mark in view.marks:
-        subject = subject_of_mark(index, mark.name)
-        why.addAction(f"Why {mark.name}?".replace("&", "&&"), partial(session.ask, subject))
-    menu.addSeparator()
-    crash = menu.addAction("&Crash", lambda: session.request("act", "crash", index))
-    assert crash is not None
-    crash.setEnabled(not {"ended", "crashed", "failed"} & {*view.flags})
-    menu.addAction("&Restart", lambda: session.request("act", "restart", index))
-    pause = "resume" if "paused" in view.flags else "pause"
-    menu.addAction(pause.title(), lambda: session.request("act", pause, index))
-    menu.addAction("&Isolate", lambda: session.request("act", "isolate", index))
-    menu.addAction("&Heal the network", lambda: session.request("act_as_typed", "heal"))
-    return menu
-
-
 def message_menu(session: Session, messages: Sequence[MessageInTransit], parent: QWidget) -> QMenu:
     """Return the entries of the menu for messages, such as to drop one."""
     menu = QMenu(parent)
+    menu.setFont(parent.font())
     if session.story is not None:
         return menu
     if len(messages) == 1:
@@ -341,6 +324,7 @@ def message_menu(session: Session, messages: Sequence[MessageInTransit], parent:
     for message in messages[:_MOST]:
         title = short(f"{message.serial}: {message.text}").replace("&", "&&")
         inner = QMenu(title, menu)
+        inner.setFont(parent.font())
         menu.addMenu(inner)
         _fill(inner, session, message.serial)
     if len(messages) > _MOST:

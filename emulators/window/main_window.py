@@ -29,8 +29,10 @@ from emulators.window.model.questions import Questions
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.run_files import RunFiles
+from emulators.window.views.action_forms import PartitionForm
 from emulators.window.views.bookmark_menu import BookmarkList
 from emulators.window.views.caption import CaptionEditor, CaptionStrip
+from emulators.window.views.floating_banner import FloatingBanner
 from emulators.window.views.footer import Footer
 from emulators.window.views.headline import Header, Headline
 from emulators.window.views.inspector import Inspector
@@ -40,7 +42,7 @@ from emulators.window.views.spacetime_view import CLOCKS, SpaceTimeView
 from emulators.window.views.strips import FailureStrip
 from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets import theme as themes
-from emulators.window.widgets.basic import Banner, Card, fit_to_screen
+from emulators.window.widgets.basic import Card, fit_to_screen
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, short
 
 _LOOK = 700
@@ -76,7 +78,7 @@ class MainWindow(QMainWindow):
         self.failure = FailureStrip(session)
         self.caption = CaptionStrip(session)
         self.editor = CaptionEditor(session)
-        self.banner = Banner()
+        self.banner = FloatingBanner()
         self.network = NetworkView(session)
         self.network.animate(True)
         self.spacetime = SpaceTimeView(session)
@@ -138,10 +140,11 @@ class MainWindow(QMainWindow):
         layout.setContentsMargins(0, 0, 0, 0)
         layout.setSpacing(0)
         above: list[QWidget] = [self.header, self.headline, self.caption, self.editor]
-        above += [self.failure, self.banner]
+        above += [self.failure]
         below: list[QWidget] = [self.legend, self.busy, self.listening, self.footer]
         for widget in (*above, whole, *below):
             layout.addWidget(widget, int(widget is whole))
+        self.banner.float_over(whole, beside=self.network)
         self.setCentralWidget(centre)
 
     def _build_menus(self) -> None:
@@ -166,6 +169,7 @@ class MainWindow(QMainWindow):
         session.moved.connect(self._on_moved)
         session.failed.connect(lambda text: self.banner.say(text, session.theme))
         session.noted.connect(lambda text: self.banner.say(text, session.theme, bad=False))
+        session.acted.connect(lambda kind: self._drop_remark())
         session.opened.connect(self._on_opened)
         session.program_missing.connect(self.ask_program)
         session.theme_changed.connect(self.banner.dress)
@@ -258,6 +262,10 @@ class MainWindow(QMainWindow):
     def ask_action(self) -> None:
         """Ask for an action in words, and carry it out."""
         action_dialog(self.session, self).open()
+
+    def ask_partition(self) -> None:
+        """Ask which devices to cut off, and do that."""
+        PartitionForm(self.session, self.network).open()
 
     def ask_why(self) -> None:
         """Ask for a question in words, and answer it."""
@@ -427,10 +435,14 @@ class MainWindow(QMainWindow):
         self.listening.setVisible(on)
         self.actions_table["remote"].setChecked(on)
 
+    def _drop_remark(self) -> None:
+        """Hide what was said about the last thing done, but not an error of the program."""
+        if self.banner.text not in self._said:
+            self.banner.hide()
+
     def _on_busy(self, on: bool) -> None:
         if on:
-            if self.banner.text not in self._said:  # it was about what was done before
-                self.banner.hide()
+            self._drop_remark()
             self._look.start()
         else:
             self._look.stop()

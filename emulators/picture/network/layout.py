@@ -132,13 +132,19 @@ class NetworkPicture:
         route = board.routes[chosen] if board.routes and self._front else ()
         messages = (board.together if together else ()) or board.messages
         token, groups = board.stage.token, board.stage.groups
-        LinkLayout(sheet, self.centers, self._radius, table, pills, token, groups).draw(
+        self.links = LinkLayout(sheet, self.centers, self._radius, table, pills, token, groups)
+        self.links.draw(
             [*dict.fromkeys((*board.stage.cuts, *board.links, *route))],
             [replace(link, row=rows + link.row) for link in messages],
             flights,
             chosen,
         )
         self.pieces = self.at_time(time)
+
+    @property
+    def radius(self) -> float:
+        """The radius of the discs of the devices."""
+        return self._radius
 
     def at_time(self, time: float) -> list[Piece]:
         """Return the pieces with the rings of the timers as they are at a time, in ticks."""

@@ -124,6 +124,11 @@ class LinkLayout:
                     self._pill(row, saying, box, ink, None)
                     break
 
+    def course(self, source: int, destination: int) -> tuple[Way, float]:
+        """Return the way between two devices, and the share of it at which a message is lost."""
+        lost = Link(source, destination, Shape("curve", ()), "cross", 0.6)
+        return self._way(source, destination, _BENDS), self._up_to_border(lost).reach
+
     def _way(
         self,
         source: int,

@@ -11,6 +11,7 @@ import threading
 import time
 from collections import deque
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -43,6 +44,9 @@ _AT_ONCE = frozenset(
     }
 )
 """Requests that do not depend on where the run just goes to."""
+_ACTIONS = ("act", "act_as_typed", "act_for_form", "deliver")
+_TO_READ = 0.7
+"""Seconds for which Play stays at the step of a request or a timeout."""
 _FUNCTIONS: dict[str, Callable[..., None]] = {"compare": compare, "avoid": avoid, "why": answer}
 SLOW = 4.0
 """Steps per second up to which somebody sees what each of them changes."""
@@ -67,6 +71,7 @@ class RunThread(QObject):
         self._shown = True
         self._running = False
         self._due = 0.0
+        self._next_time = 0
         self._thread = threading.Thread(target=self._main, name="run", daemon=True)
 
     # -- for the window's thread
@@ -102,6 +107,13 @@ class RunThread(QObject):
             self._shown = True
             self._change.notify()
 
+    def allow(self, until: float) -> None:
+        """Let Play make the steps up to a simulated time; -1 holds it."""
+        with self._change:
+            before, self._walk.allowed = self._walk.allowed, until
+            if before < self._next_time <= until:
+                self._change.notify()
+
     def interrupt(self) -> None:
         """Interrupt the present request."""
         if self._walk.is_loaded:
@@ -136,7 +148,7 @@ class RunThread(QObject):
                 is_possible = self._walk.is_loaded or request[0] == "open"
                 name, arguments = request if is_possible else ("open", (self._path,))
                 self._attempt(partial(self._do, name, arguments))
-                self._report_progress(name in ("advance", "open") and not self._walk.is_searching)
+                self._report_progress(self._changes_picture(name))
                 request = self._next()
         finally:
             with self._walk.output.capture():
@@ -145,7 +157,14 @@ class RunThread(QObject):
                     self._attempt(self._walk.stepper.close)
             self._report("idle", self._asked)
 
+    def _changes_picture(self, name: str) -> bool:
+        """Return whether the window needs a snapshot after a request, even if the run goes on."""
+        if name in ("advance", "open"):
+            return not self._walk.is_searching
+        return self._walk.is_playing
+
     def _do(self, name: str, arguments: tuple[Any, ...]) -> None:
+        position = self._walk.stepper.position if name in _ACTIONS else None
         if name in _FUNCTIONS:
             _FUNCTIONS[name](self._walk, *arguments)
         elif hasattr(self._bookmarking, name):
@@ -154,6 +173,8 @@ class RunThread(QObject):
             getattr(self._walk, name)(*arguments)
         if name == "run":
             self._due = 0.0
+        elif position not in (None, self._walk.stepper.position) and self._walk.is_playing:
+            self._due = time.monotonic() + _TO_READ
 
     def _next(self) -> Request | None:
         """Wait for a request, or until the run is due to go on; return None to end the thread."""
@@ -163,14 +184,24 @@ class RunThread(QObject):
                 free = goal is None or not goal.is_near
                 if self._requests and (free or self._requests[0][0] in _AT_ONCE):
                     return self._requests.popleft()
-                if goal is None or not self._shown:
+                if goal is None or not self._shown or self._is_held:
                     self._change.wait()
-                elif goal.search is None and (left := self._due - time.monotonic()) > 0:
+                elif (
+                    goal.speed
+                    and goal.search is None
+                    and (left := self._due - time.monotonic()) > 0
+                ):
                     self._change.wait(left)
                 else:
                     self._due = time.monotonic() + (max(1 / goal.speed, SLICE) if goal.speed else 0)
                     return "advance", ()
         return None
+
+    @property
+    def _is_held(self) -> bool:
+        """Whether Play has to wait: for the person, or for the time of the next step."""
+        walk = self._walk
+        return walk.is_playing and (walk.stepper.is_waiting or walk.allowed < self._next_time)
 
     def _report_progress(self, moved: bool) -> None:
         """Send the window a new snapshot, and tell it whether the run is running or idle."""
@@ -191,6 +222,8 @@ class RunThread(QObject):
         with self._walk.output.capture():
             text = self._walk.output.text
             made = self._walk.maker.snapshot(self._walk.config, self._walk.stepper, text, slow)
+            made = replace(made, next_time=self._walk.next_time())
+        self._next_time = made.next_time or 0
         self._shown = False
         self._report("snapshot", self._bookmarking.completed(made))
 

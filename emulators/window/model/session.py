@@ -24,6 +24,7 @@ from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
 from emulators.window.key_listener import BACK, SPACE, STEP
 from emulators.window.model.answers import Question
+from emulators.window.model.playback import Playback, Speed
 from emulators.window.model.run_thread import SLOW, RunThread
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.model.story_player import StoryPlayer
@@ -52,6 +53,8 @@ class Session(QObject):
     running = signal(bool)
     failed = signal(str)
     noted = signal(str)
+    acted = signal(str)
+    refused = signal(str)
     selected = signal(int)
     device_selected = signal(int)
     message_selected = signal(int)
@@ -89,7 +92,7 @@ class Session(QObject):
         self._wants_to_run = False
         self._closed = False
         self._asked = 0
-        self.speed = self._pace = 4.0
+        self._pace = Speed(0)
         self._remote = PresenterRemote(
             *(partial(self._heard.emit, key) for key in (STEP, BACK, SPACE))
         )
@@ -97,6 +100,7 @@ class Session(QObject):
         self._heard.connect(self._on_remote_key)
         self._worker = StoryPlayer(run) if isinstance(run, Story) else RunThread(run, path)
         self._worker.reported.connect(self._on_report)
+        self.playback = Playback(getattr(self._worker, "allow", lambda until: None), self)
 
     def start(self) -> None:
         """Load the run in its thread; the signal `moved` reports that it is ready."""
@@ -132,30 +136,38 @@ class Session(QObject):
         else:
             self.request(meaning)
 
+    @property
+    def speed(self) -> float:
+        """The value of the speed of Play."""
+        return self.playback.speed.value
+
     def run(self, speed: float | None = None) -> None:
-        """Run with a number of steps per second; 0 means as fast as possible."""
-        self.speed = self.speed if speed is None else speed
+        """Play with a number of steps per second, 0 for as fast as possible, or as chosen."""
+        if speed is not None:
+            self.playback.choose(Speed(speed))
         self._wants_to_run = True
-        self._run_at(self.speed)
+        self._run_at(self.playback.speed)
 
-    def _run_at(self, pace: float) -> None:
+    def _run_at(self, pace: Speed) -> None:
         self._pace = pace
-        self.request("run", pace)
+        self.request("run", *(pace if pace.in_time else pace[:1]))
+        self.playback.start(pace)
 
-    def set_speed(self, speed: float) -> None:
-        """Set the number of steps per second."""
-        self.speed = speed
+    def set_speed(self, speed: float, in_time: bool = False) -> None:
+        """Set the number of steps per second, or of virtual seconds."""
+        self.playback.choose(Speed(speed, in_time))
         if self._wants_to_run:
-            self._run_at(speed)
+            self._run_at(self.playback.speed)
 
     @property
     def is_hurried(self) -> bool:
-        """Return whether the run is too fast to animate messages."""
-        return self.is_running and not 0 < self._pace <= SLOW
+        """Return whether the run is too fast to animate its steps one by one."""
+        return self.is_running and (self._pace.in_time or not 0 < self._pace.value <= SLOW)
 
     def pause(self) -> None:
         """Stop running, and interrupt what takes long."""
         self._wants_to_run = False
+        self.playback.stop()
         self.request("pause")
         self._worker.interrupt()
 
@@ -169,7 +181,7 @@ class Session(QObject):
     def fast_forward(self, on: bool) -> None:
         """Start or stop running fast."""
         if on:
-            self._run_at(FAST)
+            self._run_at(Speed(FAST))
         else:
             self.pause()
 
@@ -203,6 +215,19 @@ class Session(QObject):
         else:
             device = NONE if self.selected_device == stops.device else self.selected_device
             self.set_filter(stops._replace(device=device))
+
+    def set_clients(self, by_hand: bool) -> None:
+        """Make the run a live one, or begin it again with its automatic clients."""
+        if self.snapshot is None:
+            return
+        if by_hand and (self.snapshot.ended or not self.snapshot.step.is_live):
+            self.request("act_as_typed", "live")
+        elif self.snapshot.by_hand and not by_hand:
+            self.request("restart", False, False)
+
+    def switch_clients(self) -> None:
+        """Change between automatic clients and requests by hand."""
+        self.set_clients(self.snapshot is not None and not self.snapshot.by_hand)
 
     def ask(self, question: Question) -> None:
         """Ask why; the `Questions` of the window take that up."""
@@ -296,6 +321,7 @@ class Session(QObject):
         if self._closed:
             return True
         self._remote.stop()
+        self.playback.stop()
         ended = self._worker.stop(patience)
         if ended:
             self._closed = True
@@ -345,6 +371,7 @@ class Session(QObject):
             self.select_message(0)
         if snapshot.ended and not was_ended:  # so that the results are seen
             self.select_device(NONE)
+        self.playback.follow(snapshot)
         self.moved.emit(snapshot)
         self._worker.acknowledge()
 
@@ -352,17 +379,19 @@ class Session(QObject):
         self.config = config
         self.set_filter(StepFilter(self.step_filter.broadcasts))
         self.miniatures.clear()
+        self.playback.forget_run()
         self.select(NONE)
         self.select_device(NONE)
         self.opened.emit(config)
 
     def _on_going(self, on: bool) -> None:
         self.is_running = on
-        self._wants_to_run = self._wants_to_run and on
         self.running.emit(on)
 
     def _on_idle(self, done: int) -> None:
         if done == self._asked:
+            self._wants_to_run = False
+            self.playback.stop()
             self._set_busy(False)
 
 

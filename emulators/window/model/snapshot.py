@@ -14,7 +14,10 @@ from emulators.runs.stepping.bookmarks import Bookmark
 
 @dataclass(frozen=True, slots=True)
 class MessageInTransit:
-    """A message in transit, as the lists show it. `ready`: its device could receive it now."""
+    """A message in transit, as the lists show it. `ready`: its device could receive it now.
+
+    `sent` and `arrives` are ticks; one that is held back arrives `NEVER`.
+    """
 
     serial: int
     source: int
@@ -22,6 +25,8 @@ class MessageInTransit:
     text: str
     ready: bool
     names: Mapping[int, str] = field(default_factory=dict, compare=False, repr=False)
+    sent: int = 0
+    arrives: int = 0
 
     @property
     def about(self) -> str:
@@ -64,6 +69,9 @@ class Snapshot:
     `failure_step` is where the branch is known to fail, or -1. The step may have a `caption`,
     whose question `is_answered` or not yet. `end` is the position of the branch's end, or -1.
     `captions` and `landmarks` are those of the whole branch. A story has no `bookmarks`.
+    `last_action` is what the person has done last, in words. The `clients` may be `by_hand`, and a
+    live run `is_waiting` if only the person can make it go on. Play can follow the time of a run
+    that `has_clock`; while it does, `next_time` is that of the next step.
     """
 
     step: Step
@@ -87,6 +95,12 @@ class Snapshot:
     captions: tuple[Caption, ...] = ()
     landmarks: tuple[Landmark, ...] = ()
     bookmarks: BookmarksView | None = None
+    last_action: str = ""
+    clients: tuple[int, ...] = ()
+    by_hand: bool = False
+    is_waiting: bool = False
+    has_clock: bool = False
+    next_time: int | None = None
 
     @property
     def position(self) -> int:

@@ -7,12 +7,15 @@ from itertools import takewhile
 
 from msgspec.structs import replace
 
+from emulators.kernel.time_units import NEVER
+from emulators.network.workload import is_among
 from emulators.picture.description import EventRow
 from emulators.picture.failure.chain_focus import with_chain
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.sentences import names_of
 from emulators.runs.config import OWN_CLOCKS
 from emulators.runs.run import RunConfig
+from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.why.answer import Why
 from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
@@ -44,6 +47,8 @@ class SnapshotMaker:
         failure = self.lookahead.findings.failure
         if stepper.ended:
             self.ends[stepper.branch.number] = stepper.position
+        done = [action for action in stepper.branch.actions if action.step <= stepper.position]
+        clients = emulator.workload().clients
         return Snapshot(
             step=step,
             round=emulator.number_of_rounds,
@@ -61,6 +66,13 @@ class SnapshotMaker:
             about=_about(config, stepper),
             failure_step=-1 if failure is None else failure.step,
             end=self.ends.get(stepper.branch.number, -1),
+            last_action=describe_action(done[-1]) if done else "",
+            clients=tuple(
+                index for index, port in emulator.ports.items() if is_among(port.device, clients)
+            ),
+            by_hand=any(action.kind == "live" for action in done),
+            is_waiting=stepper.is_waiting,
+            has_clock=not emulator.timing.is_scheduled,
         )
 
     def _new_events(self, rows: Sequence[EventRow], count: int) -> tuple[int, tuple[EventRow, ...]]:
@@ -81,13 +93,14 @@ class SnapshotMaker:
         known, self._transit = self._transit, {}
         for pending in stepper.waiting():
             serial, envelope = pending.serial, pending.envelope
-            before = known.get(serial)
-            if before is None or before.ready != pending.ready:
+            before, arrives = known.get(serial), NEVER if pending.is_held else envelope.arrives
+            if before is None or (before.ready, before.arrives) != (pending.ready, arrives):
                 ends, text = (
                     (envelope.sender, int(envelope.destination)),
                     self._texts.get(serial, ""),
                 )
-                before = MessageInTransit(serial, *ends, text, pending.ready, names)
+                times = envelope.sent, arrives
+                before = MessageInTransit(serial, *ends, text, pending.ready, names, *times)
             self._transit[serial] = before
         return tuple(self._transit.values())
 
@@ -96,7 +109,8 @@ def _about(config: RunConfig, stepper: Stepper) -> str:
     kind = "sync" if stepper.emulator.synchronous else "async"
     kind = OWN_CLOCKS if config.has_own_clocks else kind
     devices = len(stepper.emulator.ports)
-    return f"{devices} devices, {kind}, seed {stepper.branch.seed} · {config.declaration.title}"
+    about = f"{devices} devices, {kind}, seed {stepper.branch.seed} · {config.declaration.title}"
+    return f"live · {about}" if stepper.is_live and not stepper.ended else about
 
 
 def _is_same(event: EventRow, other: EventRow) -> bool:

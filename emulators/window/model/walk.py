@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import UsageError
+from emulators.network.actions import LINK
 from emulators.page.export_formats import FORMATS, SLIDES, check_path, write
 from emulators.page.repeated_run import run_again
 from emulators.page.run_data import data_of
@@ -29,6 +30,7 @@ from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
 from emulators.runs.stepping.stepper import Branch, Stepper
+from emulators.runs.unpromised import beyond_model
 from emulators.runs.verdict import verdict_of
 from emulators.trace.events import Event
 from emulators.window.model.captured_output import CapturedOutput
@@ -39,6 +41,8 @@ SLICE = 0.04
 """Real seconds of running between two snapshots."""
 _LONG_SLICE = 0.15
 """The same on the way to a place, where nobody watches every step."""
+_WAITS = "Nothing happens until you act: right-click a device, or press Enter to end the run"
+_BY_HAND = "The run waits for you: right-click a device for what it can do"
 
 
 @dataclass
@@ -47,6 +51,8 @@ class Goal:
 
     `speed` is in steps per second, 0 for as fast as possible. `message` is the number of a message
     that shall be received. With a filter, a `search` looks for the next `stop` on the way.
+    Only Play has `breakpoints`; `in_time` it follows simulated time. A goal that `is_end` is not
+    given up where a live run has paused.
     """
 
     target: float = float("inf")
@@ -58,6 +64,8 @@ class Goal:
     search: Iterator[int | None] | None = None
     stop: int = 0
     stops: StepFilter = field(default_factory=StepFilter)
+    in_time: bool = False
+    is_end: bool = False
 
     @property
     def is_near(self) -> bool:
@@ -70,6 +78,7 @@ class Walk:
     """Moves the stepper of a run; a long way is a `goal`, to which `advance` goes in small parts.
 
     `report` is told what has happened: the name of a signal of the session, and a value.
+    Play makes no step after the simulated time that is `allowed`.
     """
 
     def __init__(self, config: RunConfig, report: Callable[[str, object], None]) -> None:
@@ -83,6 +92,18 @@ class Walk:
         self.is_loaded = self.is_stopping = False
         self._held: dict[str, bool] = {}
         self._reported = False
+        self.allowed = float("inf")
+
+    @property
+    def is_playing(self) -> bool:
+        """Whether Play is on, even if the run waits."""
+        return self.goal is not None and self.goal.breakpoints
+
+    def next_time(self) -> int | None:
+        """Return the time of the next step, if Play follows simulated time."""
+        if self.goal is None or not self.goal.in_time:
+            return None
+        return self.step_at(self.stepper.position + (not self.stepper.is_waiting)).time
 
     @property
     def is_searching(self) -> bool:
@@ -117,7 +138,9 @@ class Walk:
     def _seek(self, stops: StepFilter, forwards: bool) -> None:
         self.rebuild_if_closed()
         position = self.stepper.position
-        if stops == StepFilter():
+        if forwards and self.stepper.is_waiting:
+            self.report("noted", _WAITS)
+        elif stops == StepFilter():
             self.go_to(position + (1 if forwards else -1))
         else:
             search = stops_after if forwards else stop_before
@@ -138,19 +161,24 @@ class Walk:
         elif position > self.stepper.position:
             self._set_goal(Goal(position))
 
-    def run(self, speed: float) -> None:
-        """Run with a number of steps per second; 0 means as fast as possible."""
-        if self.goal is not None and self.goal.breakpoints:
-            self.goal.speed = speed
-        else:
-            self._set_goal(Goal(speed=speed, breakpoints=True))
+    def run(self, speed: float, in_time: bool = False) -> None:
+        """Play with a number of steps per second, 0 for as fast as possible, or in simulated time.
+
+        Play stays on while a live run waits.
+        """
+        if not self.is_playing:
+            self._set_goal(Goal(breakpoints=True))
+        if self.goal is not None:
+            self.goal.speed, self.goal.in_time = 1 / SLICE if in_time else speed, in_time
+            self.use_filter(self.stops)
 
     def finish(self) -> None:
         """Run to the end, which a live run has from now on."""
         self.rebuild_if_closed()
         with self.output.capture():
             self.stepper.let_end()
-        self._set_goal(Goal())
+        self._set_goal(Goal(is_end=True))
+        self._report_end()
 
     def next_of_device(self, index: int) -> None:
         """Run to the next message that a device sends or receives."""
@@ -179,7 +207,8 @@ class Walk:
     def deliver(self, serial: int) -> None:
         """Let a message be the next that is received, and run until it is."""
         self.act("pick", serial)
-        self._set_goal(Goal(message=serial))
+        if not self.is_playing:
+            self._set_goal(Goal(message=serial))
 
     def pause(self) -> None:
         """Stop running."""
@@ -202,6 +231,10 @@ class Walk:
         if self.stepper.ended:
             self.goal = None
             return
+        if self.stepper.is_waiting:
+            self.report("noted", _WAITS)
+            if not goal.breakpoints:
+                return
         self.goal = goal
         run = self.stepper.emulator
         self._held = {
@@ -220,7 +253,9 @@ class Walk:
         if goal is None:
             return
         steps = max(1.0, goal.speed * SLICE) if goal.speed else float("inf")
-        if goal.speed and self.stops != StepFilter():
+        if goal.in_time:
+            self._run_towards(goal, self._steps_allowed())
+        elif goal.speed and self.stops != StepFilter():
             if goal.stop <= position and goal.search is None:
                 goal.search = stops_after(position, partial(self._stop_at, self.stops))
             if self._has_found(goal, int(steps)):
@@ -230,6 +265,17 @@ class Walk:
             self._run_towards(goal, min(goal.target - position, steps))
         elif self._has_found(goal, 1):
             self._arrive(goal)
+
+    def _steps_allowed(self) -> int:
+        """Return how many steps are due in simulated time, of those found in a slice of time."""
+        until, position = time.perf_counter() + SLICE, self.stepper.position
+        number, allowed = position + 1, self.allowed
+        while time.perf_counter() < until:
+            step = self.step_at(number + 1)
+            if step.number <= number or step.time > allowed:
+                break
+            number += 1
+        return number - position
 
     def _has_found(self, goal: Goal, wanted: int) -> bool:
         """Search for a slice of time; `goal.stop` becomes the last of some stops."""
@@ -266,7 +312,8 @@ class Walk:
             stepper.run_until(there, most if most == float("inf") else int(most))  # type: ignore[arg-type]
         if stepper.ended:
             self._ended(goal)
-        is_idle = stepper.is_idle and (stepper.is_waiting or goal.target == float("inf"))
+        is_open = goal.target == float("inf") and not goal.is_end
+        is_idle = stepper.is_idle and not goal.breakpoints and (stepper.is_waiting or is_open)
         if reached or stepper.ended or is_idle or stepper.position >= goal.target:
             self.goal = None
 
@@ -316,28 +363,67 @@ class Walk:
 
     def act(self, kind: str, subject: int = 0) -> None:
         """Carry out an action on a message, a device or the network."""
-        self.rebuild_if_closed()
-        self.stepper.act(kind, subject)
-        self.use_filter(self.stops)  # the next stop may be another one now
+        numbers = divmod(subject, LINK) if kind == "cut" else (subject,) * (kind != "swap")
+        self._do(" ".join([kind, *map(str, numbers)]))
 
     def act_as_typed(self, line: str) -> None:
-        """Carry out an action as it is typed in the terminal, and say what was done."""
+        """Carry out an action as it is typed in the terminal; confirm one that is no event."""
+        self._do(line, confirms=True)
+
+    def act_for_form(self, line: str) -> None:
+        """Carry out a typed action; why that cannot be done is reported as `refused`."""
+        try:
+            self.act_as_typed(line)
+        except UsageError as error:
+            self.report("refused", str(error))
+
+    def _do(self, line: str, confirms: bool = False) -> None:
+        """Carry out an action, go to the step that shows it, and say what else has to be known."""
         self.rebuild_if_closed()
-        action = self.stepper.do(line)
-        self.use_filter(self.stops)
-        self.report("noted", f"Done: {describe_action(action)}")
+        stepper = self.stepper
+        position, events = stepper.position, len(stepper.trace)
+        with self.output.capture():
+            action = stepper.do(line)
+        self._reported = False
+        if stepper.position < position:
+            self.output.truncate(stepper.emulator.steps)
+        remarks = [stepper.remark, beyond_model(self.config, action)]
+        with self.output.capture():
+            stepper.follow()
+        self._report_end()
+        if stepper.ended:
+            self.goal = None
+        self.use_filter(self.stops)  # the next stop may be another one now
+        self.report("acted", action.kind)
+        if action.kind == "live":
+            remarks.append(_BY_HAND)
+        elif confirms and (stepper.position, len(stepper.trace)) == (position, events):
+            remarks.insert(0, f"Done: {describe_action(action)}")
+        if any(remarks):
+            self.report("noted", ". ".join(filter(None, remarks)))
+
+    def undo(self) -> None:
+        """Take back the last action; the run with it stays in the history."""
+        self.rebuild_if_closed()
+        with self.output.capture():
+            action = self.stepper.undo()
+        self._leave()
+        self.output.truncate(self.stepper.emulator.steps)
+        self.report("noted", f"Undone: {describe_action(action)}")
 
     def inspect(self, index: int) -> None:
         """Choose the device whose attributes are updated at each step."""
         self.maker.lookahead.select(self.config, index)
 
-    def restart(self, new_seed: bool = False) -> None:
-        """Start the run again, with the same random seed or another one."""
+    def restart(self, new_seed: bool = False, live: bool | None = None) -> None:
+        """Start the run again, with the same random seed or another one, and `live` or not."""
         self._leave()
         self.output.clear()
         self.maker.lookahead.student_calls.reset()
         with self.output.capture():
-            self.stepper.restart(secrets.randbits(32) if new_seed else None)
+            self.stepper.restart(secrets.randbits(32) if new_seed else None, live)
+        if live is False:
+            self.report("noted", "The run begins again, with its automatic clients")
 
     def travel(self, number: int, position: int) -> None:
         """Move to a position of any branch."""

@@ -27,7 +27,7 @@ from emulators.picture.network.links import Pill
 from emulators.picture.sentences import words_of
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import BranchView, Snapshot
-from emulators.window.views.network_view import paint_pieces
+from emulators.window.views.network_canvas import paint_pieces
 from emulators.window.widgets.basic import Button, TallRows, describe_widget
 from emulators.window.widgets.theme import Theme
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 
 from PyQt6.QtCore import QEvent, Qt
-from PyQt6.QtGui import QAction
+from PyQt6.QtGui import QAction, QFont
 from PyQt6.QtWidgets import (
-    QComboBox,
     QCompleter,
     QHBoxLayout,
     QMenu,
@@ -20,29 +20,52 @@ from emulators.picture.failure.failures import DEADLOCK
 from emulators.picture.sentences import named
 from emulators.picture.step_filter import StepFilter
 from emulators.window.actions import Actions
+from emulators.window.model.playback import IN_STEPS, IN_TIME
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.panels import condition_field
 from emulators.window.views.timeline import TimelineRow
-from emulators.window.widgets.basic import FlatButton, changes_room, describe_widget
-from emulators.window.widgets.theme import MARGIN, short
+from emulators.window.widgets.basic import FlatButton, changes_room
+from emulators.window.widgets.theme import MARGIN, as_tooltip, short, sized
 
-_SPEEDS = (0.5, 1.0, 2.0, 4.0, 8.0, 15.0, 30.0, 100.0, 300.0, 0.0)
 _MOST_OFFERED = 30
 """Devices in the menu of the filter; any other can be selected first."""
-_LEAST_WIDTH, _GAP = 720, 8
+_LEAST_WIDTH, _GAP = 720, 6
+_LEAST_TYPE = 14
+"""Pixels of the letters on the buttons, which only the one at the keyboard reads."""
+_FOR_SLIDER = 0.55
+"""Share of the width that the slider keeps, with the number of the step."""
 _BUTTONS = {
     "back": "◀",
     "step": "Next",
     "single": "One step",
     "change": "Next change",
     "round": "Next round",
-    "run": "Run",
+    "run": "▶ Play",
     "why": "Why?",
     "avoid": "A run without it (W)",
+    "partition": "Partition…",
+    "undo": "Undo",
     "bookmark": "★ Bookmark",
     "picture": "Export ▾",
 }
+_CLIENTS = {False: "Clients: automatic ▾", True: "Clients: by hand ▾"}
+_ORDER = (
+    *("back", "step", "single", "change", "round", "run", "speed", "why", "avoid"),
+    *("partition", "clients", "undo", "filter", "until", "bookmark", "picture", "side"),
+)
+_BESIDE_SLIDER = ("until", "filter", "avoid", "round", "why")
+"""The parts that stand beside the slider where the row is full, the first to go there first."""
+_LEAST_NEEDED = ("change", "picture", "side", "bookmark", "undo", "partition", "speed", "clients")
+
+
+def _choice(menu: QMenu, text: str, is_chosen: bool, choose: Callable[[], object]) -> None:
+    """Add one of several choices to a menu."""
+    action = QAction(text.replace("&", "&&"), menu)
+    action.setCheckable(True)
+    action.setChecked(is_chosen)
+    action.triggered.connect(lambda is_checked: choose())
+    menu.addAction(action)
 
 
 class FilterMenu(QMenu):
@@ -78,14 +101,8 @@ class FilterMenu(QMenu):
     def _offer(self, menu: QMenu, choices: dict[str, StepFilter]) -> None:
         menu.clear()
         for text, stops in choices.items():
-            action = QAction(text.replace("&", "&&"), menu)
-            action.setCheckable(True)
-            action.setChecked(stops == self._session.step_filter)
-            action.triggered.connect(partial(self._choose, stops))
-            menu.addAction(action)
-
-    def _choose(self, stops: StepFilter, is_checked: bool) -> None:
-        self._session.set_filter(stops)
+            is_chosen = stops == self._session.step_filter
+            _choice(menu, text, is_chosen, partial(self._session.set_filter, stops))
 
     @property
     def summary(self) -> str:
@@ -98,9 +115,10 @@ class FilterMenu(QMenu):
 
 
 class Footer(QWidget):
-    """Lines at the bottom: the timeline, and buttons to move, the filter and a condition.
+    """Lines at the bottom: the timeline, and the buttons to move, to act and to present.
 
-    Where room is scarce, what is needed least is left out; menus and keys have all of it.
+    What the row has no room for stands beside the slider. In a narrow window what is needed least
+    is left out; menus and keys have all of it.
     """
 
     def __init__(self, session: Session, actions: Actions, parent: QWidget | None = None) -> None:
@@ -112,33 +130,54 @@ class Footer(QWidget):
         self.filter_menu = FilterMenu(session, actions["broadcasts"], self)
         self.filter = FlatButton("All steps ▾", "Choose at which steps the run stops", self)
         self.filter.setMenu(self.filter_menu)
+        self.speed = self._chooser("Speed", "The speed of Play", self._offer_speeds)
+        self.clients = self._chooser("Clients", actions["clients"].toolTip(), self._offer_clients)
         self.timeline = TimelineRow(session, self)
         self.slider, self.label = self.timeline.slider, self.timeline.label
-        self.speed = QComboBox(self)
-        for speed in _SPEEDS:
-            self.speed.addItem(f"{speed:g} / s" if speed else "fastest", speed)
-        self.speed.setCurrentIndex(_SPEEDS.index(session.speed))
-        describe_widget(self.speed, "Speed", "How many steps in a second while running")
-        self.speed.setToolTip("Steps in a second while running")
-        self.speed.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
         self.until = condition_field("Run until")
+        self.until.setPlaceholderText("Run until…")
         self._is_asking = False
-        self._parts: list[QWidget] = [*self.buttons.values(), self.speed]
-        self._parts += [self.filter, self.until, self.side]
-        row = QHBoxLayout()
-        row.setSpacing(_GAP)
-        for part in self._parts:
-            row.addWidget(part)
-        row.insertStretch(self._parts.index(self.filter))
+        self._fitted: object = None
+        self._parts: dict[str, QWidget] = {**self.buttons, "side": self.side, "until": self.until}
+        self._parts |= {"speed": self.speed, "clients": self.clients, "filter": self.filter}
+        self._upper, self._lower = QHBoxLayout(), QHBoxLayout()
+        self._upper.addWidget(self.timeline, 1)
         layout = QVBoxLayout(self)
         layout.setContentsMargins(MARGIN, 0, MARGIN, 6)
-        layout.setSpacing(2)
-        layout.addWidget(self.timeline)
-        layout.addLayout(row)
+        layout.setSpacing(4)
+        for row in (self._upper, self._lower):
+            row.setSpacing(_GAP)
+            layout.addLayout(row)
         self.setMinimumWidth(_LEAST_WIDTH)
         self._connect()
+        self._on_speed()
+        self.clients.setText(_CLIENTS[False])
         if session.story is not None:
             self._offer_types({row.type for row in session.story.rows})
+
+    def _chooser(self, name: str, tip: str, offer: Callable[[QMenu], None]) -> FlatButton:
+        """Return a button with a menu, which is filled whenever it is opened."""
+        made, menu = FlatButton(name, tip, self), QMenu(name, self)
+        made.setAccessibleName(name)
+        made.setMenu(menu)
+        menu.aboutToShow.connect(menu.clear)
+        menu.aboutToShow.connect(lambda: menu.setFont(made.font()))
+        menu.aboutToShow.connect(lambda: offer(menu))
+        return made
+
+    def _offer_speeds(self, menu: QMenu) -> None:
+        playback = self.session.playback
+        for speed in IN_TIME * playback.has_clock + IN_STEPS:
+            if speed == IN_STEPS[0]:
+                menu.addSeparator()
+            choose = partial(self.session.set_speed, *speed)
+            _choice(menu, speed.in_words, speed == playback.speed, choose)
+
+    def _offer_clients(self, menu: QMenu) -> None:
+        by_hand = self.session.snapshot is not None and self.session.snapshot.by_hand
+        automatic = "Automatic: the run begins again" if by_hand else "Automatic"
+        for text, choice in ((automatic, False), ("By hand: the run waits for you", True)):
+            _choice(menu, text, choice == by_hand, partial(self.session.set_clients, choice))
 
     def _button(self, name: str, text: str) -> FlatButton:
         action = self._actions[name]
@@ -149,14 +188,16 @@ class Footer(QWidget):
 
     def _connect(self) -> None:
         session = self.session
-        self.speed.activated.connect(lambda index: session.set_speed(_SPEEDS[index]))
+        session.playback.speed_changed.connect(self._on_speed)
         self.until.returnPressed.connect(self.run_until)
         self._actions["side"].toggled.connect(
             lambda on: self.side.setText(f"{'▾' if on else '▸'} State and code")
         )
         session.moved.connect(self._on_moved)
         session.opened.connect(lambda config: self.filter_menu.types.clear())
-        session.running.connect(lambda on: self.buttons["run"].setText("Pause" if on else "Run"))
+        session.running.connect(
+            lambda on: self.buttons["run"].setText("Pause" if on else _BUTTONS["run"])
+        )
         session.filter_changed.connect(self._on_filter)
 
     def ask_until(self) -> None:
@@ -170,6 +211,9 @@ class Footer(QWidget):
         """Run until the typed condition is true, and give the keyboard back to the window."""
         self.until.clearFocus()
         self.session.request("run_until", self.until.text())
+
+    def _on_speed(self) -> None:
+        self.speed.setText(f"{self.session.playback.speed.text} ▾")
 
     def _on_filter(self, stops: StepFilter) -> None:
         self._actions["broadcasts"].setChecked(stops.broadcasts)
@@ -185,6 +229,11 @@ class Footer(QWidget):
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         self._offer_types({event.type for event in snapshot.events})
+        self.clients.setText(_CLIENTS[snapshot.by_hand])
+        self.buttons["undo"].setEnabled(bool(snapshot.last_action))
+        self.buttons["undo"].setToolTip(
+            as_tooltip(f"Undo: {snapshot.last_action or 'nothing so far'}\nCtrl+Z")
+        )
         self._fit()
 
     def event(self, event: QEvent | None) -> bool:
@@ -195,34 +244,64 @@ class Footer(QWidget):
 
     def _fit(self) -> None:
         """Show the parts that can do something here, as far as there is room."""
-        snapshot, buttons = self.session.snapshot, self.buttons
-        is_failure = snapshot is not None and snapshot.step.is_focused
-        named_parts: dict[str, QWidget] = {**buttons, "until": self.until, "side": self.side}
-        hidden = {part for name, part in named_parts.items() if not self._actions[name].isVisible()}
-        if snapshot is None or not _can_be_avoided(snapshot.step):
-            hidden.add(buttons["avoid"])
-        if is_failure or snapshot is None or not snapshot.synchronous:
-            hidden.add(buttons["round"])
-        needless: list[QWidget] = [self.until, self.speed, buttons["round"], self.filter]
-        needless += [buttons["change"], buttons["picture"], self.side, buttons["bookmark"]]
-        needless += [buttons["run"], buttons["avoid"], buttons["why"]]
-        needed: dict[QWidget, bool] = {
-            self.filter: self.filter.is_lit,
-            self.until: self._is_asking or self.until.hasFocus(),
-        }
-        self.until.setFixedWidth(
-            self.fontMetrics().horizontalAdvance(self.until.placeholderText()) + 16
-        )
-        widths = {
-            part: part.sizeHint().width() + _GAP for part in self._parts if part not in hidden
-        }
-        if self.until in widths:
-            widths[self.until] = self.until.width() + _GAP
-        for part in needless:
-            if sum(widths.values()) > self.width() - 2 * MARGIN and not needed.get(part):
-                widths.pop(part, None)
-        for part in self._parts:
-            part.setVisible(part in widths)
+        offered = [name for name in _ORDER if self._is_offered(name)]
+        needed = {"filter": self.filter.is_lit, "until": self._is_asking or self.until.hasFocus()}
+        state = offered, needed, self.filter.text(), self.width(), QFont(self.font())
+        if state == self._fitted:
+            return
+        self._fitted, room = state, self.width() - 2 * MARGIN + _GAP
+        lower = [name for name in offered if name not in _BESIDE_SLIDER]
+        for pixels in range(max(_LEAST_TYPE, self.fontInfo().pixelSize()), _LEAST_TYPE - 1, -1):
+            widths = self._use_type(pixels)
+            if sum(widths[name] for name in lower) <= room:
+                break
+        lower, upper = [*offered], list[str]()
+        for name in (*_BESIDE_SLIDER, *_LEAST_NEEDED):
+            if name in lower and sum(widths[name] for name in lower) > room:
+                lower.remove(name)
+                upper += [name] * (name in _BESIDE_SLIDER)
+        for name in ("round", "filter", "until", "why"):
+            is_full = sum(widths[name] for name in upper) > (1 - _FOR_SLIDER) * room
+            if is_full and name in upper and not needed.get(name):
+                upper.remove(name)
+        self._arrange(upper, lower)
+
+    def _is_offered(self, name: str) -> bool:
+        snapshot = self.session.snapshot
+        if name == "avoid":
+            is_of_use = snapshot is not None and _can_be_avoided(snapshot.step)
+        else:
+            has_rounds = snapshot and snapshot.synchronous and not snapshot.step.is_focused
+            is_of_use = name != "round" or bool(has_rounds)
+        return is_of_use and (name in ("speed", "filter") or self._actions[name].isVisible())
+
+    def _use_type(self, pixels: int) -> dict[str, int]:
+        """Give all parts letters of a size; return their widths, which no change of text alters."""
+        widest = {"run": _BUTTONS["run"], "speed": "0.05× ▾", "clients": _CLIENTS[False]}
+        widths = {}
+        for name, part in self._parts.items():
+            part.setFont(sized(self.font(), pixels))
+            text = widest.get(name) or (part.text() if isinstance(part, FlatButton) else "")
+            letters = part.fontMetrics().horizontalAdvance(text or "Run until… ✕")
+            width = round(max(letters * (1.15 if name == "step" else 1), 1.4 * pixels) + pixels)
+            part.setFixedWidth(width)
+            widths[name] = width + _GAP
+        return widths
+
+    def _arrange(self, upper: list[str], lower: list[str]) -> None:
+        """Put parts beside the slider and into the row, and hide the others."""
+        while self._lower.count():
+            self._lower.takeAt(0)
+        for name in _ORDER:
+            part = self._parts[name]
+            self._upper.removeWidget(part)
+            if name in ("partition", "filter"):
+                self._lower.addStretch()
+            if name in upper:
+                self._upper.addWidget(part, 0, Qt.AlignmentFlag.AlignBottom)
+            elif name in lower:
+                self._lower.addWidget(part)
+            part.setVisible(name in upper or name in lower)
 
 
 def _can_be_avoided(step: Step) -> bool:

@@ -1,191 +1,124 @@
-"""View of the network: devices, the messages on their way, and what can be done to them.
+"""View of the network: what mouse and keys do to its devices, messages and links.
 
-Where things are is decided in emulators/picture/network. The list of devices and that of messages
-in transit say the same to those who do not see the picture.
+The list of devices and that of messages in transit say the same to those who do not see the
+picture.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
 
-from msgspec.structs import replace
-from PyQt6.QtCore import QEasingCurve, QEvent, QPointF, Qt, QVariantAnimation
-from PyQt6.QtGui import (
-    QContextMenuEvent,
-    QFont,
-    QHelpEvent,
-    QKeyEvent,
-    QMouseEvent,
-    QPainter,
-    QPaintEvent,
-    QTransform,
-    QWheelEvent,
-)
-from PyQt6.QtWidgets import QApplication, QStyle, QToolTip, QWidget
+from PyQt6.QtCore import QEvent, QPoint, QPointF, Qt
+from PyQt6.QtGui import QContextMenuEvent, QHelpEvent, QKeyEvent, QMouseEvent
+from PyQt6.QtWidgets import QToolTip, QWidget
 
 from emulators.check.subjects import Subject
 from emulators.network.actions import LINK
 from emulators.picture.asking.questions import question_of, subject_of_mark
 from emulators.picture.drawing import Shape
-from emulators.picture.network.board import Boards
 from emulators.picture.network.cards import in_words
-from emulators.picture.network.layout import LAYOUTS, NetworkPicture, positions
-from emulators.picture.network.link_layout import Flight
-from emulators.picture.network.links import ends_of, pill_of
 from emulators.picture.network.sheet import Piece
-from emulators.picture.network.type_size import TypeSize
-from emulators.picture.shapes import Point
-from emulators.window.actions import device_menu, message_menu
+from emulators.picture.network.stroke import SHORTEST, Stroke, preview
+from emulators.picture.partitions import Partition, partition_of
+from emulators.picture.shapes import Box, Point
+from emulators.trace.console_and_log_files import groups_as_text
+from emulators.window.actions import message_menu
 from emulators.window.model.answers import Question
 from emulators.window.model.session import NONE, Session
-from emulators.window.model.snapshot import MessageInTransit, Snapshot
-from emulators.window.widgets.basic import describe_widget, open_menu, signal
-from emulators.window.widgets.painting import paint
-from emulators.window.widgets.theme import (
-    LEAST_TYPE,
-    Theme,
-    as_tooltip,
-    color,
-    next_in_circle,
-    qpoint,
-)
+from emulators.window.model.snapshot import MessageInTransit
+from emulators.window.views.device_menu import device_menu, network_menu
+from emulators.window.views.network_canvas import NetworkCanvas
+from emulators.window.widgets.basic import describe_widget, open_menu
+from emulators.window.widgets.theme import as_tooltip, next_in_circle, qpoint
 
 _DRAG = 6
-_DURATION = 450
-"""Milliseconds that a message is seen moving."""
 _ABOUT = "Devices, and the messages on their way between them"
+_BUTTON = 1.3
+"""The size of the button that opens the menu of a device, in em."""
+_HOW = "Draw a line between the devices, or a loop around some"
+_SHIFT = Qt.KeyboardModifier.ShiftModifier
 
 
-class NetworkView(QWidget):
-    """View of the network, in which devices and messages can be selected.
-
-    It is `crowded` when it could use more width.
+@dataclass
+class _Press:
+    """The left button while it is down: what a `click` does, and the `device` or the `points` of
+    a stroke that dragging moves. With neither, it moves the enlarged picture.
     """
 
-    crowded = signal()
+    place: QPointF
+    click: Callable[[], object] | None
+    device: int = NONE
+    points: list[Point] | None = None
+    is_dragged: bool = False
+
+
+class NetworkView(NetworkCanvas):
+    """View of the network, in which a person selects, asks and acts."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        self._session = session
-        self.layout_name = LAYOUTS[0]
-        self._moved: dict[int, Point] = {}
-        self._dragged = -1
-        self._pressed: QPointF | None = None
-        self._question: Question = None
+        super().__init__(session, parent)
+        self._press: _Press | None = None
+        self._pointed = NONE
         self._on_message = False
-        self._zoom, self._corner = 1.0, QPointF()
-        self._boards, self._type = Boards(), TypeSize(LEAST_TYPE)
-        self.picture: NetworkPicture | None = None
-        self.em = float(LEAST_TYPE)
-        self.is_animated = False
-        self.motion = QVariantAnimation(self)
-        self.motion.setStartValue(0.0)
-        self.motion.setEndValue(1.0)
-        self.motion.setDuration(_DURATION)
-        self.motion.setEasingCurve(QEasingCurve.Type.OutCubic)
-        self.motion.valueChanged.connect(lambda share: self.update())
-        self._last_position = -1
         describe_widget(self, "Network", _ABOUT)
         self.setWhatsThis(
             "A click on a message delivers it; one on a mark asks why. Arrow keys left and right "
-            "choose a device, up and down a message; the menu key tells what can be done to it. "
-            "Control and the wheel zoom."
+            "choose a device, up and down a message; X tells what can be done to it. A line that "
+            "is dragged between the devices is a partition. Control and the wheel zoom."
         )
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
-        self.setMinimumSize(160, 120)
         self.setMouseTracking(True)
-        session.moved.connect(self._on_moved)
-        session.device_selected.connect(lambda index: self.refresh())
-        session.message_selected.connect(lambda serial: self.refresh())
-        session.filter_changed.connect(lambda stops: self.refresh())
-        session.theme_changed.connect(lambda theme: self.refresh())
-
-    def animate(self, on: bool) -> None:
-        """Switch the animation of messages on or off."""
-        self.is_animated = on
-
-    def _on_moved(self, snapshot: Snapshot) -> None:
-        self.motion.stop()
-        forwards = snapshot.position == self._last_position + 1
-        self._last_position = snapshot.position
-        self.refresh()
-        slow = self.is_animated and not self._session.is_hurried and _desktop_animates()
-        if slow and forwards and self._session.last_message:
-            self.motion.start()
 
     def refresh(self) -> None:
         """Compute the layout again, and repaint."""
-        session = self._session
-        if session.snapshot is None:
-            return
-        step, rows, flying = session.snapshot.step, session.events, session.history.in_transit()
-        count = len(step.devices)
-        if self.layout_name != LAYOUTS[0]:
-            places = positions(count, self.layout_name)
-            step = replace(step, network=replace(step.network, places=places, ring=()))
-        board = self._boards.of(step, rows, len(flying))
-
-        def lay_out(em: float) -> NetworkPicture:
-            return NetworkPicture(
-                board,
-                (self.width() / em, self.height() / em),
-                [Flight(*ends_of(row), row.row) for row in flying],
-                lambda row: pill_of(rows[row].text, rows[row].marks, count),
-                rows=step.rows,
-                selected=session.selected_device,
-                together=session.step_filter.broadcasts,
-                moved=self._moved,
-                timers=step.timers,
-                time=step.time,
-                can_heal=session.story is None,
-            )
-
-        wanted = LEAST_TYPE * session.theme.font_scale
-        self.em, self.picture = self._type.fitted(self.width(), self.height(), wanted, lay_out)
-        if self.picture.is_cramped or self.picture.folded or self.em < wanted - 1:
-            self.crowded.emit()
+        super().refresh()
         self.setAccessibleDescription(self._text_of(*self._chosen()) or _ABOUT)
-        self.update()
 
-    def arrange(self, layout: str) -> None:
-        """Arrange the devices in a circle, line, star or grid.
-
-        In place of a circle they stand as the topology of the network has them, if there is one.
-        """
-        self.layout_name = layout
-        self._moved.clear()
-        self.refresh()
-
-    # -- painting
-
-    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the network."""
-        theme = self._session.theme
-        with QPainter(self) as painter:
-            painter.fillRect(self.rect(), color(theme.surface))
-            if self.picture is None:
-                return
-            painter.setTransform(self._transform(), True)
-            is_moving = self.motion.state() == QVariantAnimation.State.Running
-            left = 1 - float(self.motion.currentValue()) if is_moving else 0.0
-            frames = [
-                Piece([Shape("box", (*piece.box, 0.3), "text", width=0.16)])
-                for piece in self.picture.pieces
-                if piece.box
-                and not piece.start
-                and self._serial(piece) == self._session.selected_message > 0
-            ]
-            paint_pieces(painter, self.picture.pieces + frames, theme, self.font(), self.em, left)
-
-    def _transform(self) -> QTransform:
-        return QTransform(self._zoom, 0, 0, self._zoom, self._corner.x(), self._corner.y())
+    def _overlay(self, pieces: Sequence[Piece]) -> Sequence[Shape]:
+        """Return the frame of the selected message, the buttons of menus, and a stroke."""
+        if self._press and self._press.is_dragged and self._press.points:
+            return self._preview(Stroke(self._press.points))
+        shapes = [
+            Shape("box", (*piece.box, 0.3), "text", width=0.16)
+            for piece in pieces
+            if piece.box
+            and not piece.start
+            and self._serial(piece) == self._session.selected_message > 0
+        ]
+        for x, y in (box.center for box in self.menu_buttons().values()):
+            shapes.append(Shape("disc", (x, y, _BUTTON / 2), "surface", "text"))
+            shapes += [Shape("disc", (x + at, y, 0.11), fill="surface") for at in (-0.33, 0, 0.33)]
+        return shapes
 
     # -- what is where
 
-    def _spot(self, place: QPointF) -> Point:
-        """Return the point of the picture at a point of the widget."""
-        point = self._transform().inverted()[0].map(place) / self.em
-        return Point(point.x(), point.y())
+    def menu_buttons(self) -> dict[int, Box]:
+        """Return the buttons of the selected device and of the one under the mouse."""
+        picture = self.picture
+        if picture is None or self._session.story is not None:
+            return {}
+        away = 0.75 * picture.radius + 0.2
+        return {
+            index: Box.around(Point(x + away, y + away), _BUTTON, _BUTTON)
+            for index, (x, y) in enumerate(picture.centers)
+            if index in (self._pointed, self._session.selected_device)
+        }
+
+    def _button_at(self, place: QPointF) -> int:
+        """Return the device whose menu button is at a point of the widget."""
+        spot = Box(*self._spot(place), 0, 0)
+        return next((at for at, box in self.menu_buttons().items() if spot.is_inside(box)), NONE)
+
+    def _is_on_heal(self, place: QPointF) -> bool:
+        heal = self.picture and self.picture.heal
+        return bool(heal and Box(*self._spot(place), 0, 0).is_inside(heal))
+
+    def _pieces_at(self, place: QPointF) -> list[Piece]:
+        """Return the devices and messages at a point of the widget, the foremost first."""
+        around = Box.around(self._spot(place), 0.3, 0.3)
+        return [piece for piece in self.pieces()[::-1] if piece.box and piece.box.overlaps(around)]
 
     def _serial(self, piece: Piece) -> int:
         """Return the number of the message that a piece shows, or 0."""
@@ -194,7 +127,7 @@ class NetworkView(QWidget):
 
     def _at(self, place: QPointF) -> tuple[int, list[MessageInTransit]]:
         """Return the device or the messages in transit at a point of the widget."""
-        pieces = self.picture.pieces_at(self._spot(place)) if self.picture else []
+        pieces = self._pieces_at(place)
         known = {message.serial: message for message in self._session.waiting}
         serials = dict.fromkeys(map(self._serial, pieces))
         found = [known[serial] for serial in serials if serial in known]
@@ -206,7 +139,7 @@ class NetworkView(QWidget):
         picture, spot = self.picture, self._spot(place)
         if picture is None or self._session.story is not None:
             return None
-        if pieces := picture.pieces_at(spot):
+        if pieces := self._pieces_at(place):
             return next(filter(None, map(self._serial, pieces)), None)
         mark = picture.mark_at(spot)
         return None if mark is None else subject_of_mark(*mark)
@@ -227,6 +160,10 @@ class NetworkView(QWidget):
 
     def tip_at(self, place: QPointF) -> str:
         """Return the text of the tooltip at a position."""
+        if self._is_on_heal(place):
+            return as_tooltip("End the partition")
+        if self._button_at(place) != NONE:
+            return as_tooltip("What this device can do; a right click opens the same menu")
         text, question = self._text_of(*self._at(place)), self._question_at(place)
         if isinstance(question, Subject):
             return as_tooltip(f"Click to ask: {question_of(question)}")
@@ -236,20 +173,62 @@ class NetworkView(QWidget):
 
     def contextMenuEvent(self, event: QContextMenuEvent | None) -> None:  # noqa: N802
         """Open the menu of the item under the mouse or of the selected one."""
-        if event is None:
+        if event is None or self.picture is None or self._press:
             return
-        by_key = event.reason() == QContextMenuEvent.Reason.Keyboard
-        index, messages = self._chosen() if by_key else self._at(QPointF(event.pos()))
-        place = event.globalPos()
-        if by_key and self.picture and self._session.device(index):
-            center = qpoint(self.picture.centers[index]) * self.em
-            place = self.mapToGlobal(self._transform().map(center).toPoint())
-        if messages:
-            open_menu(message_menu(self._session, messages, self), place)
-        elif device := self._session.device(index):
-            open_menu(device_menu(self._session, device, self), place)
+        if event.reason() == QContextMenuEvent.Reason.Keyboard:
+            self.open_menu()
+            return
+        place = QPointF(event.pos())
+        index, messages = self._at(place)
+        if index == NONE and (mark := self.picture.mark_at(self._spot(place))):
+            index = mark[0]
+        self._open(index, messages, event.globalPos())
 
-    # -- hands
+    def open_menu(self) -> None:
+        """Open the menu of what is selected, or else that of all devices."""
+        place, device = QPointF(self.rect().center()), self._session.selected_device
+        if self.picture and self._session.device(device):
+            place = self._transform().map(qpoint(self.picture.centers[device]) * self.em)
+        self._open(*self._chosen(), self.mapToGlobal(place.toPoint()))
+
+    def _open(self, index: int, messages: Sequence[MessageInTransit], place: QPoint) -> None:
+        session = self._session
+        if messages:
+            open_menu(message_menu(session, messages, self), place)
+        elif device := session.device(index):
+            open_menu(device_menu(session, device, self), place)
+        else:
+            open_menu(network_menu(session, self), place)
+
+    # -- a partition
+
+    def _partition(self, stroke: Stroke) -> tuple[list[list[int]], Partition]:
+        """Return the groups of a stroke, if it cuts anything, and the partition after it."""
+        snapshot, picture = self._session.snapshot, self.picture
+        assert snapshot is not None
+        assert picture is not None
+        groups = stroke.groups(picture.centers, picture.radius, snapshot.clients)
+        splits, count = snapshot.step.network.splits, len(picture.centers)
+        after = partition_of((*splits, tuple(map(tuple, groups))), count)
+        is_new = bool(groups) and after != partition_of(splits, count)
+        return (groups, after) if is_new else ([], Partition())
+
+    def _preview(self, stroke: Stroke) -> list[Shape]:
+        snapshot, picture = self._session.snapshot, self.picture
+        assert snapshot is not None
+        assert picture is not None
+        _, partition = self._partition(stroke)
+        labels = [view.label for view in snapshot.devices]
+        says = partition.name(labels) if partition else "no partition"
+        return preview(stroke, partition, picture.centers, says, self.frame)
+
+    def _cut(self, stroke: Stroke) -> None:
+        if groups := self._partition(stroke)[0]:
+            self._session.request("act_as_typed", f"partition {groups_as_text(groups)}")
+        elif stroke.length >= SHORTEST:
+            self._session.noted.emit(f"That separates no more devices. {_HOW}")
+
+    # -- the mouse
 
     def event(self, event: QEvent | None) -> bool:
         """Show a tooltip."""
@@ -258,86 +237,107 @@ class NetworkView(QWidget):
             return True
         return super().event(event)
 
-    def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Deliver a message, select a device, or begin to drag or to ask why."""
-        if event is None or event.button() != Qt.MouseButton.LeftButton:
-            return
-        index, messages = self._at(event.position())
-        self._pressed = event.position()
-        self._on_message = bool(messages)
-        question = self._question_at(event.position())
-        has_shift = event.modifiers() & Qt.KeyboardModifier.ShiftModifier
+    def _click_at(self, place: QPointF, has_shift: bool) -> Callable[[], object] | None:
+        """Return what a click at a point of the widget does, besides selecting a device."""
+        session, (index, messages) = self._session, self._at(place)
+        question, on_screen = self._question_at(place), self.mapToGlobal(place.toPoint())
+        if self._is_on_heal(place):
+            return partial(session.request, "act_as_typed", "heal")
+        if (button := self._button_at(place)) != NONE:
+            return partial(self._open, button, (), on_screen)
         if question and (has_shift if messages else index == NONE):
-            self._question = question
-        elif len(messages) == 1:
-            self._session.request("deliver", messages[0].serial)
-        elif messages:
-            open_menu(message_menu(self._session, messages, self), event.globalPosition().toPoint())
-        elif index != NONE:
-            self._dragged = index
-            self._session.select_device(index)
-        elif self.picture and (link := self.picture.channel_at(self._spot(event.position()))):
-            self._session.request("act", "cut", link[0] * LINK + link[1])
+            return partial(session.ask, question)
+        if len(messages) == 1:
+            return partial(session.request, "deliver", messages[0].serial)
+        if messages or index == session.selected_device != NONE:
+            return partial(self._open, index, messages, on_screen)
+        link = self.picture.channel_at(self._spot(place)) if self.picture else None
+        if link and index == NONE:
+            return partial(session.request, "act", "cut", link[0] * LINK + link[1])
+        return None
 
-    def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Move the device that is dragged, or the enlarged picture."""
-        if event is None:
-            return
-        if self._pressed is None:
-            hand = self._at(event.position())[1] or self._question_at(event.position())
-            shape = Qt.CursorShape.PointingHandCursor if hand else Qt.CursorShape.ArrowCursor
-            self.setCursor(shape)
-            return
-        moved = event.position() - self._pressed
-        if self._question and moved.manhattanLength() < _DRAG:
-            return
-        self._question = None
-        if self._dragged >= 0 and moved.manhattanLength() >= _DRAG:
-            place = self._transform().inverted()[0].map(event.position())
-            x, y = place.x() / self.width(), place.y() / self.height()
-            self._moved[self._dragged] = Point(min(0.97, max(0.03, x)), min(0.97, max(0.03, y)))
-            self.refresh()
-        elif self._dragged < 0 and self._zoom > 1:
-            self._pressed = event.position()
-            self._look_from(self._corner + moved)
-
-    def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """End dragging, or ask about what was clicked."""
-        if self._question:
-            self._session.ask(self._question)
-        self._dragged, self._pressed, self._question = -1, None, None
-
-    def wheelEvent(self, event: QWheelEvent | None) -> None:  # noqa: N802
-        """Zoom if Control is pressed."""
-        if event is not None and event.modifiers() & Qt.KeyboardModifier.ControlModifier:
-            self.zoom(1.0015 ** event.angleDelta().y(), event.position())
-            event.accept()
-
-    def zoom(self, factor: float, at: QPointF | None = None) -> None:
-        """Enlarge or reduce the diagram around a point; 0 makes it fit the view."""
-        at = QPointF(self.rect().center()) if at is None else at
-        before = self._zoom
-        self._zoom = min(8.0, max(1.0, before * factor)) if factor else 1.0
-        self._look_from(at - (at - self._corner) * (self._zoom / before))
-
-    def _look_from(self, corner: QPointF) -> None:
-        """Put the upper left corner of the picture somewhere, so that the view stays filled."""
-        least = QPointF(self.width(), self.height()) * (1 - self._zoom)
-        self._corner = QPointF(
-            min(0.0, max(least.x(), corner.x())), min(0.0, max(least.y(), corner.y()))
-        )
+    def _hold(self, press: _Press | None) -> None:
+        """Note that the button is down or up; while it is down, Play stands still."""
+        self._press = press
+        self._session.playback.is_touched = press is not None
         self.update()
 
-    def resizeEvent(self, event: object) -> None:  # noqa: N802
-        """Compute the layout for the new size."""
-        self.refresh()
+    def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
+        """Select a device, and begin a click or a drag. Another button cancels that."""
+        if event is None or self.picture is None or event.button() != Qt.MouseButton.LeftButton:
+            self._hold(None)
+            return
+        place, has_shift = event.position(), bool(event.modifiers() & _SHIFT)
+        index, messages = self._at(place)
+        press = _Press(place, self._click_at(place, has_shift), index)
+        if index == NONE and self._session.story is None and (self._zoom == 1 or has_shift):
+            press.points = [self._spot(place)]
+        self._hold(press)
+        self._on_message = bool(messages)
+        if index != NONE:
+            self._session.select_device(index)
+
+    def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
+        """Draw a stroke, or move a device or the enlarged picture."""
+        if event is None:
+            return
+        press, place = self._press, event.position()
+        if press is None:
+            self._point_at(place)
+            return
+        press.is_dragged |= (place - press.place).manhattanLength() >= _DRAG
+        if not press.is_dragged:
+            return
+        if press.points:
+            press.points.append(self._spot(place))
+            self.update()
+        elif press.device != NONE:
+            (x, y), (_, _, width, height) = self._spot(place), self.frame
+            shares = (min(0.97, max(0.03, share)) for share in (x / width, y / height))
+            self._moved[press.device] = Point(*shares)
+            self.refresh()
+        else:
+            self._look_from(self._corner + place - press.place)
+            press.place = place
+
+    def _point_at(self, place: QPointF) -> None:
+        """Show the button of the device under the mouse, and by the cursor what can be done."""
+        button = self._button_at(place)
+        pointed = self._at(place)[0] if button == NONE else button
+        if pointed != self._pointed:
+            self._pointed = pointed
+            self.update()
+        if pointed != NONE or self._click_at(place, has_shift=False):
+            self.setCursor(Qt.CursorShape.PointingHandCursor)
+        elif self._session.story is None and self._zoom == 1:
+            self.setCursor(Qt.CursorShape.CrossCursor)
+        else:
+            self.unsetCursor()
+
+    def leaveEvent(self, event: QEvent | None) -> None:  # noqa: N802
+        """Hide the button of the device that was under the mouse."""
+        self._pointed = NONE
+        self.update()
+
+    def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
+        """Carry out the click, or the partition that was drawn."""
+        press = self._press
+        self._hold(None)
+        if press and press.is_dragged and press.points:
+            self._cut(Stroke(press.points))
+        elif press and press.click and not press.is_dragged:
+            press.click()
+
+    # -- keys
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Select with the arrow keys, zoom with + and -."""
+        """Select with the arrow keys, zoom with + and -, cancel a stroke with Escape."""
         if event is None:
             return
         key = event.key()
-        if key in (Qt.Key.Key_Left, Qt.Key.Key_Right):
+        if key == Qt.Key.Key_Escape and self._press:
+            self._hold(None)
+        elif key in (Qt.Key.Key_Left, Qt.Key.Key_Right):
             self._on_message = False
             step = 1 if key == Qt.Key.Key_Right else -1
             indices = [*range(len(self.picture.centers) if self.picture else 0)]
@@ -355,26 +355,3 @@ class NetworkView(QWidget):
             self.zoom(0.8 if key == Qt.Key.Key_Minus else 1.25)
         else:
             event.ignore()
-
-
-def _desktop_animates() -> bool:
-    """Return whether the settings of the desktop allow animations."""
-    style = QApplication.style()
-    return style is None or style.styleHint(QStyle.StyleHint.SH_Widget_Animation_Duration) > 0
-
-
-def paint_pieces(
-    painter: QPainter,
-    pieces: Sequence[Piece],
-    theme: Theme,
-    font: QFont,
-    em: float,
-    left: float = 0,
-) -> None:
-    """Paint the pieces of a picture. Those that move have a share of their way `left`."""
-    for piece in pieces:
-        at, start = qpoint(piece.at), qpoint(piece.start or piece.at)
-        place = (at + (start - at) * left) * em
-        painter.translate(place)
-        paint(painter, piece.shapes, theme, font, em)
-        painter.translate(-place)

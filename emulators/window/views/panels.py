@@ -11,10 +11,11 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.window.actions import controls_as_html, device_menu, message_menu
+from emulators.window.actions import controls_as_html, message_menu
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_tree_view import HistoryView
+from emulators.window.views.device_menu import device_menu
 from emulators.window.views.tables import DeviceTable, EventView, TransitTable, offer_why
 from emulators.window.widgets.basic import (
     Button,

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, cast
 
 from PyQt6.QtCore import QEvent, QPointF, Qt, QTimer
 from PyQt6.QtGui import (
+    QContextMenuEvent,
     QHelpEvent,
     QKeyEvent,
     QMouseEvent,
@@ -29,7 +30,8 @@ from emulators.picture.history import FLYING, LOST, NOBODY, EventIndex
 from emulators.picture.network.layout import em_of
 from emulators.picture.sentences import names_of, words_of
 from emulators.picture.shapes import Point
-from emulators.window.widgets.basic import describe_widget
+from emulators.window.views.device_menu import device_menu
+from emulators.window.widgets.basic import describe_widget, open_menu
 from emulators.window.widgets.painting import paint
 from emulators.window.widgets.theme import LEAST_TYPE, as_tooltip, color
 
@@ -328,6 +330,16 @@ class SpaceTimeView(QAbstractScrollArea):
             )
             return True
         return super().viewportEvent(event)
+
+    def contextMenuEvent(self, event: QContextMenuEvent | None) -> None:  # noqa: N802
+        """Open the menu of the device of the lane under the mouse, or of the selected one."""
+        if event is None or self._compared:
+            return
+        index = self._session.selected_device
+        if event.reason() != QContextMenuEvent.Reason.Keyboard:
+            index = self.grid().device(self._point(QPointF(event.pos())).y)
+        if device := self._session.device(index):
+            open_menu(device_menu(self._session, device, self), event.globalPos())
 
     def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Begin to drag the diagram, select a device by its name, or fold or unfold a failure."""

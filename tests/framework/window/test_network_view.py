@@ -120,8 +120,8 @@ def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
         choose(shown, text, device(shown, 3))
         last = next(event for event in reversed(session.events) if event.kind != "lose")
         assert (last.kind, last.device) == (kind, 3)
-    choose(shown, "Select", device(shown, 3))
-    assert session.selected_device == 3
+    choose(shown, "Only its steps", device(shown, 3))
+    assert session.step_filter.device == 3
 
 
 def test_a_partition_is_typed_and_a_menu_heals_it(at):
@@ -148,7 +148,7 @@ def test_the_keyboard_reaches_devices_and_messages(at):
     ):
         press(view, key)
         assert session.selected_device == wanted
-    choose(shown, "Select", title="device 3")
+    choose(shown, "Pause", title="device 3")
     for key, wanted in ((Key.Key_Down, 1), (Key.Key_Down, 2), (Key.Key_Up, 1)):
         press(view, key)
         assert session.selected_message == wanted
