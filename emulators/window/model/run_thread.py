@@ -44,7 +44,8 @@ _AT_ONCE = frozenset(
     }
 )
 """Requests that do not depend on where the run just goes to."""
-_ACTIONS = ("act", "act_as_typed", "act_for_form", "deliver")
+ACTING = ("act", "act_as_typed", "act_for_form", "deliver")
+"""Requests by which a person acts on the run."""
 _TO_READ = 0.7
 """Seconds for which Play stays at the step of a request or a timeout."""
 _FUNCTIONS: dict[str, Callable[..., None]] = {"compare": compare, "avoid": avoid, "why": answer}
@@ -164,7 +165,7 @@ class RunThread(QObject):
         return self._walk.is_playing
 
     def _do(self, name: str, arguments: tuple[Any, ...]) -> None:
-        position = self._walk.stepper.position if name in _ACTIONS else None
+        position = self._walk.stepper.position if name in ACTING else None
         if name in _FUNCTIONS:
             _FUNCTIONS[name](self._walk, *arguments)
         elif hasattr(self._bookmarking, name):

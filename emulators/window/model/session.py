@@ -25,7 +25,7 @@ from emulators.runs.run import RunConfig
 from emulators.window.key_listener import BACK, SPACE, STEP
 from emulators.window.model.answers import Question
 from emulators.window.model.playback import Playback, Speed
-from emulators.window.model.run_thread import SLOW, RunThread
+from emulators.window.model.run_thread import ACTING, SLOW, RunThread
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.model.story_player import StoryPlayer
 from emulators.window.presenter_remote import DuplicateKeys, PresenterRemote
@@ -53,6 +53,7 @@ class Session(QObject):
     running = signal(bool)
     failed = signal(str)
     noted = signal(str)
+    acting = signal()
     acted = signal(str)
     refused = signal(str)
     selected = signal(int)
@@ -339,6 +340,8 @@ class Session(QObject):
         if not self._closed:
             if name not in ("pause", "inspect"):
                 self._set_busy(True)
+            if name in ACTING:
+                self.acting.emit()
             self._asked = self._worker.request(name, *arguments)
 
     def _set_busy(self, on: bool) -> None:
