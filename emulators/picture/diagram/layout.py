@@ -51,7 +51,7 @@ _STROKES = frozenset({"ask", "enter", "leave", "end"})
 _DIAMONDS = frozenset({"pick", "delay", "duplicate", "corrupt"})
 _WRONG = Style("on_color", "bad", "bad", True)
 _PARTITION = Style("bad", bold=True, is_one_line=True)
-_DEED = Style("text", "lit", bold=True)
+_DEED = Style("text", "lit", bold=True, is_one_line=True)
 _NO_FOCUS = Focus((), ())
 
 

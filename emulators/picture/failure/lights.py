@@ -9,6 +9,8 @@ from emulators.check.judgement import BAD, BLOCKED, GOOD, NOT_JUDGED, OPEN
 from emulators.picture.description import Light
 
 SIGNS = {GOOD: "✓", BAD: "✗", OPEN: "○"}
+_MOST_UNJUDGED = 2
+"""More lights that are not judged are counted: they have one cause, such as an exception."""
 
 
 class Label(NamedTuple):
@@ -43,11 +45,10 @@ def lines_of(lights: Sequence[Light], has_ended: bool) -> list[list[Label]]:
     others.sort(key=lambda light: (light.holds is not False, light.outcome != BLOCKED))
     labels = [label_of(light, has_ended) for light in others]
     whole, short = (_holding(good, has_ended, is_short) for is_short in (False, True))
-    counted = (
-        [*labels[:named], *_counted(others[named:], named > 0), *short]
-        for named in range(len(labels), -1, -1)
-    )
-    return [[*labels, *whole], *counted]
+    unjudged = sum(light.holds is None and light.outcome != BLOCKED for light in others)
+    most = len(others) - unjudged * (unjudged > _MOST_UNJUDGED)
+    ways = [(most, whole), *((named, short) for named in range(most, -1, -1))]
+    return [[*labels[:named], *_counted(others[named:], named > 0), *last] for named, last in ways]
 
 
 def _holding(lights: Sequence[Light], has_ended: bool, is_short: bool) -> list[Label]:

@@ -48,7 +48,7 @@ def headed_by_failure(step: Step) -> Step:
         step,
         sentence=(Part(heading_of(step, failure)), *failure.sentence),
         above=above,
-        detail=failure.beyond or ("" if step.is_end else step.detail),
+        detail=failure.beyond,
         is_rule=False,
         broadcast=None,
         tone=BAD,

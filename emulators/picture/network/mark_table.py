@@ -42,6 +42,8 @@ _FRAMES = (40.0, 34.5, 31.0, 25.0)
 _LOW_FRAMES = (40.0, 31.0)
 """The widths for which a few devices have a low one, too."""
 _ONE_LINE, _TWO_LINES = 1.6, 2.9
+_BESIDE_ROLE, _LEAST_LOG = 4.8, 12.0
+"""In one line: the room for a value such as a term, and what a log must have left."""
 _ENOUGH_CELLS = 4
 _BEFORE_STRIPS = 6.0
 """In a column: the least room for arcs and discs."""
@@ -135,8 +137,9 @@ def _rest(
 ) -> tuple[Tile, tuple[Rows, ...]]:
     """Return what has no place in the table within a size, and the ways to show what that folds."""
     entries, counts = entries_of(face, width, company), len(company.labels) <= FEW
-    for kept in range(len(entries), -1, -1):
-        rows = stacked(entries[:kept], counts * (len(entries) - kept), width)
+    ways = [(kept, counts) for kept in range(len(entries), 0, -1)]
+    for kept, is_counted in (*ways, *[(1, False)] * bool(entries), (0, counts)):
+        rows = stacked(entries[:kept], is_counted * (len(entries) - kept), width)
         tile = below(rows if align else flowed(rows, width, 0.7), align, 0.1)
         if tile.height <= height + 0.01:
             break
@@ -144,7 +147,9 @@ def _rest(
         plainer = face._replace(kind="") if face.kind else face._replace(flags=(), condition="")
         return _rest(plainer, width, height, company, align)  # they give way to the marks
     alarm = next((flag for flag in face.flags if flag in ALARMS), face.condition)
-    if not kept and face.condition != alarm:  # "failed" has room where "failed at line 9" has none
+    if (
+        kept < len(entries) and face.condition != alarm
+    ):  # "failed" has room where "failed at line 9" has none
         return _rest(face._replace(condition=alarm), width, height, company, align)
     folded = entries_of(face, FLAT, company)[kept:] if kept < len(entries) else []
     sizes = range(len(folded), -1, -1) if folded else ()
@@ -228,21 +233,16 @@ def _column(
     if log:  # the others have its room for their marks
         shared = _keys([face for face, mark in zip(faces, _marks(faces, log), strict=True) if mark])
     columns: dict[_Key, _Column] = {}
-    roles = (room_for(mark.text, mark.bold) + 1.0 for mark in _marks(faces, _ROLE) if mark)
-    head = max(
-        _HEAD if lines > 1 or log else _HEAD + 1, min(8.5, math.ceil(2 * max(roles, default=0)) / 2)
-    )
     marks = [mark for mark in _marks(faces, log) if mark] if log else []
+    head, in_head = _head_of_column(faces, shared, width, lines, bool(log))
     left, least = width - head, 0 if not marks else 16 if marks[0].numbers else 10
-    in_head = next((key for key in shared if key[0] == "values"), None) if lines > 1 else None
     for key in (key for key in shared if not log or key not in (log, in_head)):
         room = min(12.0, left - 0.5 - (max(10, left - 8) if log and key[0] == "cells" else least))
         column = _plain(key, _marks(faces, key), max(6, room), company, lines)
         if column.width <= room + 0.5 and all(part.height <= height + 0.5 for part in column.parts):
             columns[key], left = column, left - column.width
     if log:
-        values = {key: column for key, column in columns.items() if key[0] == "values"}
-        columns = {**values, log: _logs(_marks(faces, log), left, lines, is_focused), **columns}
+        columns = {log: _logs(_marks(faces, log), left, lines, is_focused), **columns}
     head = head if log else min(9.0, head + left) if columns else width
     legend, strips, rests, heights = list[Shape](), [], [], []
     radius = round(max(0.68, *(room_for(label, True) / 2 + 0.1 for label in company.labels)), 2)
@@ -254,26 +254,34 @@ def _column(
         rests.append(ways)
         heights.append(round(max(own, 2 * radius) + 0.15, 2))
     x, band = head, tuple[float, ...]()
-    for key, column in columns.items():
-        if key == log:
-            legend += _name_of_log(key[1], x, marks[0].is_set, is_first=x == head)
+    for column in columns.values():
         legend += shifted(column.head.shapes, x, 0)
         for strip, part in zip(strips, column.parts, strict=True):
             strip.append(_spot(part, x, (height - part.height) / 2))
         band = (round(x + column.band[0], 2), column.band[1]) if column.band else band
         x += column.width
+    if log:
+        name = words(fitted(log[1], _HEAD - 0.3), "muted", anchor="end")
+        start = head + 0.2 if marks[0].is_set else head - 0.3 - name.width
+        legend += shifted(name.shapes, start, 0)
     names = Tile(width, LINE, tuple(legend))
     folded = sum(map(_count, rests)) + sum(column.folded for column in columns.values())
     shown = names, (width, height), tuple(map(tuple, strips)), tuple(rests)
     return Table(False, *shown, band, tuple(heights), radius, folded)
 
 
-def _name_of_log(name: str, x: float, is_set: bool, is_first: bool) -> tuple[Shape, ...]:
-    """Return the name of a column of cells: above a set, or before the indices if it has room."""
-    tile = words(fitted(name, _HEAD - 0.3), "muted", anchor="end")
-    if is_set:
-        return shifted(tile.shapes, x + 0.2, 0)
-    return shifted(tile.shapes, x - 0.3 - tile.width, 0) if is_first else ()
+def _head_of_column(
+    faces: Sequence[Face], shared: Sequence[_Key], width: float, lines: int, has_log: bool
+) -> tuple[float, _Key | None]:
+    """Return the width for the roles in a column, and the value that has room with them."""
+    roles = (room_for(mark.text, mark.bold) + 1.0 for mark in _marks(faces, _ROLE) if mark)
+    widest = min(8.5, math.ceil(2 * max(roles, default=0)) / 2)
+    head = max(_HEAD if lines > 1 or has_log else _HEAD + 1, widest)
+    value = next((key for key in shared if key[0] == "values"), None)
+    if lines > 1:
+        return head, value
+    has_room = has_log and value and width - head - _BESIDE_ROLE >= _LEAST_LOG
+    return (head + _BESIDE_ROLE, value) if has_room else (head, None)
 
 
 def _plain(

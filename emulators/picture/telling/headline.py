@@ -21,6 +21,8 @@ _RESUMES = "it takes {message} from {from} out of its queue"
 _FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
 OUTCOMES = (*_FAULTS, "enter", "respond", "cut", "todo", "swap", "live")
 """Events that make the headline of a step, if they follow its message."""
+_OF_NETWORK = ("partition", "heal")
+_CUTS_OFF = ("crash", "restart", "partition")
 _STATE = re.compile(r"\bits state is \w+")
 _WISHES = {"inside": "it is inside", "waiting": "it wants to enter itself"}
 """What the state of a device that enters critical sections means, by its flags."""
@@ -33,7 +35,8 @@ class Draft(NamedTuple):
     messages that are shown as one, also those of later steps. A send is made while its `cause` is
     handled. `resumed` are earlier messages that leave a queue. What the device does `beforehand`
     and `afterwards` is not the work on this step's message; the latter `names_attributes` or only
-    marks. A worker enters critical sections.
+    marks. A worker enters critical sections. `network` says what the step's partitions and
+    healings come to.
     """
 
     events: Sequence[EventRow]
@@ -49,6 +52,7 @@ class Draft(NamedTuple):
     beforehand: Draft | None = None
     afterwards: Draft | None = None
     names_attributes: bool = True
+    network: str = ""
 
 
 def headline(draft: Draft) -> tuple[Sentence, Sentence]:
@@ -59,7 +63,10 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
     events = [event for event in draft.events if event.kind not in ("round", "pick")]
     if not events:
         return (), ()
-    main = max(events, key=_weight)
+    changes = [event for event in events if event.kind in _OF_NETWORK and draft.network]
+    lost = _lost_by_person(events)
+    events = [event for event in events if event not in changes[:-1] and event not in lost]
+    main = max(events, key=lambda event: (is_step_row(event) or event.kind in OUTCOMES, event.row))
     names, batch = draft.names, draft.batch
     if main.kind == "respond":  # it names its operation
         events = [
@@ -87,19 +94,23 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
     notes = (
         _beforehand(draft.beforehand),
         *above,
+        (Part(f"{len(lost)} messages are lost"),) if lost[1:] else lost and _told(lost[0], draft),
         _resumed(draft.resumed, names),
         _afterwards(draft),
     )
     return sentence, tuple(part for told in notes if told for part in (_BETWEEN, *told))[1:]
 
 
-def _weight(event: EventRow) -> tuple[bool, bool, int]:
-    """Return how well an event makes the headline: a person's fault goes before what follows."""
-    is_outcome = event.kind in OUTCOMES
-    return event.by_person and is_outcome, is_step_row(event) or is_outcome, event.row
+def _lost_by_person(events: Sequence[EventRow]) -> list[EventRow]:
+    """Return the messages that are lost at once to a crash or a partition of a person."""
+    deeds = (at for at, event in enumerate(events) if event.by_person and event.kind in _CUTS_OFF)
+    after = events[next(deeds, len(events)) :]
+    return [event for event in after if event.kind == "lose" and not event.by_person]
 
 
 def _told(event: EventRow, draft: Draft) -> Sentence:
+    if draft.network and event.kind in _OF_NETWORK:
+        return filled("{all}", {"all": Part(draft.network)})
     is_waiting = draft.actor is not None and "waiting" in draft.actor.flags
     asks = is_waiting and event.kind == "send" and event.text.lower().startswith("request")
     return sentence_of(event, draft.names, _ASKS if asks else "")

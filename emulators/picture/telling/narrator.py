@@ -168,7 +168,9 @@ class Narrator(Observer):
             self.scene.stirred.update(self._run.ports)
             self.wanted = self.closely = lambda number: True
             self._describe(self.count + 1, None)
-        end = self.steps[self.count + 1] = replace(self.steps[self.count + 1], is_end=True)
+        end = self.steps[self.count + 1] = replace(
+            self.steps[self.count + 1], is_end=True, timers=()
+        )
         return end
 
     def pause(self) -> None:
@@ -318,6 +320,8 @@ class Narrator(Observer):
             self._seen = number
             self._look(actor, step)
             draft = self._with_actor(draft._replace(names=scene.names), actor, step)
+        if is_seen and any(row.kind in ("partition", "heal") for row in draft.events):
+            draft = draft._replace(network=scene.network_in_words())
         if self._handling is not None:
             self._drafts[number] = draft
         if self._batches.present is not None:

@@ -16,6 +16,7 @@ from emulators.network.topology import circle
 from emulators.picture.block_tree import Block, blocks
 from emulators.picture.description import NOBODY, DeviceView, Network
 from emulators.picture.network.cards import SOME
+from emulators.picture.partitions import partition_of
 from emulators.picture.sentences import names_of
 from emulators.picture.telling.looks import FLAGS, UNSEEN, Look, Looks, view_of
 from emulators.picture.telling.state import Stacks
@@ -194,6 +195,16 @@ class Scene:
     ) -> tuple[Network, tuple[Block, ...], Score | None]:
         """Return the network, the tree of blocks and the score as they are now."""
         return self._network(), self._blocks(miners), self._layout.score(self._run.devices)
+
+    def network_in_words(self) -> str:
+        """Return how the network is cut by all partitions together, or that it is whole."""
+        partition = partition_of(self.network.splits, len(self.devices))
+        if not partition:
+            return "the network is healed"
+        name = partition.name([view.label for view in self.devices])
+        return (
+            f"the network has {'a ' * (bool(partition.groups) or len(partition.cuts) == 1)}{name}"
+        )
 
     def _network(self) -> Network:
         run, layout = self._run, self._layout

@@ -112,7 +112,7 @@ class Headline(QWidget):
 
 
 class Header(QWidget):
-    """Line at the top: which run this is, and the lights of its properties; they open a `listing`."""
+    """Line at the top: which run this is, and its lights, which open a `listing`."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)

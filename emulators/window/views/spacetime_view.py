@@ -43,6 +43,8 @@ _WIDEST, _NARROWEST = 6.0, 0.0001
 _BEFORE = 6
 """Events before the first difference that a comparison shows."""
 _TITLE = 1.7
+_LEAST_WIDTH = 29.0
+"""The width, in sizes of the letters, that has room for some events."""
 _FATES = {FLYING: "\non its way", LOST: "\nlost", NOBODY: "\naddressed to nobody"}
 CLOCKS = ("none", "lamport", "vector")
 MOST_IN_VECTOR = 64
@@ -106,8 +108,9 @@ class SpaceTimeView(QAbstractScrollArea):
 
     @property
     def em(self) -> float:
-        """The size of the letters in pixels."""
-        least = LEAST_TYPE * self._session.theme.font_scale
+        """The size of the letters in pixels. A narrow diagram keeps the usual ones in a hall."""
+        wanted = LEAST_TYPE * self._session.theme.font_scale
+        least = max(LEAST_TYPE, min(wanted, self.surface.width() / _LEAST_WIDTH))
         return em_of(self.surface.width(), self.surface.height(), least)
 
     def _on_moved(self, snapshot: Snapshot) -> None:
