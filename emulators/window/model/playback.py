@@ -87,13 +87,13 @@ class Playback(QObject):
         return self._snapshot is not None and self._snapshot.has_clock
 
     def choose(self, speed: Speed) -> None:
-        """Set the speed for the next `start`."""
+        """Set the speed, in place of the one that suits the run."""
         self._chosen = speed
         self.speed_changed.emit()
 
     def forget_run(self) -> None:
         """Forget what suited the run, as another one is opened."""
-        self._usual, self._delay, self.time = _USUAL, 0, None
+        self._delay, self.time = 0, None
 
     def start(self, speed: Speed) -> None:
         """Let the run go on at a speed."""
@@ -111,28 +111,22 @@ class Playback(QObject):
 
     def follow(self, snapshot: Snapshot) -> None:
         """Set the clock to a moment at which the run is as in a snapshot."""
-        before, self._snapshot = self._snapshot, snapshot
+        speed, before, self._snapshot = self.speed, self._snapshot, snapshot
         if snapshot.next_time is not None:
             self.time = self._within(self.time or 0, snapshot)
-        elif before is None or (before.position, before.kept + len(before.events)) != (
-            snapshot.position,
-            snapshot.kept + len(snapshot.events),
-        ):
+        elif before is None or _place(before) != _place(snapshot):
             self.time = None
         self._suit(snapshot)
+        if self.speed != speed:
+            self.speed_changed.emit()
 
     def _suit(self, snapshot: Snapshot) -> None:
-        """Choose simulated time for a live run and for one with timers.
-
-        It is so slow that a message takes about a second.
-        """
+        """Prefer simulated time for a live run, so slow that a message is seen for a second."""
         if not self._delay and snapshot.waiting and snapshot.waiting[0].arrives != NEVER:
             self._delay = snapshot.waiting[0].arrives - snapshot.waiting[0].sent
-        step = snapshot.step
-        if self._playing is None and (step.is_live or step.timers or self._usual.in_time):
-            wanted = max(_LEAST_USUAL, seconds(self._delay))
-            self._usual = min(IN_TIME, key=lambda speed: abs(speed.value - wanted))
-        self.speed_changed.emit()
+        wanted = max(_LEAST_USUAL, seconds(self._delay))
+        in_time = min(IN_TIME, key=lambda speed: abs(speed.value - wanted))
+        self._usual = in_time if snapshot.by_hand else _USUAL
 
     def pass_time(self, duration: float) -> None:
         """Let some real seconds pass."""
@@ -159,3 +153,8 @@ class Playback(QObject):
         ahead = _AHEAD * self._playing.value * TICKS_PER_SECOND if self._playing else 0
         last = (snapshot.next_time or 0) + (0 if snapshot.is_waiting else ahead)
         return max(snapshot.step.time, min(time, last))
+
+
+def _place(snapshot: Snapshot) -> tuple[int, int]:
+    """Return what tells whether a run has been moved or acted on."""
+    return snapshot.position, snapshot.step.rows

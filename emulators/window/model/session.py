@@ -102,6 +102,7 @@ class Session(QObject):
         self._worker = StoryPlayer(run) if isinstance(run, Story) else RunThread(run, path)
         self._worker.reported.connect(self._on_report)
         self.playback = Playback(getattr(self._worker, "allow", lambda until: None), self)
+        self.playback.speed_changed.connect(self._on_speed)
 
     def start(self) -> None:
         """Load the run in its thread; the signal `moved` reports that it is ready."""
@@ -157,6 +158,8 @@ class Session(QObject):
     def set_speed(self, speed: float, in_time: bool = False) -> None:
         """Set the number of steps per second, or of virtual seconds."""
         self.playback.choose(Speed(speed, in_time))
+
+    def _on_speed(self) -> None:
         if self._wants_to_run:
             self._run_at(self.playback.speed)
 
@@ -221,7 +224,7 @@ class Session(QObject):
         """Make the run a live one, or begin it again with its automatic clients."""
         if self.snapshot is None:
             return
-        if by_hand and (self.snapshot.ended or not self.snapshot.step.is_live):
+        if by_hand and not self.snapshot.is_live:
             self.request("act_as_typed", "live")
         elif self.snapshot.by_hand and not by_hand:
             self.request("restart", False, False)

@@ -69,9 +69,9 @@ class Snapshot:
     `failure_step` is where the branch is known to fail, or -1. The step may have a `caption`,
     whose question `is_answered` or not yet. `end` is the position of the branch's end, or -1.
     `captions` and `landmarks` are those of the whole branch. A story has no `bookmarks`.
-    `last_action` is what the person has done last, in words. The `clients` may be `by_hand`, and a
-    live run `is_waiting` if only the person can make it go on. Play can follow the time of a run
-    that `has_clock`; while it does, `next_time` is that of the next step.
+    `last_action` is what the person has done last, in words. The `clients` may be `by_hand`. The
+    run then `is_live` until it is let end, and `is_waiting` if only the person can make it go on.
+    Play can follow the time of a run that `has_clock`; then `next_time` is that of the next step.
     """
 
     step: Step
@@ -98,6 +98,7 @@ class Snapshot:
     last_action: str = ""
     clients: tuple[int, ...] = ()
     by_hand: bool = False
+    is_live: bool = False
     is_waiting: bool = False
     has_clock: bool = False
     next_time: int | None = None

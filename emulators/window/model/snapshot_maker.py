@@ -71,6 +71,7 @@ class SnapshotMaker:
                 index for index, port in emulator.ports.items() if is_among(port.device, clients)
             ),
             by_hand=any(action.kind == "live" for action in done),
+            is_live=stepper.is_live and not stepper.ended,
             is_waiting=stepper.is_waiting,
             has_clock=not emulator.timing.is_scheduled,
         )
