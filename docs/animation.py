@@ -23,20 +23,23 @@ TARGET = ROOT / "docs" / "pictures" / "raft.gif"
 LARGEST = 1_000_000
 RUN = RunConfig(18, "Replication", "async", 6, seed=1, exercises=ROOT / "tests" / "solutions")
 SCENE = (
-    (["live"], "device[0].role == 'leader'", "Server 0 is elected leader."),
-    (["request 0 submit A"], "", "You ask it to append A."),
-    ([], "all(device[n].commit_index == 1 for n in (0, 1, 2, 3, 4))", "All five have committed A."),
-    (["partition 0 1 | 2 3 4"], "", "You cut the leader off from the majority."),
-    (["request 0 submit X"], "", "The old leader still takes a request. Can it commit X?"),
-    ([], "len(device[1].log) == 2", "Only two of five servers get X. That is no majority."),
-    (["timeout 4"], "", "You let server 4 time out."),
-    ([], "device[4].role == 'leader'", "There are two leaders, in different terms."),
-    (["request 4 submit Y"], "device[4].commit_index == 2", "The new leader commits Y."),
-    (["heal"], "device[0].role == 'follower'", "You heal the network. The old leader steps down."),
-    ([], "device[0].commit_index == 2", "Y replaces X, which was never committed."),
-    ([], "device[1].commit_index == 2", "All five logs agree again."),
+    ("live", "device[0].role == 'leader'", "Five Raft servers elect a leader."),
+    (
+        "request 0 submit A",
+        "all(device[n].commit_index == 1 for n in (0, 1, 2, 3, 4))",
+        "You submit A, and all five commit it.",
+    ),
+    ("partition 0 1 | 2 3 4", "", "You cut the leader off from the majority."),
+    ("request 0 submit X", "", "It still takes a request. Can it commit X?"),
+    ("", "len(device[1].log) == 2", "Only two of five servers get X. That is no majority."),
+    ("timeout 4", "device[4].role == 'candidate'", "On the other side, an election begins."),
+    ("", "device[4].role == 'leader'", "There are two leaders, in different terms."),
+    ("request 4 submit Y", "device[4].commit_index == 2", "You submit Y to the new leader."),
+    ("heal", "", "You heal the network."),
+    ("", "device[0].commit_index == 2", "The old leader steps down. X was never committed."),
+    ("", "device[1].commit_index == 2", "All five logs agree again."),
 )
-"""For each bookmark: the actions before it, the condition to run to, and its caption."""
+"""For each bookmark: the action before it, the condition to run to, and its caption."""
 
 
 def go_to_cause(stepper: Stepper, condition: str) -> None:
@@ -51,12 +54,15 @@ def play(path: Path) -> None:
     """Play the scene, and save it."""
     config, stepper = in_steps(with_promises(RUN))
     with closing(stepper):
-        for actions, until, caption in SCENE:
-            for action in actions:
+        for action, until, caption in SCENE:
+            if action:
+                if stepper.waiting():  # a picture is clearer without messages in transit
+                    stepper.run_until(lambda event: not stepper.waiting(), 20)
                 stepper.do(action)
-                stepper.follow()
             if until:
                 go_to_cause(stepper, until)
+            else:
+                stepper.follow()
             stepper.bookmark(caption)
             stepper.step()  # the next action would show in the picture of this step
         if len(stepper.bookmarks) < len(SCENE):

@@ -31,6 +31,8 @@ SIZE = QSize(1280, 720)
 MOST_UNCAPTIONED = 30
 """Slides of a run without captions."""
 _DOTS_PER_INCH = 96
+_USUAL, _WIDE, _DIAGRAM = 12, 21, 14
+"""Shares of the width for the network, for a crowded one, and for the diagram."""
 _GLANCE, _PER_CHARACTER, _BEFORE_REPEATING = 1200, 35, 2000
 """Milliseconds for which a frame is shown: for its picture, for its words, and for the last."""
 
@@ -52,11 +54,13 @@ class Slide(QWidget):
         self.legend.setTextFormat(Qt.TextFormat.PlainText)
         self.legend.setWordWrap(True)
         self.legend.setContentsMargins(MARGIN, 4, MARGIN, 0)
+        self.legend.setFont(sized(self.font(), LEAST_TYPE))
+        network = NetworkView(session)
         pictures = QHBoxLayout()
         pictures.setContentsMargins(MARGIN, 2, MARGIN, 0)
         pictures.setSpacing(8)
-        pictures.addWidget(Card(NetworkView(session)), 1)
-        pictures.addWidget(Card(SpaceTimeView(session)), 1)
+        pictures.addWidget(Card(network), _USUAL)
+        pictures.addWidget(Card(SpaceTimeView(session)), _DIAGRAM)
         layout = QVBoxLayout(self)
         layout.setContentsMargins(0, 0, 0, MARGIN)
         layout.setSpacing(0)
@@ -66,6 +70,10 @@ class Slide(QWidget):
         layout.addLayout(pictures, 1)
         layout.addWidget(self.legend)
         self.show()
+        if crowded := sum(network.is_crowded for _ in self.each()):
+            pictures.setStretch(0, _WIDE)  # on all slides, and only if that helps
+            if sum(network.is_crowded for _ in self.each()) >= crowded:
+                pictures.setStretch(0, _USUAL)
 
     def each(self) -> Iterator[str]:
         """Show one slide after the other, and yield the words of each."""

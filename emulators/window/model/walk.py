@@ -325,6 +325,8 @@ class Walk:
             return True
         if not goal.breakpoints:
             return False
+        if (stepper := self.stepper).bookmarks and stepper.bookmarks.at(stepper.branch, run.steps):
+            return True
         for text, condition in self.breakpoints.items():
             before, now = self._held.get(text, False), condition(run, event)
             self._held[text] = now and not condition.momentary

@@ -40,6 +40,7 @@ class NetworkCanvas(QWidget):
     """
 
     crowded = signal()
+    is_crowded = False
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -111,7 +112,10 @@ class NetworkCanvas(QWidget):
 
         wanted = LEAST_TYPE * session.theme.font_scale
         self.em, self.picture = self._type.fitted(self.width(), self.height(), wanted, lay_out)
-        if self.picture.is_cramped or self.picture.folded or self.em < wanted - 1:
+        self.is_crowded = (
+            self.picture.is_cramped or bool(self.picture.folded) or self.em < wanted - 1
+        )
+        if self.is_crowded:
             self.crowded.emit()
         self._traffic = None
         if is_in_time:

@@ -65,6 +65,13 @@ def test_space_takes_single_steps_between_bookmarks(shown):
     assert told(shown, Key.Key_Space)[0] == 1
 
 
+def test_play_stops_at_each_bookmark(shown):
+    for step in (3, 8):
+        shown.session.run(0)
+        settled(shown.session)
+        assert shown.session.snapshot.position == step
+
+
 def test_a_caption_is_kept_at_its_step_when_the_run_moves_while_it_is_typed(shown):
     type_caption(shown, 5, "Half a")
     go_to(shown, 6)
