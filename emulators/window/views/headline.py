@@ -9,7 +9,7 @@ from math import ceil
 from msgspec.structs import replace
 from PyQt6.QtCore import QEvent, QPoint, Qt
 from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent
-from PyQt6.QtWidgets import QFrame, QHBoxLayout, QLabel, QSizePolicy, QWidget
+from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QWidget
 
 from emulators.check.judgement import BAD
 from emulators.picture.description import Light, Part, Step
@@ -126,12 +126,13 @@ class Header(QWidget):
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
         self.lights.setFocusPolicy(Qt.FocusPolicy.NoFocus)
         self.lights.linkActivated.connect(self._on_link)
-        self.listing = QLabel(self, Qt.WindowType.Popup)
+        self.listing, self._popup = QLabel(), QMenu(self)
         self.listing.setAccessibleName("All properties")
         self.listing.setTextFormat(Qt.TextFormat.RichText)
         self.listing.setWordWrap(True)
-        self.listing.setMargin(12)
-        self.listing.setFrameShape(QFrame.Shape.Box)
+        inside = QHBoxLayout(self._popup)
+        inside.setContentsMargins(*[MARGIN // 2] * 4)
+        inside.addWidget(self.listing)
         layout = QHBoxLayout(self)
         layout.setContentsMargins(MARGIN, 6, MARGIN, 2)
         layout.addWidget(self.title, 1)
@@ -141,17 +142,20 @@ class Header(QWidget):
 
     def _on_link(self, link: str) -> None:
         if link == _NAMES:
-            self._open_listing()
+            self.open_listing()
         else:
             self._session.request("go_to", int(link))
 
-    def _open_listing(self) -> None:
+    def open_listing(self) -> None:
         """Show all properties with what they mean, below the lights."""
-        width = min(self.width() - 2 * MARGIN, _LISTING * LEAST_TYPE)
+        if not self.lights.text():
+            self._session.noted.emit("This run is judged by no property")
+            return
+        width = min(self.width() - 3 * MARGIN, _LISTING * LEAST_TYPE)
         self.listing.setFont(sized(self.font(), LEAST_TYPE))
-        self.listing.resize(width, self.listing.heightForWidth(width))
-        self.listing.move(self.mapToGlobal(QPoint(self.width() - MARGIN - width, self.height())))
-        self.listing.show()
+        self._popup.setFixedSize(width + MARGIN, self.listing.heightForWidth(width) + MARGIN)
+        corner = QPoint(self.width() - MARGIN - self._popup.width(), self.height())
+        self._popup.popup(self.mapToGlobal(corner))
 
     def event(self, event: QEvent | None) -> bool:
         """Show as much as there is room for, when the width or the type changes."""
@@ -200,12 +204,12 @@ class Header(QWidget):
 
     def _table(self, lights: Sequence[Light], has_ended: bool) -> str:
         """Return HTML with the name of each property, and what is known of it."""
-        rows = []
+        rows, note = [], "" if has_ended else f"<p><b>{_SO_FAR}</b></p>"
         for light in sorted(lights, key=lambda light: light.holds is not False):
             text, tone, _ = label_of(replace(light, outcome=""), has_ended or bool(light.outcome))
             style = f"color:{self._session.theme.of_tone(tone)}; white-space:nowrap"
             rows.append(f"<tr><td style='{style}'>{escape(text)}<td>{escape(light.text)}")
-        return f"<table cellspacing='0' cellpadding='4'>{''.join(rows)}</table>"
+        return f"{note}<table cellspacing='0' cellpadding='4'>{''.join(rows)}</table>"
 
     def _width(self, text: str, bold: bool = False) -> float:
         font = sized(self.font(), self.fontInfo().pixelSize(), bold)
@@ -214,5 +218,6 @@ class Header(QWidget):
 
 _GAP = "\u00a0" * 4
 _OPENS = "\u00a0▾"
+_SO_FAR = "✓ means not violated so far. Some properties can only be judged at the end."
 _LISTING = 60
 """The width of the listing, in sizes of its letters."""

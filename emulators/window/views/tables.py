@@ -134,7 +134,9 @@ class EventTable(TextTable):
     def cells(self, item: int) -> tuple[str, ...]:
         """Return the texts for an event."""
         event = self.session.events[item]
-        return str(event.row), f"{seconds(event.time):.6g}", words_of(event, self.session.names)
+        words = words_of(event, self.session.names)
+        is_unsaid = event.by_person and not event.begins_step  # "You ask …" says it
+        return str(event.row), f"{seconds(event.time):.6g}", words + " (by you)" * is_unsaid
 
     def message_of(self, item: int) -> int:
         """Return the number of the message of an event, or 0."""

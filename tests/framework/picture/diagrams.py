@@ -97,6 +97,13 @@ GIVEN_UP = failing(
     story(2, ("invoke", 1, "write 101"), *[("invoke", 1, "read")] * 2, ("respond", 1, "7")),
     Focus((0, 2, 3), (1,), (3,), 3),
 )
+_SPLIT = story(
+    5,
+    *(("send", 1, 1, 0, "ping"), ("partition", None, "1 2 | 0 3 4"), ("lose", 1)),
+    *(("request", 1, "submit X"), ("timeout", 4), ("send", 2, 4, 1, "vote"), ("lose", 2)),
+    *(("crash", 3), ("heal", None, "1 2 | 0 3 4"), ("partition", None, "3 | 4"), ("restart", 3)),
+)
+PLAYED = replace(_SPLIT, rows=tuple(replace(row, by_person=not row.message) for row in _SPLIT.rows))
 
 
 def cases(told):
@@ -110,5 +117,7 @@ def cases(told):
 
 
 if __name__ == "__main__":
-    found = [(told, [*cases(told)]) for told in (TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP)]
+    found = [
+        (told, [*cases(told)]) for told in (TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED)
+    ]
     Path(sys.argv[1]).write_text(json.dumps(msgspec.to_builtins(found)), encoding="utf-8")

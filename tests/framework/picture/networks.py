@@ -7,6 +7,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 from msgspec import to_builtins
+from msgspec.structs import replace
 
 from emulators.course.declaration import Picture
 from emulators.course.layout import Layout, column, row
@@ -96,6 +97,11 @@ def busy(seed, count, arrangement):
     return step, rows, [Flight(sent.source, sent.destination, sent.row) for sent in rows[:3]]
 
 
+def parted(step, *splits):
+    """Return a step with some partitions."""
+    return replace(step, network=replace(step.network, splits=splits))
+
+
 def picture_of(step, rows=(), flights=(), size=HALLS[1], **options):
     pills = [pill_of(event.text, event.marks, len(step.devices)) for event in rows]
     board = Boards().of(step, rows, len(flights))
@@ -104,6 +110,8 @@ def picture_of(step, rows=(), flights=(), size=HALLS[1], **options):
 
 def _case(seed, count, arrangement, size):
     step, rows, flights = busy(seed, count, arrangement)
+    splits = [((1,), (0, *range(2, count)))] * (seed % 2) + [((0,), (2,))] * (seed % 3 == 0)
+    step = parted(step, *splits)
     pills = [pill_of(event.text, event.marks, count) for event in rows]
     pieces = picture_of(step, rows, flights, size, selected=2).pieces
     return {
@@ -117,4 +125,5 @@ def _case(seed, count, arrangement, size):
 if __name__ == "__main__":
     cases = [(count, name) for count in (3, 10, 25) for name in ARRANGEMENTS]
     found = [_case(seed, *case, HALLS[seed % 4 % 3]) for seed, case in enumerate(cases)]
+    found += [_case(seed, 5, "column", (33.0, low)) for seed, low in enumerate((12.5, 14.5, 21.0))]
     Path(sys.argv[1]).write_text(json.dumps(found), encoding="utf-8")

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 from PyQt6.QtCore import Qt, QUrl
 from PyQt6.QtTest import QTest
 
+from emulators.picture.sentences import plain
 from emulators.runs.run import EXERCISES, RunConfig
 from tests.framework.window.walking import TALK, go_to, press, settled, window
 
@@ -76,16 +77,63 @@ def failing(opened, tmp_path):
 
 def test_a_failure_has_a_strip_that_leads_to_it_and_gives_the_diagram_room(failing):
     session, failure = failing.session, failing.session.snapshot.step.failure
-    assert failing.failure.text.startswith(f"✗ {failure.heading or failure.title}: ")
+    assert failing.failure.text == f"✗ {plain(failure.sentence)}"
     QTest.mouseClick(failing.failure, Qt.MouseButton.LeftButton)
     settled(session)
     assert session.snapshot.position == failure.step < failing.footer.slider.maximum()
+    assert (failing.headline.text, failing.failure.text) == (f"✗ {plain(failure.sentence)}", "")
     assert not failing.inspector.isVisible()
     failing.footer.side.click()
     assert failing.inspector.isVisible()
     press(failing, Qt.Key.Key_B)
     assert not failing.failure.isVisible()
     assert failing.footer.slider.failure == failure.step
+
+
+def test_the_light_of_what_holds_opens_a_list_of_all_properties(opened):
+    shown = opened(checks=("termination", "deadlock"))
+    assert "✓ 2 properties hold so far" in shown.header.lights.text()
+    shown.header.lights.linkActivated.emit("names")
+    assert shown.header.listing.isVisible()
+    assert "✓ no deadlock" in shown.header.listing.text()
+    QTest.keyClick(shown.header.listing.window(), Qt.Key.Key_Escape)
+    assert not shown.header.listing.isVisible()
+
+
+@pytest.mark.parametrize("is_at_end", [False, True])
+def test_a_presentation_shows_the_line_that_has_raised_an_exception(app, opened, is_at_end):
+    shown = opened(TALK.replace("self.heard += 1", "self.heard += 1 // 0"))
+    shown.actions_table["present"].setChecked(True)
+    press(shown, Qt.Key.Key_Return)
+    if not is_at_end:
+        go_to(shown, shown.session.snapshot.failure_step)
+    app.processEvents()
+    code = shown.inspector.code
+    assert code.isVisible()
+    assert is_in_view(code, code.marked[0])
+    assert "1 // 0" in lines(code)[code.marked[0]]
+    assert (shown.headline.text + shown.failure.text + shown.banner.text).count("ZeroDiv") == 1
+
+
+@pytest.mark.slow
+def test_five_logs_stay_logs_in_a_small_presentation_with_a_partition_and_an_answer(app):
+    options = {"exercises": EXERCISES.parent / "tests" / "solutions", "synchronous": False}
+    shown = window(RunConfig(18, "Replication", "stepping", 6, 1, **options))
+    shown.actions_table["present"].setChecked(True)
+    shown.showNormal()
+    shown.resize(1280, 720)
+    go_to(shown, 150)
+    shown.session.request("act_as_typed", "partition 1 2")
+    for question in ("", "3 commit_index"):
+        if question:
+            shown.session.ask(question)
+        settled(shown.session)
+        app.processEvents()
+        areas = shown.network.picture.mark_areas()
+        assert {device for _, device, name in areas if name == "log"} == {0, 1, 2, 3, 4}
+        assert shown.network.em >= 16
+    assert shown.answer.isVisible()
+    assert shown.session.close()
 
 
 @pytest.mark.slow

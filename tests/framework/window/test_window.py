@@ -165,16 +165,16 @@ def test_one_sentence_says_what_happens_and_how_it_ended(shown, session):
 
 
 @pytest.mark.slow
-def test_no_light_is_green_before_the_end_and_a_deadlock_has_a_red_strip():
+def test_a_property_holds_only_so_far_before_the_end_and_a_deadlock_is_the_headline():
     shown = window(RunConfig(4, "Maekawa", "stepping", 3, seed=1))
     try:
         press(shown, Key.Key_Space)
         assert shown.headline.text.endswith("to let it enter: REQUEST")
         go_to(shown, 60)
-        assert "○ mutual exclusion" in shown.header.lights.text()
+        assert "✓ “mutual exclusion” holds so far" in shown.header.lights.text()
         press(shown, Key.Key_Return)
-        assert "✓ mutual exclusion" in shown.header.lights.text()
-        assert shown.failure.text.startswith("✗ deadlock: Devices 0 and 1")
+        assert "✓ “mutual exclusion” holds\xa0" in shown.header.lights.text()
+        assert shown.headline.text.startswith("✗ deadlock: Devices 0 and 1")
         assert shown.footer.buttons["avoid"].isVisible()
     finally:
         assert shown.session.close()
@@ -250,11 +250,12 @@ def test_what_goes_wrong_is_said_in_the_window_until_it_is_over(shown, opened):
     assert shown.banner.text == ""
     failing = opened(LOOP.replace("while True:\n            pass", "1 / 0"))
     press(failing, Key.Key_Space)
-    assert "ZeroDivisionError" in failing.failure.text + failing.banner.text
-    assert "line 6" in failing.failure.text + failing.banner.text
+    assert "ZeroDivisionError" in failing.headline.text
+    assert "line 6" in failing.headline.text
+    assert failing.failure.text + failing.banner.text == ""
     failing.session.request("restart")
     settled(failing.session)
-    assert failing.failure.text + failing.banner.text == ""
+    assert "ZeroDivisionError" not in failing.headline.text + failing.failure.text
 
 
 def test_breakpoints_are_shown_and_removed(shown):

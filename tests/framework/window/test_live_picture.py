@@ -1,0 +1,52 @@
+"""What the picture of a lecture's run says of timers and of a person's actions."""
+
+from contextlib import closing
+
+import pytest
+
+from emulators.picture.sentences import plain
+from emulators.runs.run import RunConfig
+from tests.framework.commands import ROOT
+from tests.framework.window.walking import settled, started
+
+pytestmark = pytest.mark.usefixtures("app")
+
+
+def begun(lecture, algorithm, devices, **options):
+    solutions = ROOT / "tests" / "solutions"
+    config = RunConfig(lecture, algorithm, "stepping", devices, 1, exercises=solutions, **options)
+    return closing(started(config))
+
+
+def step_after(session, *moves):
+    """Go to the steps and do the actions among some moves, and return the step."""
+    for move in moves:
+        session.request("go_to" if isinstance(move, int) else "act_as_typed", move)
+        settled(session)
+    return session.snapshot.step
+
+
+def test_each_raft_server_has_one_ring_until_it_crashes():
+    with begun(18, "Election", 3, synchronous=False) as session:
+        assert [timer.device for timer in step_after(session, 12).timers] == [0, 1, 2]
+        assert [timer.device for timer in step_after(session, "crash 1", 13).timers] == [0, 2]
+
+
+def test_the_pauses_of_given_code_have_no_ring():
+    with begun(3, "VectorClocks", 3, synchronous=False) as session:
+        assert step_after(session, 3).timers == ()
+
+
+def test_links_that_a_person_cuts_make_the_headline_under_one_name():
+    with begun(18, "Election", 3, synchronous=False) as session:
+        step = step_after(session, 2, "cut 0 1", "cut 0 2")
+        assert plain(step.sentence) == "The network has a partition 0 | 1 2"
+
+
+def test_a_failure_in_a_live_run_says_that_the_person_has_left_the_model(tmp_path):
+    file = tmp_path / "calm.py"
+    file.write_text("def calm(devices):\n    return devices[2]._leader is None\n", encoding="utf-8")
+    with begun(7, "Bully", 3, checks=(f"{file}:calm",)) as session:
+        step = step_after(session, "live", 1, "timeout 1", 60)
+        assert not step.is_end
+        assert step.failure.beyond.startswith("Bully is not meant to survive")
