@@ -169,7 +169,7 @@ class MainWindow(QMainWindow):
         session.moved.connect(self._on_moved)
         session.failed.connect(lambda text: self.banner.say(text, session.theme))
         session.noted.connect(lambda text: self.banner.say(text, session.theme, bad=False))
-        session.acting.connect(self._drop_remark)
+        session.going_on.connect(self._drop_remark)
         session.opened.connect(self._on_opened)
         session.program_missing.connect(self.ask_program)
         session.theme_changed.connect(self.banner.dress)

@@ -146,6 +146,15 @@ class NetworkPicture:
         """The radius of the discs of the devices."""
         return self._radius
 
+    @property
+    def is_table(self) -> bool:
+        """Whether the devices stand in a table, so that all ways are close together."""
+        return self._table is not None
+
+    def is_free(self, box: Box) -> bool:
+        """Return whether a box is inside the frame, and covers no device and no text."""
+        return self._sheet.is_free(box)
+
     def at_time(self, time: float) -> list[Piece]:
         """Return the pieces with the rings of the timers as they are at a time, in ticks."""
         rings = [

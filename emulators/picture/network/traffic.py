@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.picture.description import EventRow
 from emulators.picture.drawing import Shape, text_width
+from emulators.picture.network.layout import NetworkPicture
 from emulators.picture.network.link_layout import Way
 from emulators.picture.network.links import ends_of
 from emulators.picture.network.mark_tiles import hexagon
@@ -16,7 +18,7 @@ from emulators.picture.shapes import Box, Point, arrow_head, short_texts
 _MOST, _MOST_WAYS, _MOST_LABELS = 300, 24, 4
 _FIRST, _LAST = 0.03, 0.97
 """The shares of its way between which a message is seen."""
-_WIDEST_LABEL = 8.0
+_WIDEST_LABEL = 10.0
 
 
 class Journey(NamedTuple):
@@ -33,19 +35,12 @@ class Journey(NamedTuple):
 
 
 class Traffic:
-    """Draws journeys in a `frame`. `course` returns the way between two devices, and the share of
-    it after which a message is lost.
-    """
+    """Draws journeys into a picture that has no messages of its own."""
 
-    def __init__(
-        self,
-        journeys: Sequence[Journey],
-        course: Callable[[int, int], tuple[Way, float]],
-        frame: Box,
-    ) -> None:
-        self._journeys, self._frame = journeys[:_MOST], frame
+    def __init__(self, journeys: Sequence[Journey], picture: NetworkPicture) -> None:
+        self._journeys, self._picture = journeys[:_MOST], picture
         channels = {ends_of(journey.row) for journey in self._journeys}
-        self._courses = {ends: course(*ends) for ends in channels}
+        self._courses = {ends: picture.links.course(*ends) for ends in channels}
 
     def at_time(self, time: float) -> tuple[list[Piece], list[Piece]]:
         """Return the ways, which lie behind the devices, and the messages, which lie in front."""
@@ -69,20 +64,31 @@ class Traffic:
                 piece = Piece(hexagon(0, 0), spot)
             messages.append(piece._replace(box=Box.around(spot, 1.3, 1.3), row=row.row))
             if share < _LAST:
-                spots[short_texts(row.text, _WIDEST_LABEL, text_width)[0]] = spot, ink
+                spots.setdefault(_short(row.text), (spot, ink))
         lines = [*ways.values()] if len(ways) <= _MOST_WAYS else []
         return lines, [*self._labels(spots), *messages]
 
     def _labels(self, spots: dict[str, tuple[Point, str]]) -> Iterator[Piece]:
-        """Return what the messages say: once for those that say the same, and none on another."""
+        """Return what the messages say, once for those that say the same, where there is room:
+        beside them, or above a table.
+        """
         taken: list[Box] = []
         for text, ((x, y), ink) in [*spots.items()][:_MOST_LABELS]:
-            width = text_width(text) + 0.5
-            box = Box(x - width - 0.7, y - 0.7, width, 1.4).moved_into(self._frame)
-            if text and not any(map(box.overlaps, taken)):
-                taken.append(box)
-                ground = Shape("box", (*box, 0.4), ink, "surface", width=0.07, opacity=0.9)
-                yield Piece([ground, Shape("text", box.center, ink, text=text, anchor="middle")])
+            width, left = text_width(text) + 0.5, sum(box.width + 0.4 for box in taken) + 0.4
+            corners = [(x + 0.8, y - 0.7), (x - width - 0.8, y - 0.7)]
+            corners += [(x - width / 2, y - 2.2), (x - width / 2, y + 0.8)]
+            for corner in [(left, 0.4)] if self._picture.is_table else corners:
+                box = Box(*corner, width, 1.4)
+                if text and self._picture.is_free(box) and not any(map(box.overlaps, taken)):
+                    taken.append(box)
+                    ground = Shape("box", (*box, 0.4), ink, "surface", width=0.07)
+                    yield Piece([ground, Shape("text", box.center, ink, "", text, anchor="middle")])
+                    break
+
+
+@lru_cache(maxsize=256)
+def _short(text: str) -> str:
+    return short_texts(text, _WIDEST_LABEL, text_width)[0]
 
 
 _CROSS = tuple(Shape("line", (-0.5, -y, 0.5, y), "bad", width=0.28) for y in (0.5, -0.5))

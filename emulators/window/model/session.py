@@ -53,7 +53,7 @@ class Session(QObject):
     running = signal(bool)
     failed = signal(str)
     noted = signal(str)
-    acting = signal()
+    going_on = signal()
     acted = signal(str)
     refused = signal(str)
     selected = signal(int)
@@ -343,8 +343,8 @@ class Session(QObject):
         if not self._closed:
             if name not in ("pause", "inspect"):
                 self._set_busy(True)
-            if name in ACTING:
-                self.acting.emit()
+            if name in (*ACTING, "step", "back", "go_to", "finish"):  # even while Play is busy
+                self.going_on.emit()
             self._asked = self._worker.request(name, *arguments)
 
     def _set_busy(self, on: bool) -> None:

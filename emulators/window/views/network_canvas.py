@@ -120,7 +120,7 @@ class NetworkCanvas(QWidget):
         self._traffic = None
         if is_in_time:
             journeys = [*self._journeys(session.snapshot)]
-            self._traffic = Traffic(journeys, self.picture.links.course, self.frame)
+            self._traffic = Traffic(journeys, self.picture)
         self.update()
 
     def arrange(self, layout: str) -> None:
