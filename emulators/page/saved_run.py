@@ -137,9 +137,7 @@ def _about(result: Result) -> str:
     """Return which run this is; that somebody has stepped through it is no kind of network."""
     config = result.config
     if config.type == "stepping":
-        config = dataclasses.replace(
-            config, type="sync" if result.emulator.synchronous else "async"
-        )
+        config = dataclasses.replace(config, type="sync" if config.synchronous else "async")
     return about_run(config, result.seed)
 
 

@@ -60,6 +60,8 @@ _USUAL, _WIDE = (6, 7), (3, 2)
 _LEAST_NETWORK = 14.5
 """Lines that the network keeps beside an answer: enough for six devices in a table."""
 _USUALLY, _NO_ROOM, _AT_ERROR = "usually", "without room", "at an error"
+_LEAST_LISTS = 7
+"""Lines to which the lists shrink, so that a low window does not grow beyond its screen."""
 _ROOMY = 56
 """Height of a window, in lines, that has room for an answer beside state and code."""
 
@@ -123,6 +125,7 @@ class MainWindow(QMainWindow):
         self._whole = whole = _splitter(Qt.Orientation.Vertical, parts, [2, 1, 1])
         self.answer.hide()
         self.lists.hide()
+        self.lists.setMinimumHeight(_LEAST_LISTS * LEAST_TYPE)
         self.listening = QLabel()
         self.listening.setAccessibleName("Presenter remote")
         self.listening.hide()

@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from PyQt6.QtCore import QPoint, Qt
+from PyQt6.QtCore import QCoreApplication, QPoint, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QFileDialog, QMessageBox
 
@@ -108,6 +108,16 @@ def test_the_slider_names_bookmarks_and_coming_faults_and_a_click_goes_there(sho
     QTest.mouseClick(slider, Qt.MouseButton.LeftButton, pos=QPoint(round(crash.left) + 9, 5))
     settled(shown.session)
     assert shown.session.snapshot.position == 10
+
+
+def test_a_caption_and_the_lists_do_not_make_the_window_grow_beyond_a_small_screen(shown):
+    shown.resize(1260, 660)
+    shown.listening.show()
+    shown.show_queue()
+    go_to(shown, 3)
+    for _ in range(5):  # each layout tells the one around it
+        QCoreApplication.processEvents()
+    assert shown.height() == 660
 
 
 def test_closing_and_opening_ask_first_while_bookmarks_are_not_saved(shown, tmp_path):
