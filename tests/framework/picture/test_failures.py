@@ -145,9 +145,10 @@ def opened(config):
         ("Stale", "linearizable", "Device 2 reads 7, which nobody has written", "fits no order"),
     ],
 )
-def test_a_failure_opens_at_the_receipt_that_leads_to_it(relay, algorithm, check, sentence, note):
+def test_a_failure_opens_at_the_step_that_leads_to_it(relay, algorithm, check, sentence, note):
     story, failure = opened(relay(algorithm, check))
-    assert story.words[story.steps[failure.step].event] == "Device 2 gets Word from device 1"
+    step = "asks: read" if algorithm == "Stale" else "gets Word from device 1"
+    assert story.words[story.steps[failure.step].event] == f"Device 2 {step}"
     assert words(failure.sentence).startswith(sentence)
     assert 2 in failure.devices
     assert failure.focus.notes[-1][1].startswith(note)
