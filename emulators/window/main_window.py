@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from html import escape
 from operator import attrgetter
 
 from PyQt6.QtCore import QEvent, Qt, QTimer
@@ -136,6 +135,7 @@ class MainWindow(QMainWindow):
         self.legend = QLabel()
         self.legend.setAccessibleName("What the texts beside the devices mean")
         self.legend.setWordWrap(True)
+        self.legend.setTextFormat(Qt.TextFormat.PlainText)
         self.legend.setContentsMargins(20, 4, 20, 0)
         whole.setContentsMargins(MARGIN, 2, MARGIN, 0)
         centre = QWidget()
@@ -355,7 +355,7 @@ class MainWindow(QMainWindow):
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Update the legend, and the banner with the errors of the program, for a new snapshot."""
         legend = next((one.legend for one in snapshot.devices if one.legend), "")
-        self.legend.setText(f"<span style='font-size:{LEAST_TYPE}px'>{escape(legend)}</span>")
+        self.legend.setText(legend)
         self.legend.setVisible(bool(legend))
         self._make_room()
         said = () if snapshot.step.failure else snapshot.failures  # or else the strip tells them
@@ -476,6 +476,7 @@ class MainWindow(QMainWindow):
         grown = min(_MOST_GROWN, max(1.0, min(self.width() / _WIDTH, self.height() / _HEIGHT)))
         pixels = round(LEAST_TYPE * grown * self.session.theme.font_scale)
         font.setPointSizeF(max(font.pointSizeF(), pixels * _POINTS_PER_INCH / self.logicalDpiY()))
+        self.legend.setFont(themes.sized(font, LEAST_TYPE * grown))  # it leaves the marks room
         if centre is not None and centre.font() != font:
             centre.setFont(font)
             font.setPointSizeF(_CONTROLS * font.pointSizeF())

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from functools import lru_cache
 
 from emulators.picture.drawing import Shape
-from emulators.picture.partitions import Groups
+from emulators.picture.partitions import Groups, Partition
 from emulators.picture.shapes import Box, Point
 
 MOST_SITES = 64
@@ -23,8 +23,8 @@ _Corner = tuple[Point, int]
 
 @lru_cache(maxsize=8)
 def regions_of(groups: Groups, centers: tuple[Point, ...], frame: Box) -> tuple[Shape, ...]:
-    """Return the grounds of groups, each in the color of its first device, and their borders."""
-    sides = {device: group[0] for group in groups for device in group}
+    """Return the grounds of groups, each in another tint, and their borders."""
+    sides = Partition(groups).sides
     grounds, borders = [], []
     for device in sorted(sides) if len(centers) <= MOST_SITES else ():
         cell = _cell(device, centers, frame)
