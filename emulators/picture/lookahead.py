@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import groupby, islice, takewhile
 from operator import not_
 from types import ModuleType
@@ -143,6 +144,8 @@ class Lookahead:
             self._narrator, self._emulator = narrator, emulator
             narrator.watch(emulator, config.declaration.picture)
             narrator.scene.selected = self._selected
+            if any(action.step == 0 for action in stepper.branch.actions):
+                narrator.begin_with(partial(emulator.advance, 0, once=True))
         with narrator:
             while narrator.settled < number and not (emulator.ended or emulator.is_waiting):
                 emulator.advance(max(number, emulator.steps) + 1)

@@ -112,6 +112,7 @@ class Narrator(Observer):
         self._handling: Handling | None = None
         self._seen = -1
         self._rule: Sentence = ()
+        self._is_beginning = False
 
     def watch(self, run: Simulation, picture: Picture) -> None:
         """Describe the beginning of a run whose devices are constructed."""
@@ -130,6 +131,15 @@ class Narrator(Observer):
                 self._describe(0, None)
         for event in self._early:
             self.on_event(event)
+
+    def begin_with(self, actions: Callable[[], object]) -> None:
+        """Describe the beginning again, after what a person has done before the first step."""
+        assert self._run is not None
+        self._is_beginning = True
+        actions()
+        self._is_beginning = False
+        with self._run.watchdog:
+            self._describe(0, None)
 
     @property
     def settled(self) -> int:
@@ -213,7 +223,7 @@ class Narrator(Observer):
         if len(self.rows) >= self._most:
             self.left_out += kind != "round"
             return
-        number = self.count + (not begins_step and self._open is None)
+        number = self.count + (not (begins_step or self._is_beginning) and self._open is None)
         frames = of_program(stack(sys._getframe())) if self.wanted(number) else []
         lines = (frame.f_lineno for frame in frames if frame.f_code.co_filename == self.main_file)
         with beside_run(run.scheduler):
