@@ -303,9 +303,12 @@ class DeviceLifecycle:
                 self._simulation.findings.report_error(port, unfit, place=place)
 
     def _kill_tasks(self, port: Port) -> None:
-        """End the tasks of a device, and remove them from the queues of the scheduler."""
+        self.end_threads([task for task in self._simulation.scheduler.tasks if task.owner is port])
+
+    def end_threads(self, tasks: list[Task]) -> None:
+        """End some tasks, and remove them from the queues of the scheduler."""
         scheduler = self._simulation.scheduler
-        for task in [task for task in scheduler.tasks if task.owner is port]:
+        for task in tasks:
             scheduler.kill(task)
         queued = [item for _, _, item in scheduler.timers] + [*scheduler.ready]
         dead = {item for item in queued if isinstance(item, Task) and not item.alive}

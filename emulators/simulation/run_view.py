@@ -9,6 +9,7 @@ if TYPE_CHECKING:
     from emulators.base.errors import Failure, SourceLocation
     from emulators.kernel.drifting_clock import DriftingClock
     from emulators.network.byzantine import Liar
+    from emulators.network.workload import MadeRequest
     from emulators.trace.events import Envelope
 
 
@@ -67,6 +68,10 @@ class RunView(Protocol):
     @property
     def is_altered(self) -> bool:
         """Whether a person has acted in the run, beyond what its configuration says."""
+
+    @property
+    def requests(self) -> Sequence[MadeRequest]:
+        """The requests of a person, each with its `device`, its `name` and its `values`."""
 
     def neighbors(self, index: int) -> Sequence[int]:
         """Return the devices to which a device has a channel."""

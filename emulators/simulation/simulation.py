@@ -17,7 +17,7 @@ from emulators.simulation.building import Building
 from emulators.simulation.watchdog import rare_garbage_collection
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.network.workload import Workload
+    from emulators.network.workload import MadeRequest, Workload
 
 _SPARE_COROUTINES = 32
 
@@ -41,6 +41,8 @@ class Simulation(Building):
     """Whether a live run stands still until the person makes the request that begins it."""
     requests_made: tuple[str, ...] = ()
     """The names of the requests that a person has made."""
+    requests: tuple[MadeRequest, ...] = ()
+    """Those that their devices have begun."""
     declared_workload: Callable[[], Workload | None] | None = None
 
     def workload(self) -> Workload:

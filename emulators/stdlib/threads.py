@@ -260,6 +260,15 @@ def active_threads() -> list[Any]:
     return list(dict.fromkeys([current_thread(), main_thread(), *own]))
 
 
+def tasks_running_methods_of(owner: object) -> list[Task]:
+    """Return the tasks of the threads whose target is a method of an object, or that are it."""
+    return [
+        task
+        for task, thread in _by_task.items()
+        if getattr(thread._target, "__self__", thread) is owner
+    ]
+
+
 def _owner(scheduler: Scheduler) -> Any:
     """Return the device to which the running task belongs, or which is being constructed."""
     task = scheduler.task()

@@ -9,7 +9,7 @@ from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Meas
 from lectures.lecture02_routing.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
@@ -31,6 +31,18 @@ def _after_a_failure() -> Sequence[Declared]:
     return (configured(ShortestRoutes, links_in_use, True),)
 
 
+def _workload() -> Workload:
+    from lectures.lecture02_routing.workload import OF_ROUTERS
+
+    return OF_ROUTERS
+
+
+def _workload_with_end() -> Workload:
+    from lectures.lecture02_routing.workload import OF_ROUTERS_THAT_END
+
+    return OF_ROUTERS_THAT_END
+
+
 def _rounds_to_settle(run: MeasuredRun) -> float | None:
     from lectures.lecture02_routing.measures import rounds_to_settle
 
@@ -45,7 +57,9 @@ LECTURE = Lecture(
     algorithms={
         "RipCommunication": Algorithm(("shortest_routes",)),
         "RoutingRip": Algorithm(("shortest_routes", "delivery")),
-        "TerminatingRip": Algorithm(("all_routes", "delivery", "termination"), assumes=_RINGS),
+        "TerminatingRip": Algorithm(
+            ("all_routes", "delivery", "termination"), assumes=_RINGS, workload=_workload_with_end
+        ),
         # It counts rounds, and brings its own fault.
         "LinkFailureRip": Algorithm(
             ("shortest_routes",), survives=(), properties=_after_a_failure, assumes=_RINGS
@@ -57,6 +71,7 @@ LECTURE = Lecture(
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
     reads=("neighbors", "routing_table", "routing_table_complete", "RipMessage", "RoutableMessage"),
+    workload=_workload,
     picture=PICTURE,
     measures={"rounds_to_settle": Measure(_rounds_to_settle, "rounds until no table changes")},
 )

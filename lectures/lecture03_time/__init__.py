@@ -9,7 +9,7 @@ from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Li
 from lectures.lecture03_time.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 DRIFT = 0.002
 """Seconds that a clock gains or loses in a second, at most."""
@@ -26,6 +26,18 @@ def _of_ntp() -> Sequence[Declared]:
     from lectures.lecture03_time.clock_error import BoundedErrorOfBestSample
 
     return (BoundedErrorOfBestSample,)
+
+
+def _workload() -> Workload:
+    from lectures.lecture03_time.workload import OF_CHAT
+
+    return OF_CHAT
+
+
+def _workload_of_clocks() -> Workload:
+    from lectures.lecture03_time.workload import OF_CLOCKS
+
+    return OF_CLOCKS
 
 
 def _wrong_clocks(constant: Constant) -> dict[str, Any]:
@@ -47,13 +59,16 @@ LECTURE = Lecture(
     algorithms={
         "WallClocks": Algorithm(assumes=_ON_TIME, needs_clocks=True),
         "VectorClocks": Algorithm(("strong_clock_condition", "comparison")),
-        "Cristian": Algorithm(("bounded_error",), assumes=_ON_TIME, needs_clocks=True),
+        "Cristian": Algorithm(
+            ("bounded_error",), assumes=_ON_TIME, needs_clocks=True, workload=_workload_of_clocks
+        ),
         "Ntp": Algorithm(
             ("bounded_error",),
             survives=("delay", "loss"),
             assumes=_ON_TIME,
             properties=_of_ntp,
             needs_clocks=True,
+            workload=_workload_of_clocks,
         ),
     },
     promises=("clock_condition",),
@@ -63,6 +78,7 @@ LECTURE = Lecture(
     limits=Limits(rounds=700, time=70.0, messages=20_000),
     properties=_properties,
     reads=("stamps", "earlier"),
+    workload=_workload,
     picture=PICTURE,
     network=_wrong_clocks,
 )

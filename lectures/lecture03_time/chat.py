@@ -71,6 +71,9 @@ class Chatter(Device):
         self._heard[chat.source, chat.event] = deepcopy(chat.stamp)
         self.stamps.append(deepcopy(self.stamp_receive(chat.stamp)))
 
+    def _compare(self) -> None:
+        """Compare the stamps that this device has seen, if its clock can do that."""
+
     def print_result(self) -> None:
         """Print the stamps of the events of this device."""
         print(f"Device {self.index}: stamps {' '.join(map(written, self.stamps))}")
@@ -90,6 +93,9 @@ class ComparingChatter(Chatter):
     def run(self) -> None:
         """Chat, and then compare."""
         super().run()
+        self._compare()
+
+    def _compare(self) -> None:
         own = {(self.index, number): stamp for number, stamp in enumerate(self.stamps, start=1)}
         seen = own | self._heard
         self.earlier = {

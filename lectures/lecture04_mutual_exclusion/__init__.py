@@ -9,7 +9,7 @@ from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
 from lectures.lecture04_mutual_exclusion.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
@@ -25,6 +25,12 @@ def _of_ring() -> Sequence[Declared]:
     from lectures.lecture04_mutual_exclusion.properties import CarriesOn
 
     return (CarriesOn,)
+
+
+def _of_elections() -> Workload:
+    from lectures.lecture04_mutual_exclusion.workload import OF_CANDIDATES
+
+    return OF_CANDIDATES
 
 
 _ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
@@ -58,8 +64,10 @@ LECTURE = Lecture(
         "SuzukiKasami": Algorithm(laws={"messages_per_entry": "at most n"}),
         "Maekawa": _CAN_DEADLOCK,
         "AsyncMaekawa": _CAN_DEADLOCK,
-        "ChangRoberts": Algorithm(_LEADER, assumes=_ELECTION),
-        "Bully": Algorithm(_LEADER, survives=(), in_rounds=True, assumes=_ELECTION),
+        "ChangRoberts": Algorithm(_LEADER, assumes=_ELECTION, workload=_of_elections),
+        "Bully": Algorithm(
+            _LEADER, survives=(), in_rounds=True, assumes=_ELECTION, workload=_of_elections
+        ),
     },
     promises=_ENTRY,
     survives=("delay",),

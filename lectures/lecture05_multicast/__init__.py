@@ -9,7 +9,7 @@ from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Meas
 from lectures.lecture05_multicast.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
@@ -31,6 +31,18 @@ def _in_groups() -> Sequence[Declared]:
     from emulators.api.lectures import configured, multicast
 
     return (configured(multicast.Agreement, multicast.CONTENTS, multicast.ADDRESSED),)
+
+
+def _workload() -> Workload:
+    from lectures.lecture05_multicast.workload import OF_MULTICAST
+
+    return OF_MULTICAST
+
+
+def _workload_over_ip() -> Workload:
+    from lectures.lecture05_multicast.workload import OVER_IP
+
+    return OVER_IP
 
 
 def _messages_per_content(run: MeasuredRun) -> float | None:
@@ -64,7 +76,9 @@ LECTURE = Lecture(
             laws=_costs("n²"),
         ),
         "ReliableIPMulticast": Algorithm(  # only a later content shows that one is lost
-            (*_ONCE, "fifo"), assumes=_FEW_CONTENTS._replace(constants={"PAUSE": (0.2,)})
+            (*_ONCE, "fifo"),
+            assumes=_FEW_CONTENTS._replace(constants={"PAUSE": (0.2,)}),
+            workload=_workload_over_ip,
         ),
         "TOSEQMulticast": Algorithm((*_ONCE, "total_order"), laws=_costs("2n")),
         "FifoTOSEQMulticast": Algorithm((*_ONCE, "fifo", "causal", "total_order")),
@@ -81,6 +95,7 @@ LECTURE = Lecture(
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
     reads=("send", "deliver", "CONTENTS"),
+    workload=_workload,
     picture=PICTURE,
     measures={"messages_per_content": Measure(_messages_per_content, checks="integrity")},
 )

@@ -9,7 +9,7 @@ from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Li
 from lectures.lecture06_consensus.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
@@ -40,6 +40,30 @@ def _of_paxos() -> Sequence[Declared]:
     from lectures.lecture06_consensus.properties import DecisionOfAMajority
 
     return (DecisionOfAMajority,)
+
+
+def _workload() -> Workload:
+    from lectures.lecture06_consensus.workload import IN_ROUNDS
+
+    return IN_ROUNDS
+
+
+def _workload_of_generals() -> Workload:
+    from lectures.lecture06_consensus.workload import OF_GENERALS
+
+    return OF_GENERALS
+
+
+def _workload_with_fixed_values() -> Workload:
+    from lectures.lecture06_consensus.workload import WITH_FIXED_VALUES
+
+    return WITH_FIXED_VALUES
+
+
+def _workload_of_paxos() -> Workload:
+    from lectures.lecture06_consensus.workload import OF_PAXOS
+
+    return OF_PAXOS
 
 
 def _traitor_or_all(devices: int, constant: Constant) -> Sequence[int]:
@@ -85,7 +109,10 @@ LECTURE = Lecture(
             assumes=Assumptions(most_crashes=2, devices=(3, 6)),
         ),
         "CrashingFResilient": Algorithm(
-            ("agreement",), in_rounds=True, assumes=Assumptions(devices=(5, 7))
+            ("agreement",),
+            in_rounds=True,
+            assumes=Assumptions(devices=(5, 7)),
+            workload=_workload_with_fixed_values,
         ),
         "SingleByzantine": Algorithm(
             (*_LOYAL, "termination"),
@@ -93,6 +120,7 @@ LECTURE = Lecture(
             in_rounds=True,
             properties=_of_generals,
             assumes=Assumptions(_traitor_or_all, most_liars=1, devices=(4, 7)),
+            workload=_workload_of_generals,
         ),
         "King": _KING._replace(laws={"messages": "at most ⌈n/4⌉(n² + n)"}),
         "ByzantineKing": _FAULTY_KING,
@@ -104,6 +132,7 @@ LECTURE = Lecture(
             (*_CONSENSUS, "one_value_chosen", "own_numbers", "proposer_rules", "acceptor_rules"),
             ("delay", "crash"),
             properties=_of_paxos,
+            workload=_workload_of_paxos,
             assumes=Assumptions(devices=(3, 5), constants={"NUMBER_OF_VALUES": (10, 2)}),
         ),
     },
@@ -114,5 +143,6 @@ LECTURE = Lecture(
         *("initial_value", "consensus_reached", "value", "NUMBER_OF_VALUES", "TRAITOR"),
         *("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage"),
     ),
+    workload=_workload,
     picture=PICTURE,
 )

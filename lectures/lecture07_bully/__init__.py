@@ -9,13 +9,19 @@ from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Pict
 from lectures.lecture04_mutual_exclusion.picture import OF_ELECTIONS, election
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture07_bully.properties import OF_ALL
 
     return OF_ALL
+
+
+def _workload() -> Workload:
+    from lectures.lecture04_mutual_exclusion.workload import OF_CANDIDATES
+
+    return OF_CANDIDATES
 
 
 def _marks(device: object) -> dict[str, Any]:
@@ -39,5 +45,6 @@ LECTURE = Lecture(
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,
     reads=("leader", "Vote", "STARTER", "FAILED"),
+    workload=_workload,
     picture=Picture(marks=_marks, sentences=OF_ELECTIONS),
 )

@@ -10,13 +10,19 @@ from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Li
 from lectures.lecture08_gfs.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture08_gfs.properties import Acknowledged, SameRecords
 
     return SameRecords, Acknowledged
+
+
+def _workload() -> Workload:
+    from lectures.lecture08_gfs.workload import OF_CLIENTS
+
+    return OF_CLIENTS
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -72,5 +78,6 @@ LECTURE = Lecture(
         *("File2ChunkReqMessage", "File2ChunkRspMessage", "AllocateChunkReqMessage"),
         *("RecordAppendReqMessage", "RecordAppendRspMessage", "QuitMessage"),
     ),
+    workload=_workload,
     picture=PICTURE,
 )

@@ -12,13 +12,19 @@ from lectures.lecture09_mapreduce.picture import PICTURE
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture09_mapreduce.properties import WordCounts, with_folders
 
     return (with_folders(WordCounts),)
+
+
+def _workload() -> Workload:
+    from lectures.lecture09_mapreduce.workload import OF_CLIENT
+
+    return OF_CLIENT
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -75,5 +81,6 @@ LECTURE = Lecture(
     ),
     data=("ex9data/*", "tests/lectures/books/**/*"),
     prepare=_unpack_books,
+    workload=_workload,
     picture=PICTURE,
 )

@@ -11,13 +11,19 @@ from lectures.lecture10_blockchain import signatures  # noqa: F401  (so that stu
 from lectures.lecture10_blockchain.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture10_blockchain import properties as own
 
     return own.AlwaysValid, own.OneChain, own.LongestChain, own.NoTransactionLost, own.MiningEnds
+
+
+def _workload() -> Workload:
+    from lectures.lecture10_blockchain.workload import OF_CLIENTS
+
+    return OF_CLIENTS
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -70,6 +76,7 @@ LECTURE = Lecture(
         *("BlockchainMessage", "TransactionMessage"),
         *("BlockchainAttacker", "FRACTION_OF_ATTACKERS", "TRANSACTIONS_PER_CLIENT"),
     ),
+    workload=_workload,
     picture=PICTURE,
     measures={"forks": Measure(_forks)},
 )

@@ -18,7 +18,7 @@ from emulators.api.lectures import (
 from lectures.lecture11_chord.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 ADDRESS_BITS = 4096
@@ -29,6 +29,12 @@ def _properties() -> Sequence[Declared]:
     from lectures.lecture11_chord import properties as own
 
     return [kind.sized() for kind in (own.KeysAtOwners, own.RightRing, own.FewHops, own.DataFound)]
+
+
+def _workload() -> Workload:
+    from lectures.lecture11_chord.workload import OF_CLIENT
+
+    return OF_CLIENT
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -73,6 +79,7 @@ LECTURE = Lecture(
         *("address_size", "routing_data", "chord_id", "prev", "finger_table", "saved_data"),
         *("PutMessage", "GetReqMessage", "GetRspMessage", "StartJoinMessage", "JoinDoneMessage"),
     ),
+    workload=_workload,
     picture=PICTURE,
     measures={"hops": Measure(_hops, "hops of a GET between nodes", checks="few_hops")},
 )

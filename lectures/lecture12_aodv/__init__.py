@@ -9,7 +9,7 @@ from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
 from lectures.lecture12_aodv.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
@@ -18,6 +18,12 @@ def _properties() -> Sequence[Declared]:
     from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
 
     return NeighborsOnly, NoLoops, configured(DataArrives, True), configured(SavedOnce, True)
+
+
+def _workload() -> Workload:
+    from lectures.lecture12_aodv.workload import OF_NODES
+
+    return OF_NODES
 
 
 _NETWORKS = Assumptions(
@@ -45,5 +51,6 @@ LECTURE = Lecture(
         *("neighbors", "forward_path", "saved_data", "probability_arc"),
         *("AodvRreqMessage", "AodvRrepMessage", "DataMessage", "QuitMessage"),
     ),
+    workload=_workload,
     picture=PICTURE,
 )

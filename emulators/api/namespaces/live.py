@@ -1,0 +1,30 @@
+"""For the requests of a lecture: ways into a student's program, which runs unchanged."""
+
+from typing import TYPE_CHECKING
+
+from emulators.api.lazy_exports import lazy_exports
+
+if TYPE_CHECKING:
+    from emulators.simulation.live.program_access import (
+        await_answer,
+        defined,
+        defines,
+        end_threads,
+        mute,
+        not_another,
+        others,
+        set_constant,
+    )
+else:
+    __getattr__, __dir__ = lazy_exports()
+
+__all__ = [
+    "await_answer",
+    "defined",
+    "defines",
+    "end_threads",
+    "mute",
+    "not_another",
+    "others",
+    "set_constant",
+]

@@ -1,0 +1,84 @@
+"""Access to a running program, for the requests of its lecture: its names, methods and threads."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from functools import partial
+from types import FunctionType
+from typing import Any
+
+from emulators.base.cannot_tell import Missing
+from emulators.inspection.attributes import PROGRAM, author_of
+from emulators.stdlib.threads import tasks_running_methods_of
+
+
+def _files_with(device: object, name: str) -> Iterator[dict[str, Any]]:
+    """Return the variables of those files of a device's classes that define a name."""
+    own = (kind for kind in type(device).__mro__ if author_of(kind) == PROGRAM)
+    members = (member for kind in own for member in vars(kind).values())
+    files = (member.__globals__ for member in members if isinstance(member, FunctionType))
+    return (file for file in files if name in file)
+
+
+def defines(device: object, name: str) -> bool:
+    """Return whether the program of a device has a class or a constant of some name."""
+    return any(_files_with(device, name))
+
+
+def defined(device: object, name: str) -> Any:
+    """Return a class or a constant from the program of a device. Raises `Missing`."""
+    for file in _files_with(device, name):
+        return file[name]
+    raise Missing("the program", name)
+
+
+def set_constant(device: object, name: str, value: object) -> None:
+    """Give a constant of a device's program another value, if it has that constant."""
+    for file in _files_with(device, name):
+        file[name] = value
+
+
+def _nothing(*arguments: object, **named: object) -> None:
+    """Stand for a method that is switched off."""
+
+
+def mute(owner: object, *methods: str) -> None:
+    """Let those of some methods that an object has do nothing. ``del`` brings one back."""
+    for name in methods:
+        if hasattr(owner, name):
+            setattr(owner, name, _nothing)
+
+
+def end_threads(device: Any, owner: object) -> None:
+    """End the threads that run a method of an object of a device, as soon as they wait."""
+    run = device._medium._emulator
+    tasks = tasks_running_methods_of(owner)
+    if any(task.started for task in tasks):
+        run.scheduler.call_soon(partial(run.lifecycle.end_threads, tasks))
+    else:
+        run.lifecycle.end_threads(tasks)
+
+
+def await_answer(device: Any, fits: Callable[[Any], bool], rounds: int) -> Any:
+    """Return the first message that `fits`, or None after some rounds. Others are dropped."""
+    for _ in range(rounds):
+        device.medium.wait_for_next_round()
+        for message in device.medium.receive_all():
+            if fits(message):
+                return message
+    return None
+
+
+def others(device: Any) -> list[int]:
+    """Return the other devices as suggestions, those with the most distant index first."""
+    own, size = device._id, device._number_of_devices
+    steps = sorted(range(1, size), key=lambda step: -min(step, size - step))
+    return [(own + step) % size for step in steps]
+
+
+def not_another(device: Any, index: int) -> str:
+    """Return why an index is not that of another device, or an empty text."""
+    if index == device._id:
+        return f"that is device {index} itself; name another one"
+    size = device._number_of_devices
+    return "" if index in range(size) else f"there is no device {index}, only 0 to {size - 1}"
