@@ -34,6 +34,21 @@ class ClientRequest(NamedTuple):
     """Whether the automatic clients have to be off. That is so for all of `Workload.clients`."""
     begins_run: bool = False
     """Whether a run that is live from its beginning stands still until this request is made."""
+    before_run: bool | None = None
+    """Whether it is only taken while the run stands still so; by default if it `begins_run`."""
+
+    @property
+    def is_early(self) -> bool:
+        """Whether it is too late for it once the run has begun."""
+        return self.begins_run if self.before_run is None else self.before_run
+
+
+class MadeRequest(NamedTuple):
+    """A request that a device has begun to carry out for a person."""
+
+    device: int
+    name: str
+    values: tuple[Any, ...]
 
 
 class Workload(NamedTuple):

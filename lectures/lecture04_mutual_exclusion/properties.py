@@ -17,6 +17,7 @@ class CarriesOn(Property):
     """Property that each living device enters again, `REPAIR` seconds after a failure at most.
 
     Heartbeats go on when the token is lost, so such a ring is never quiet enough for a deadlock.
+    In a live run only those devices have to enter that a person has asked to.
     """
 
     name = "carries_on"
@@ -28,21 +29,36 @@ class CarriesOn(Property):
         super().__init__()
         self._entries: dict[int, Event] = {}
         self._change: tuple[Event, ...] = ()
+        self._asked: dict[int, Event] | None = None  # only in a live run
+
+    def on_live(self, event: Event) -> None:
+        """Judge from now on only who asks."""
+        self._asked = self._asked or {}
+
+    def on_request(self, event: Event) -> None:
+        """Note that a device of a live run wants to enter."""
+        if self._asked is not None:
+            self._asked[event.device] = event
 
     def on_enter(self, event: Event) -> None:
         """Note the last entry of a device."""
         self._entries[event.device] = event
+        if self._asked:
+            self._asked.pop(event.device, None)
 
     def on_crash(self, event: Event) -> None:
         """Note that a device leaves the ring or joins it: the time for a repair begins anew."""
         self._change = (event,)
+        if self._asked:
+            self._asked.pop(event.device, None)
 
     on_end = on_restart = on_crash
 
     def end(self, run: RunView) -> None:
         """Report a living device that has not entered for too long."""
-        for device in run.standing:
-            last = [*self._change, *filter(None, [self._entries.get(device)])]
+        since = self._entries if self._asked is None else self._asked
+        for device in self._asked if self._asked is not None else run.standing:
+            last = [*self._change, *filter(None, [since.get(device)])]
             if run.time - max((event.time for event in last), default=0) > ticks(REPAIR):
                 self.violated(
                     f"device {device} does not enter any more, for more than {REPAIR} s",

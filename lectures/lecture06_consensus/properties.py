@@ -39,7 +39,7 @@ class OwnVote(consensus.Consensus):
         """Note a proposal."""
         method, value = event.subject
         if method == "initial_value":
-            self.proposals.setdefault(event.device, frozen(value))
+            self.note_proposal(event.device, frozen(value))
 
     def on_crash(self, event: Event) -> None:
         """Do nothing: a device votes before it crashes, as all others do."""

@@ -518,6 +518,11 @@ class DataFound(Chord):
         self._events: dict[int, Event] = {}
         self._answers: dict[int, Event] = {}
         self._ways: dict[int, tuple[Event, ...]] = {}
+        self._is_live = False
+
+    def on_live(self, event: Event) -> None:
+        """Note that a person may look a key up before it has data."""
+        self._is_live = True
 
     def on_send(self, event: Event) -> None:
         """Note what a client stores and requests, and what the nodes answer."""
@@ -525,7 +530,11 @@ class DataFound(Chord):
             if (guid := _guid_in(event, "GetRspMessage")) is not None:
                 self._answers[guid] = event
         elif event.envelope.is_a("PutMessage"):
-            self.stored[event.envelope.required("guid")] = event.envelope.required("data")
+            guid = event.envelope.required("guid")
+            self.stored[guid] = event.envelope.required("data")
+            if self._is_live:
+                self.waiting.discard(guid)
+                self._events.pop(guid, None)
         elif event.envelope.is_a("GetReqMessage"):
             self.waiting.add(event.envelope.required("guid"))
             self._events[event.envelope.required("guid")] = event

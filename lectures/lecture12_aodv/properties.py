@@ -27,6 +27,7 @@ class DataArrives(Delivery):
     A device's first request, or else its first data, shows whom its piece is for. Other data, such
     as confirmations, is not judged, nor a piece for which crashes have left no way. If the property
     is `patient`, nothing is missing in a run that was stopped while messages were under way.
+    In a live run the pieces are those that a person has asked for.
     """
 
     sentence = "The data of every device arrives at the device that it is for."
@@ -44,6 +45,11 @@ class DataArrives(Delivery):
         self._last_hop: dict[Hashable, Event] = {}
         self._exempt: dict[int, str] = {}
         self._arrived, self._is_early = 0, False
+        self._is_live, self._by_hand = False, 0
+
+    def on_live(self, event: Event) -> None:
+        """Note that the devices have no data of their own."""
+        self._is_live = True
 
     def on_crash(self, event: Event) -> None:
         """Note that no way leads through a device any more."""
@@ -81,6 +87,9 @@ class DataArrives(Delivery):
 
     def end(self, run: RunView) -> None:
         """Report data that has not left its device, or has not arrived."""
+        if self._is_live:
+            self._judge_requests(run)
+            return
         late = [
             index
             for index in run.ids
@@ -113,6 +122,31 @@ class DataArrives(Delivery):
         reason = f"{data} came as far as device {event.device} ({count})"
         self.violated(reason, event, about=subjects)
 
+    def requested(self, run: RunView) -> list[tuple[int, int, Any]]:
+        """Return the pieces of a live run: from whom, for whom, and the data."""
+        pieces = [(request.device, *request.values) for request in run.requests]
+        self._by_hand = len(pieces)
+        return pieces
+
+    def _judge_requests(self, run: RunView) -> None:
+        """Report a piece of a live run that has not arrived."""
+        links = {at: set(near) - self.crashed for at, near in network_of(run).items()}
+        for first, last, data in self.requested(run):
+            key = last, data
+            if (key, first) in self.had and not self.missing[key]:
+                self._arrived += 1
+            elif first in self.crashed or last not in distances(links, first):
+                self._exempt[first] = "a crash has left its data no way"
+            elif self._patient and under_way(run):
+                self._is_early = True
+            elif (key, first) not in self.had:
+                reason = f"the data of device {first} for device {last} never left"
+                self.violated(reason, about=about.missing(first, "DataMessage"))
+            else:
+                event = (self._stuck[key] or [self._last_hop[key]])[-1]
+                reason = f"the data of device {first} for device {last} came as far as device"
+                self.violated(f"{reason} {event.device}", event, about=about_data(event, last))
+
     def _excuse(self, run: RunView, late: list[int]) -> None:
         """Exempt the devices whose data has no way but through crashed devices."""
         links = {at: set(near) - self.crashed for at, near in network_of(run).items()}
@@ -139,11 +173,13 @@ class DataArrives(Delivery):
         """Return why the data was not judged, or an empty text."""
         if self._is_early:
             return f"the run was stopped while messages were on their way ({self.looked_at()})"
+        if self._is_live and not self._by_hand:
+            return "no data was sent"
         return "" if self._arrived else "no data had a way"
 
     def looked_at(self) -> str:
         """Return how many pieces have arrived."""
-        return f"{self._arrived} of {self.number_of_devices} arrived"
+        return f"{self._arrived} of {self._by_hand or self.number_of_devices} arrived"
 
     def exempt(self) -> dict[int, str]:
         """Return the devices whose data had no way."""
@@ -167,6 +203,9 @@ class SavedOnce(DataArrives):
             for device in run.devices
         }
         pieces: Counter[Any] = Counter(self.pieces.values())
+        if self._is_live:
+            keys = (piece[1:] for piece in self.requested(run))
+            pieces = Counter(key for key in keys if key in self._last_hop)
         for (last, data), senders in pieces.items():
             if (times := saved.get(last, []).count(data)) > senders:
                 self.violated(

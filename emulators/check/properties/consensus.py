@@ -53,6 +53,8 @@ class Consensus(Property):
         self._lies: list[RawEvent] = []
         self._ends: dict[int, RawEvent] = {}
         self._slip = ""
+        self._asked: set[int] = set()
+        self._replaced: set[Hashable] = set()
 
     def hears(self, kind: str) -> bool:
         """Return whether events of a kind matter; messages and ends are only kept to be shown."""
@@ -105,11 +107,24 @@ class Consensus(Property):
         """The devices that are judged."""
         return set(range(self.number_of_devices)) - self.faulty
 
+    def on_request(self, event: AnyEvent) -> None:
+        """Let a device propose anew: a person may have given it another value."""
+        self._asked.add(event[2])
+
+    def note_proposal(self, device: int, value: Hashable) -> bool:
+        """Note the first value that a device reads, or the first after a request; return if so."""
+        if device in self.proposals:
+            if device not in self._asked:
+                return False
+            self._replaced.add(self.proposals[device])
+        self._asked.discard(device)
+        self.proposals[device] = value
+        return True
+
     def on_call(self, event: AnyEvent) -> None:
         """Note that a device proposes or decides a value."""
         _, _, device, (name, value) = event
-        if name == "initial_value" and device not in self.proposals:
-            self.proposals[device] = frozen(value)
+        if name == "initial_value" and self.note_proposal(device, frozen(value)):
             self._judge()
         elif name == "consensus_reached":
             self._slip = self._slip or _slip(value)
@@ -247,7 +262,7 @@ class Validity(Consensus):
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Report a decided value that no device has proposed."""
-        proposed = set(self.proposals.values())
+        proposed = {*self.proposals.values(), *self._replaced}
         is_asked = proposed and not (self._or_default or (self._of_correct and self.faulty))
         for device, value in decided if is_asked else ():
             if value not in proposed:

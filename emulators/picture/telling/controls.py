@@ -25,11 +25,13 @@ class Controls:
         self._hidden_codes: dict[type, set[object]] = {}
         self._requests: tuple[RequestView, ...] | None = None
         self._timers: tuple[RunningTimer, ...] = ()
+        self._is_at_request = False
 
     def note(self, kind: str) -> None:
         """Take note of an event, after which other values may be suggested."""
-        if kind in ("request", "restart", "live"):
+        if kind in ("request", "restart", "live", "idle") or self._is_at_request:
             self._requests = None
+        self._is_at_request = kind == "request"  # which has yet to change its device
 
     def requests(self) -> tuple[RequestView, ...]:
         """Return the requests that the devices take."""
@@ -41,9 +43,10 @@ class Controls:
     def _find_requests(self) -> Iterator[RequestView]:
         run = self._run
         workload, made = run.workload(), Counter(run.requests_made)
+        may_begin = run.awaits_beginning or (workload.needs_start and not run.is_live)
         for index, port in run.ports.items():
             for name, request in requests_of(port.device, workload).items():
-                if request.begins_run and not run.awaits_beginning:
+                if request.is_early and not may_begin:
                     continue
                 with contextlib.suppress(Exception, Unresponsive):  # the program lacks something
                     values = tuple(map(str, suggested(request, port.device, made[name])))

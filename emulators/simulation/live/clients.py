@@ -11,7 +11,7 @@ from functools import partial
 from emulators.base.blame import calls_program
 from emulators.base.usage_error import UsageError
 from emulators.network.actions import Action
-from emulators.network.workload import ClientRequest, is_among
+from emulators.network.workload import ClientRequest, MadeRequest, is_among
 from emulators.simulation.live.requests import ENTER, Value, in_words, request_named, values_for
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
@@ -71,12 +71,12 @@ class Clients(Observer):
         """Return the request of an action, with all its values. Raises `UsageError`."""
         name, device = action.method, port.device
         request = request_named(name, device, port.index, self._workload)
-        if request.begins_run and not self._run.awaits_beginning:
-            raise UsageError(
-                f"{name} is for a live run that has not begun; start again with --live"
-            )
-        if not self.are_off and (request.only_live or self._is_client(port)):
+        only_live = request.only_live or (request.is_early and self._workload.needs_start)
+        if not self.are_off and (only_live or self._is_client(port)):
             raise NeedsLiveRun(f"{name} needs the automatic clients switched off: type live")
+        if request.is_early and not self._run.awaits_beginning:
+            advice = "go back to its beginning" if only_live else "start again with --live"
+            raise UsageError(f"{name} is for a live run that has not begun; {advice}")
         if (
             port.main is None
             or (port.ended and not self._is_client(port))
@@ -110,6 +110,7 @@ class Clients(Observer):
         try:
             job.step = self._steps() + 1
             run.awaits_beginning &= not job.request.begins_run
+            run.requests += (MadeRequest(port.index, job.name, job.values),)
             run.observers.emit("request", port.index, job.words)
             run.stepped(None)
             if isinstance(answer := job.do(port.device), str) and answer:
