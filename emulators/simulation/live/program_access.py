@@ -9,6 +9,7 @@ from typing import Any
 
 from emulators.base.cannot_tell import Missing
 from emulators.inspection.attributes import PROGRAM, author_of
+from emulators.kernel.time_units import ROUND, seconds
 from emulators.stdlib.threads import tasks_running_methods_of
 
 
@@ -61,11 +62,12 @@ def end_threads(device: Any, owner: object) -> None:
 
 def await_answer(device: Any, fits: Callable[[Any], bool], rounds: int) -> Any:
     """Return the first message that `fits`, or None after some rounds. Others are dropped."""
-    for _ in range(rounds):
-        device.medium.wait_for_next_round()
-        for message in device.medium.receive_all():
-            if fits(message):
-                return message
+    run = device._medium._emulator
+    end = run.scheduler.now + rounds * ROUND
+    while (left := end - run.scheduler.now) > 0:
+        message = run.await_message(device._id, left / ROUND if run.in_rounds else seconds(left))
+        if message is None or fits(message):
+            return message
     return None
 
 

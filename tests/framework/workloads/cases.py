@@ -11,6 +11,7 @@ from emulators.kernel.time_units import NEVER, ticks
 from emulators.picture.lookahead import result_so_far
 from emulators.runs.default_checks import with_promises
 from emulators.runs.run import RunConfig, in_steps
+from emulators.runs.stepping.run_in_steps import config_of_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.verdict import Verdict, verdict_of
 from emulators.stdlib.output_capture import capture_output
@@ -29,7 +30,8 @@ class Played(NamedTuple):
 
     @property
     def verdict(self) -> Verdict:
-        return verdict_of(result_so_far(self.config, self.stepper.emulator))
+        config = config_of_branch(self.config, self.stepper)
+        return verdict_of(result_so_far(config, self.stepper.emulator))
 
     def sent(self, name: str) -> int:
         """Return how many messages of a class have been sent."""
