@@ -73,6 +73,12 @@ class Workload(NamedTuple):
     """What follows the last request, when a live run is ended. It runs as a task of each device."""
 
     @property
+    def waived(self) -> tuple[str, ...]:
+        """The promises that a live run may break, with ``termination`` if work is switched off."""
+        switches_off = self.clients or self.stop or self.constants
+        return ("termination", *self.waives) if switches_off else self.waives
+
+    @property
     def needs_start(self) -> bool:
         """Whether a run has to begin again to be live."""
         return self.from_start or bool(self.constants)

@@ -200,10 +200,10 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:
     stuck = is_stuck(result)
     is_deadlocked = stuck or any(failure.problem == DEADLOCK for failure in result.failures)
 
-    waived = ("termination", *result.config.workload().waives) if result.config.is_live else ()
+    waived = result.config.workload().waived if result.config.is_live else ()
 
     def fair(judgement: Judgement) -> Judgement:
-        if judgement.name.partition("=")[0] in waived:
+        if judgement.name.partition("=")[0] in waived and judgement.tone != GOOD:
             return Judgement(judgement.name, judgement.sentence, NOT_JUDGED, BY_HAND)
         violation, why = judgement.violation, reason if judgement.tone == GOOD else ""
         if judgement.name == "deadlock" and stuck and not todos:
