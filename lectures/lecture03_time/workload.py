@@ -8,6 +8,9 @@ from emulators.api.students import invoke, respond
 from lectures.lecture03_time.chat import Chatter
 from lectures.lecture03_time.time_service import TimeServer
 
+_PATIENCE = 5.0
+"""Seconds within which a client has to pause, so that it can be asked to synchronize."""
+
 
 def _send(chatter: Chatter, receiver: int) -> None:
     chatter._send(receiver)
@@ -41,21 +44,20 @@ def _read(client: Any) -> None:
 
 
 def _pause(client: Any, seconds: float) -> None:
-    """Do what `TimeClient.pause` does, but only as long as nobody asks to synchronize."""
-    end, client.is_pausing = client.medium.now + seconds, True
-    while client.is_pausing and client.medium.now < end:
+    """Do what `TimeClient.pause` does, but only until the client is asked to synchronize."""
+    end = client.medium.now + seconds
+    while client.medium.now < end and not vars(client).pop("is_asked", False):
         client.medium.wait_for_next_round()
         client.medium.receive_all()
-    client.is_pausing = False
 
 
-def _synchronize(client: Any) -> None:
-    client.is_pausing = False
-
-
-def _is_busy(client: Any) -> str:
-    busy = f"device {client.index} does not wait in self.pause at this step; step on first"
-    return "" if getattr(client, "is_pausing", False) else busy
+def _synchronize(client: Any) -> str:
+    """End the present pause of a client, or the next one."""
+    end, client.is_asked = client.medium.now + _PATIENCE, True
+    while hasattr(client, "is_asked") and client.medium.now < end:
+        client.medium.wait_for_next_round()
+    is_unheard = vars(client).pop("is_asked", False)
+    return "does not wait in self.pause, and goes on as before" if is_unheard else ""
 
 
 def _stop(device: Any) -> None:
@@ -74,11 +76,7 @@ OF_CLOCKS = Workload(
     {
         "read": ClientRequest(_read, to=_CLIENTS, words="read its clock"),
         "synchronize": ClientRequest(
-            _synchronize,
-            to=_CLIENTS,
-            words="synchronize its clock",
-            refuses=_is_busy,
-            only_live=True,
+            _synchronize, to=_CLIENTS, words="synchronize its clock", only_live=True
         ),
     },
     clients=("TimeServer",),  # whose `run` would end the whole run after a minute

@@ -44,7 +44,11 @@ def _chunk_server(device: object) -> Marks:
 def _client(device: object) -> Marks:
     stored = peek.whole(peek.attribute(device, "records_stored"))
     wanted = peek.constant(device, "present_record", "RECORDS_PER_CLIENT")
-    return {} if stored is None or wanted is None else {"pips": {"stored": (stored, max(stored, wanted))}}
+    return (
+        {}
+        if stored is None or wanted is None
+        else {"pips": {"stored": (stored, max(stored, wanted))}}
+    )
 
 
 def _marks(device: object) -> Marks:

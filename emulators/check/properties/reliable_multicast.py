@@ -57,7 +57,7 @@ class Multicast(Property):
         self._heard: dict[int, int] = {}
         self._received: list[RawEvent] = []
         self._slowest, self._slow_until = _QUICK, 0
-        self._is_busy = False
+        self._is_busy = self._is_live = False
 
     def begin(self, number_of_devices: int) -> None:
         """Prepare for a run. Raises `Missing`."""
@@ -117,6 +117,10 @@ class Multicast(Property):
             return self.addressed.get(content, set())
         return run.ids
 
+    def on_live(self, event: AnyEvent) -> None:
+        """Note that the run ends as soon as nothing can happen any more."""
+        self._is_live = True
+
     def on_crash(self, event: AnyEvent) -> None:
         """Leave a crashed device out: it need not deliver, nor need its contents be delivered."""
         self.crashed.add(event[2])
@@ -156,6 +160,8 @@ class Multicast(Property):
 
     def is_old(self, run: RunView, event: RawEvent) -> bool:
         """Return whether an event was so long ago that its message should have arrived."""
+        if self._is_live and not run.stopped_by and not run.in_transit():
+            return True
         patience = self._patience * ROUND
         while_slow = event[1] + patience * self._slowest / _QUICK
         return run.time >= min(while_slow, max(event[1], self._slow_until) + patience)

@@ -17,6 +17,8 @@ from emulators.runs.verdict import Verdict, verdict_of
 from emulators.stdlib.output_capture import capture_output
 from tests.running import SOLUTIONS
 
+SCRATCH = "a folder of the test"
+
 
 class Played(NamedTuple):
     """A run in steps that a person acts on."""
@@ -63,6 +65,7 @@ class Case(NamedTuple):
     effect: Callable[[Played], object]
     type: str = "async"
     settings: Mapping[str, Any] = {}
+    exercises: Path = SOLUTIONS
 
     def __str__(self) -> str:
         return "-".join([str(self.lecture), self.algorithm, *sorted(self.requests), self.type])
@@ -73,9 +76,11 @@ class Case(NamedTuple):
         lines = (line.split() for line in self.script.split(";"))
         return {words[2] for words in lines if words[:1] == ["request"]}
 
-    def config(self, exercises: Path = SOLUTIONS, seed: int = 1) -> RunConfig:
-        where = self.lecture, self.algorithm, self.type, self.devices, seed, exercises
-        return with_promises(RunConfig(*where, settings=dict(self.settings)))
+    def config(self, scratch: Path | None = None) -> RunConfig:
+        """Return its run. A setting with the value `SCRATCH` gets that folder."""
+        where = self.lecture, self.algorithm, self.type, self.devices, 1, self.exercises
+        given = {name: str(scratch) for name, value in self.settings.items() if value == SCRATCH}
+        return with_promises(RunConfig(*where, settings={**self.settings, **given}))
 
 
 @contextlib.contextmanager

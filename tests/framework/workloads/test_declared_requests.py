@@ -9,7 +9,6 @@ from emulators.runs.run import open_recording, save_recording
 from tests.framework.walking import events
 from tests.framework.workloads import lectures_0_to_12, lectures_13_to_20
 from tests.framework.workloads.cases import played
-from tests.running import SOLUTIONS
 
 CASES = [*lectures_0_to_12.CASES, *lectures_13_to_20.CASES]
 
@@ -34,14 +33,14 @@ def test_every_declared_request_has_a_case(number):
 
 @pytest.mark.parametrize("case", CASES, ids=str)
 def test_a_request_has_its_effect_keeps_all_promises_and_is_replayed(case, tmp_path):
-    with played(case.config(), f"live; {case.script}") as run:
+    with played(case.config(tmp_path), f"live; {case.script}") as run:
         assert case.effect(run)
         assert not run.stepper.ended
         run.stepper.finish()
         assert run.verdict.tone != BAD, str(run.verdict)
         assert not [found for found in run.verdict.judgements if found.outcome == UNDECIDED]
         save_recording(run.config, run.stepper, tmp_path / "run")
-        _, again = open_recording(tmp_path / "run", SOLUTIONS, operations=True)
+        _, again = open_recording(tmp_path / "run", case.exercises, operations=True)
         assert [event[:3] for event in events(again)] == [
             event[:3] for event in events(run.stepper)
         ]
@@ -49,8 +48,8 @@ def test_a_request_has_its_effect_keeps_all_promises_and_is_replayed(case, tmp_p
 
 
 @pytest.mark.parametrize("case", CASES, ids=str)
-def test_without_the_request_a_live_run_goes_on_and_lacks_the_effect(case):
+def test_without_the_request_a_live_run_goes_on_and_lacks_the_effect(case, tmp_path):
     others = [line for line in case.script.split(";") if line.split()[:1] != ["request"]]
-    with played(case.config(), ";".join(["live", *others])) as run:
+    with played(case.config(tmp_path), ";".join(["live", *others])) as run:
         assert not case.effect(run)
         assert not run.stepper.ended
