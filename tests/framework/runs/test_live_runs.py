@@ -84,7 +84,7 @@ def test_a_deadlock_is_found_at_its_end():
 
 
 def test_a_promise_that_counts_on_automatic_clients_is_not_judged():
-    found = verdict(*after(RunConfig(12, "AodvNode", "sync", 3, 1), "live"))
+    found = verdict(*after(replace(TOKEN, lecture=12, algorithm="AodvNode"), "live"))
     assert "termination: not judged: the automatic clients were switched off" in str(found)
 
 
