@@ -14,6 +14,7 @@ from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 
 PATIENCE = 20_000
+SOLUTIONS = Path(__file__).parents[2] / "solutions"
 
 TALK = """
 from emulators.Device import Device

@@ -1,0 +1,175 @@
+"""Acting in the window: the menu of a device, partitions, undo, and live runs."""
+
+import pytest
+from PyQt6.QtCore import QPoint, Qt
+from PyQt6.QtTest import QTest
+from PyQt6.QtWidgets import QApplication
+
+from emulators.picture.network.layout import LAYOUTS
+from emulators.picture.offers import offers
+from emulators.runs.run import RunConfig
+from emulators.window.views.action_forms import PartitionForm, RequestForm
+from tests.framework.window.acting import (
+    LEFT,
+    at,
+    choose,
+    device,
+    draw,
+    entries,
+    heal,
+    loop_around,
+    right_click,
+    splits,
+)
+from tests.framework.window.walking import SOLUTIONS, go_to, press, settled, window
+
+Key = Qt.Key
+
+
+@pytest.fixture
+def shown(opened):
+    return opened(devices=4)
+
+
+@pytest.fixture
+def counter():
+    made = window(RunConfig(20, "SharedCounter", "stepping", 3, seed=1, exercises=SOLUTIONS))
+    yield made
+    assert made.session.close()
+
+
+def type_in(shown, form, text):
+    QTest.keyClicks(form.fields[0], text)
+    QTest.keyClick(form.fields[0], Key.Key_Return)
+    settled(shown.session)
+
+
+def test_the_menu_has_the_offers_under_the_name_of_the_device(counter):
+    menu = right_click(counter.network, device(counter, 1))
+    titles = [offer.title for offer in offers(counter.session.snapshot.step, 1)]
+    assert menu.actions()[0].defaultWidget().text() == "Device 1"
+    assert [text for text in entries(menu) if "…" not in text] == [*titles, "Why", "Only its steps"]
+
+
+def test_the_menu_opens_by_a_button_a_second_click_a_key_and_in_the_diagram(shown):
+    def opened_menu():
+        menu = QApplication.activePopupWidget()
+        menu.close()
+        return menu.title()
+
+    QTest.mouseClick(shown.network, LEFT, pos=device(shown, 2))
+    assert QApplication.activePopupWidget() is None
+    for place in (device(shown, 2), at(shown, *shown.network.menu_buttons()[2].center)):
+        QTest.mouseClick(shown.network, LEFT, pos=place)
+        assert opened_menu() == "device 2"
+    shown.actions_table["device"].trigger()
+    assert opened_menu() == "device 2"
+    diagram = shown.spacetime
+    right_click(diagram.surface, QPoint(10, round(diagram.em * diagram.grid().y(3))))
+    assert opened_menu() == "device 3"
+
+
+def test_a_form_keeps_its_error_until_the_value_is_right(counter):
+    choose(counter, 1, "Increment…")
+    form = counter.findChild(RequestForm)
+    assert form.fields[0].selectedText() == "1"
+    type_in(counter, form, "many")
+    assert "whole number" in form.problem.text()
+    assert (form.isVisible(), counter.banner.text) == (True, "")
+    form.fields[0].selectAll()
+    type_in(counter, form, "7")
+    assert QApplication.activeModalWidget() is None
+    assert "increment 7" in counter.headline.text
+
+
+def test_a_remark_on_the_model_moves_nothing(counter):
+    go_to(counter, 5)
+    before = counter.network.mapTo(counter, QPoint()), counter.network.size()
+    choose(counter, 2, "Time out now")
+    assert "not meant to survive" in counter.banner.text
+    assert (counter.network.mapTo(counter, QPoint()), counter.network.size()) == before
+    assert counter.banner.x() >= counter.network.width()
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_a_loop_is_a_partition_even_before_the_first_step_and_one_click_heals(shown, layout):
+    shown.network.arrange(layout)
+    draw(shown, *loop_around(shown, 2))
+    assert splits(shown) == (((2,), (0, 1, 3)),)
+    heal(shown)
+    assert splits(shown) == ()
+
+
+def test_the_groups_are_named_while_drawing_and_escape_cancels(shown):
+    draw(shown, *loop_around(shown, 3), release=False)
+    assert "partition 0 1 2 | 3" in [shape.text for shape in shown.network._overlay([])]
+    QTest.keyClick(shown.network, Key.Key_Escape)
+    QTest.mouseRelease(shown.network, LEFT)
+    settled(shown.session)
+    assert shown.session.snapshot.last_action == ""
+
+
+def test_a_stroke_that_cuts_nothing_more_is_no_action(shown):
+    for _ in range(2):
+        draw(shown, *loop_around(shown, 0))
+    assert len(splits(shown)) == 1
+    assert "separates no more devices" in shown.banner.text
+
+
+def test_a_partition_is_made_with_the_buttons_of_a_form(shown):
+    shown.footer.buttons["partition"].click()
+    form = shown.findChild(PartitionForm)
+    for index in (0, 1, 3, 1):
+        form.buttons[index].click()
+    type_in(shown, form, "")
+    assert splits(shown) == (((0, 3), (1, 2)),)
+
+
+def test_undo_returns_to_the_step_without_the_action(shown):
+    undo = shown.footer.buttons["undo"]
+    go_to(shown, 3)
+    assert not undo.isEnabled()
+    choose(shown, 1, "Crash")
+    go_to(shown, 6)
+    undo.click()
+    settled(shown.session)
+    assert (shown.session.snapshot.position, shown.session.device(1).flags) == (3, ())
+    assert shown.banner.text == "Undone: crash device 1"
+
+
+def test_an_action_at_the_end_is_done_a_step_before_it(shown):
+    press(shown, Key.Key_Return)
+    end = shown.session.snapshot.position
+    shown.session.request("act", "isolate", 1)
+    settled(shown.session)
+    assert shown.session.snapshot.position == end - 1
+    assert "Results" not in shown.session.snapshot.output
+    press(shown, Key.Key_Return)
+    assert shown.session.snapshot.output.count("Results") == 1
+
+
+def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown):
+    press(shown, Key.Key_V)
+    assert "live" in shown.header.title.text()
+    assert "by hand" in shown.footer.clients.text()
+    go_to(shown, 1000)
+    press(shown, Key.Key_Space)
+    assert "until you act" in shown.banner.text
+    press(shown, Key.Key_Return)
+    assert shown.session.snapshot.ended
+    press(shown, Key.Key_V)
+    assert (shown.session.snapshot.position, shown.session.snapshot.by_hand) == (0, False)
+
+
+@pytest.mark.parametrize("is_presented", [False, True])
+def test_the_footer_is_complete_at_1280_by_720(app, shown, is_presented):
+    shown.session.set_presentation(is_presented)
+    shown.resize(1280, 720)
+    app.processEvents()
+    footer = shown.footer
+    names = ("back", "step", "change", "run", "why", "partition", "undo", "bookmark", "picture")
+    parts = [footer.speed, footer.clients, footer.until, footer.filter, footer.side]
+    for part in [*parts, *map(footer.buttons.get, names)]:
+        assert part.isVisible(), part.text()
+        assert footer.rect().contains(part.geometry()), part.text()
+        assert part.fontMetrics().horizontalAdvance(part.text()) < part.width(), part.text()
