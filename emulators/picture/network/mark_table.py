@@ -44,10 +44,10 @@ _LOW_FRAMES = (40.0, 31.0)
 _ONE_LINE, _TWO_LINES = 1.6, 2.9
 _BESIDE_ROLE, _LEAST_LOG = 4.8, 12.0
 """In one line: the room for a value such as a term, and what a log must have left."""
-_ENOUGH_CELLS = 4
+_ENOUGH_CELLS, _MOST_SETS = 4, 3
 _BEFORE_STRIPS = 6.0
 """In a column: the least room for arcs and discs."""
-_HEAD, _LEAST_COLUMN, _WIDEST_COLUMN = 6.3, 5.0, 9.0
+_HEAD, _WIDE_HEAD, _LEAST_COLUMN, _WIDEST_COLUMN = 6.3, 11.0, 5.0, 9.0
 _ROW_HEIGHTS = ((20.0, 1.2), (14.0, 0.6))
 """In a row: the greatest height of a table, and the room around each of its lines."""
 _Key = tuple[str, str]
@@ -98,9 +98,13 @@ def tables_of(
         if is_row and width >= _LEAST_COLUMN:
             tables += [_row(faces, company, names, width, *height) for height in _ROW_HEIGHTS]
             continue
+        if count <= 9 and (sets := _sets(faces)):
+            for is_stacked in (True, False)[len(sets) == 1 :]:
+                tables.append(_of_sets(faces, company, frame - _BEFORE_STRIPS, sets, is_stacked))
+            continue
         for lines in (2,) if count <= 5 else (2, 1) if count <= 9 else (1,):
             tables.append(_column(faces, company, frame - _BEFORE_STRIPS, lines, is_focused))
-    for frame in _LOW_FRAMES if is_row or count <= 5 else ():
+    for frame in _LOW_FRAMES if is_row or count <= 5 or _sets(faces) else ():
         tables.append(_column(faces, company, frame - _BEFORE_STRIPS, 1, is_focused))
     return tuple(table for at, table in enumerate(tables) if table not in tables[at + 1 :])
 
@@ -245,7 +249,7 @@ def _column(
         columns = {log: _logs(_marks(faces, log), left, lines, is_focused), **columns}
     head = head if log else min(9.0, head + left) if columns else width
     legend, strips, rests, heights = list[Shape](), [], [], []
-    radius = round(max(0.68, *(room_for(label, True) / 2 + 0.1 for label in company.labels)), 2)
+    radius = _least_radius(company)
     for face in faces:
         rest = _without(face, [*columns])
         own = _ONE_LINE if log and rest == face else height  # such as a client
@@ -268,6 +272,10 @@ def _column(
     folded = sum(map(_count, rests)) + sum(column.folded for column in columns.values())
     shown = names, (width, height), tuple(map(tuple, strips)), tuple(rests)
     return Table(False, *shown, band, tuple(heights), radius, folded)
+
+
+def _least_radius(company: Company) -> float:
+    return round(max(0.68, *(room_for(label, True) / 2 + 0.1 for label in company.labels)), 2)
 
 
 def _head_of_column(
@@ -382,3 +390,44 @@ def _cells(
     shapes = (shifted(tile.shapes, x, (height - tile.height) / 2) for x, tile in tiles)
     width = max((round(x + tile.width, 2) for x, tile in tiles), default=0)
     return with_area(Tile(width, height, sum(shapes, ())), mark)
+
+
+# -- sets in a column
+
+
+def _sets(faces: Sequence[Face]) -> list[_Key]:
+    """Return the marks with cells if one is a set and none is a log, as in a replicated set."""
+    marks = [mark for face in faces for mark in face.marks if mark.kind == "cells"]
+    has_sets = any(mark.is_set for mark in marks) and not any(mark.numbers for mark in marks)
+    return [*dict.fromkeys((mark.kind, mark.name) for mark in marks if has_sets)][:_MOST_SETS]
+
+
+def _of_sets(
+    faces: Sequence[Face], company: Company, width: float, sets: Sequence[_Key], is_stacked: bool
+) -> Table:
+    """Return a table with a line of cells for each set: below each other, or side by side."""
+    rests = [_without(face, sets) for face in faces]
+    widest = max((room_for(mark.text, True) for rest in rests for mark in rest.marks), default=0)
+    head = _WIDE_HEAD if widest > _HEAD + 0.7 else _HEAD + 1
+    names = [words(fitted(name, _HEAD), "muted") for _, name in sets]
+    start = head + (max(name.width for name in names) + 0.5) * is_stacked
+    room = round((width - start) / (1 if is_stacked else len(sets)), 2)
+    height = round(_TWO_LINES * (len(sets) if is_stacked else 1), 2)
+    places = [
+        (start, at * _TWO_LINES) if is_stacked else (start + at * room, 0.0)
+        for at in range(len(sets))
+    ]
+    heads = [_rest(rest, head - 0.3, height, company, 0) for rest in rests]
+    strips = [[_spot(tile, 0, (height - tile.height) / 2)] for tile, _ in heads]
+    legend, folded = list[Shape](), sum(_count(ways) for _, ways in heads)
+    for key, name, (x, y) in zip(sets, names, places, strict=True):
+        legend += () if is_stacked else shifted(name.shapes, x, 0)
+        for strip, mark in zip(strips, _marks(faces, key), strict=True):
+            if mark is not None:
+                part = _part(mark, room - 0.5, company, 1)
+                strip.append(_spot(part, x, y + (_TWO_LINES - part.height) / 2))
+                strip += [_spot(name, head, y + (_TWO_LINES - LINE) / 2)] * is_stacked
+                folded += part != _part(mark, _FRAMES[0], company, 1)
+    shown = Tile(width, LINE, tuple(legend)), (width, height), tuple(map(tuple, strips))
+    heights, ways = (round(height + 0.3, 2),) * len(faces), tuple(ways for _, ways in heads)
+    return Table(False, *shown, ways, (), heights, _least_radius(company), folded)

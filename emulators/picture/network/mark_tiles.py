@@ -191,7 +191,7 @@ def cell_at(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
 
 def folded_start(mark: Mark, count: int, width: float = 0, lines: int = 1) -> Tile:
     """Return one cell for so many first ones."""
-    text = f"1–{count}" if count > 1 else "1"
+    text = f"+{count}" if mark.is_set else f"1–{count}" if count > 1 else "1"
     width, final = width or room_for(text) + 0.4, sum(mark.numbers)
     tile = _cell(("", text), width, "muted", count <= final, lines)
     is_new = any(place + mark.skipped < count for place in mark.new)

@@ -72,6 +72,14 @@ def test_logs_stay_logs_in_a_low_frame_and_show_their_newest_entries(height):
     assert texts(picture_of(step, size=(33.0, height + 1.5))).count("e39") == 5
 
 
+@pytest.mark.parametrize("count", [3, 5])
+def test_a_replicated_set_shows_its_value_and_the_tags_of_all_its_parts(count):
+    cells = {"added": {("tea", "1,1"), ("jam", "2,1")}, "removed": {("tea", "0,7")}}
+    step = step_of([{"values": {"value": "{jam, milk, tea}"}, "cells": cells}] * count, "column")
+    said = texts(picture_of(step, size=(33.0, 22.0)))
+    assert [said.count(text) for text in ("{jam, milk, tea}", "1,1", "0,7")] == [count] * 3
+
+
 def test_a_ring_runs_down_around_its_device():
     picture = picture_of(step_of([{}] * 3), timers=[RunningTimer(1, 100, 200)], time=100)
 
