@@ -19,6 +19,16 @@ class Invocation(NamedTuple):
     argument: Any = None
     key: Hashable = None
 
+    @property
+    def is_step(self) -> bool:
+        """Whether the call is a step of a run."""
+        return not isinstance(self, _WithinStep)
+
+    @property
+    def is_quiet(self) -> bool:
+        """Whether the sentences of a run leave the call out."""
+        return isinstance(self, _Quiet)
+
     def __str__(self) -> str:
         return " ".join(
             str(part) for part in (self.name, self.key, self.argument) if part is not None
@@ -31,15 +41,27 @@ class Invocation(NamedTuple):
 
 class _WithinStep(Invocation):
     __slots__ = ()
-    is_step = False
 
     def __repr__(self) -> str:
         return repr(Invocation(*self))
 
 
-def invoke(client: Device, name: str, argument: Any = None, key: Hashable = None) -> None:
-    """Record that `client` begins an operation; call it just before you send the request."""
-    client._medium._emulator.note(client._id, "invoke", Invocation(name, argument, key))
+class _Quiet(_WithinStep):
+    __slots__ = ()
+
+    def within_step(self) -> Invocation:
+        return self
+
+
+def invoke(
+    client: Device, name: str, argument: Any = None, key: Hashable = None, *, quiet: bool = False
+) -> None:
+    """Record that `client` begins an operation; call it just before you send the request.
+
+    A `quiet` one is judged like any other, but is no step and has no sentence.
+    """
+    call = (_Quiet if quiet else Invocation)(name, argument, key)
+    client._medium._emulator.note(client._id, "invoke", call)
 
 
 def respond(client: Device, result: Any = None) -> None:

@@ -134,7 +134,7 @@ class EventRow(Struct, frozen=True):
 
     `message` is the number of the message that it is about, 0 for none; `type` is its class.
     `line` is where the program's main file stands, or 0. An answer has its `operation`.
-    What a person has done is `by_person`.
+    What a person has done is `by_person`. An operation that `is_quiet` has no sentence.
     """
 
     row: int
@@ -152,6 +152,7 @@ class EventRow(Struct, frozen=True):
     operation: str = ""
     begins_step: bool = False
     by_person: bool = False
+    is_quiet: bool = False
 
 
 def is_step_row(row: EventRow) -> bool:

@@ -461,7 +461,7 @@ class SteppingEmulator(Simulation):
             self._open_operations.add(index)
             self.has_operations = True
         super().note(index, kind, subject.within_step() if is_requested else subject)
-        if kind == "invoke" and self.operation_steps and not is_requested:
+        if kind == "invoke" and self.operation_steps and not is_requested and subject.is_step:
             self.stepped(None)
 
     def _has_timed_out_early(self, port: Port) -> bool:

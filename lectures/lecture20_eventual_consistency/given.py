@@ -32,6 +32,12 @@ class DataType:
         """Take in what `other` knows: a copy of the object of some replica, perhaps an old one."""
         raise NotImplementedError(f"{type(self).__name__} has no method merge")
 
+    def appearance(self) -> dict[str, Any]:
+        """Return the marks that explain the value; by default, what the attributes hold."""
+        from lectures.lecture20_eventual_consistency.contents import contents
+
+        return contents(self, snapshot(self.value()))
+
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
         """Return the method that a user calls next, and its argument. No `serial` comes twice."""
@@ -143,7 +149,7 @@ class Watched(Device):
             self._read()
 
     def _read(self) -> None:
-        invoke(self, "read")
+        invoke(self, "read", quiet=True)
         self._respond()
 
     def _respond(self) -> None:
@@ -176,6 +182,12 @@ class Replica(Watched):
     def value(self) -> Any:
         """Return the value of the data."""
         return self.data.value()
+
+    def appearance(self) -> dict[str, Any]:
+        """Return the value, and after it the marks of the data."""
+        marks = self.data.appearance() if isinstance(self.data, DataType) else {}
+        value = super().appearance()["values"]
+        return {"values": None, **marks} | {"values": value | marks.get("values", {}) | value}
 
     def updated(self, result: Any) -> None:
         """Hear of an update by the user, and what its method has returned. It must not wait."""

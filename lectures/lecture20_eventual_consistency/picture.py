@@ -21,7 +21,14 @@ def _marks(device: object) -> dict[str, Any]:
 
 
 def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
-    """Return the home nodes at the top, the stand-ins at the bottom, and the clients between."""
+    """Return the home nodes at the top, the stand-ins at the bottom, and the clients between.
+
+    Replicas stand one below the other, so that what they hold can be compared.
+    """
+    if all(_is_a(device, "Replica") for device in devices):
+        from emulators.api.lectures import layout
+
+        return [*layout.column(devices)]
     clients = sum(_is_a(device, "Shopper") for device in devices)
     if not clients or len(devices) - clients != len(_PARTS):
         return []

@@ -61,6 +61,7 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
     The headline tells its message, or else what that has led to; the message is then above it.
     """
     events = [event for event in draft.events if event.kind not in ("round", "pick")]
+    events = [event for event in events if not event.is_quiet]
     if not events:
         return (), ()
     changes = [event for event in events if event.kind in _OF_NETWORK and draft.network]

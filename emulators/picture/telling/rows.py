@@ -35,6 +35,7 @@ class EventRows:
         self._first_round = 0
         self._calls: dict[int | None, tuple[str, bool]] = {}
         """The operation of each client, and whether it has no argument: then None is a result."""
+        self._is_quiet: dict[int | None, bool] = {}
 
     def add(self, event: RawEvent, step: int, line: int, is_acting: bool = False) -> None:
         """Add an event of a step, which has happened at a line, perhaps while a person acts."""
@@ -42,6 +43,10 @@ class EventRows:
         is_sequel = event[0] == "lose" and hasattr(event[3], "reason")  # of a crash or a partition
         if event[0] in ("request", "timeout") or (is_acting and not is_sequel):
             self.rows[-1] = replace(self.rows[-1], by_person=True)
+        if event[0] == "invoke":
+            self._is_quiet[event[2]] = getattr(event[3], "is_quiet", False)
+        if event[0] in ("invoke", "respond") and self._is_quiet.get(event[2]):
+            self.rows[-1] = replace(self.rows[-1], is_quiet=True)
 
     def _add(self, event: RawEvent, step: int, line: int) -> None:
         kind, time, device, subject = event
