@@ -10,13 +10,19 @@ from emulators.api.lectures import Algorithm, Assumptions, Command, Constant, Le
 from lectures.lecture13_bank.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture13_bank import properties as own
 
     return own.Conservation, own.ConsistentCut, own.ChannelStates, own.CompleteRecords
+
+
+def _workload() -> Workload:
+    from lectures.lecture13_bank.workload import WORKLOAD
+
+    return WORKLOAD
 
 
 def _devices_of_script(script: str) -> int:
@@ -58,6 +64,7 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("Transfer", "SNAPSHOTS", "SCRIPT", "FIFO"),
     picture=PICTURE,
+    workload=_workload,
     network=_channels,
     data=("exercises/bank.txt",),
     script=_devices_of_script,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from numbers import Number
 from typing import Any
 
 from emulators.api.lectures import draw
@@ -83,8 +84,12 @@ class Node(Device):
     """Node of the bank; the exercise writes what it does with money and snapshot tokens.
 
     In a script a message waits in its channel until the master says Receive. Without a script a
-    node sends money by itself, and takes every message as soon as it arrives.
+    node sends money by itself, and takes every message as soon as it arrives. In a live run a person
+    makes the transfers and the snapshots, and a node sends each complete record to the observer.
     """
+
+    _is_by_hand = False
+    _reported: frozenset[int] = frozenset()  # snapshots whose records the observer has been sent
 
     def __init__(self, index: int, number_of_devices: int, medium: Any) -> None:
         super().__init__(index, number_of_devices, medium)
@@ -134,6 +139,8 @@ class Node(Device):
             else:
                 self._transfer_now_and_then()
                 self.medium.wait_for_next_round()
+            if self._is_by_hand:
+                self._report_records()
 
     def _count_what_is_sent(self) -> None:
         """Count the messages sent to each channel, so that the master knows which are empty.
@@ -215,20 +222,26 @@ class Node(Device):
         self._reply(command, *self._take(message))
 
     def _begin(self, command: Command, snapshot: int) -> None:
+        if not (self._is_by_hand and snapshot in self._seen):  # a person was quicker
+            self._begin_here(snapshot)
+        self._reply(command)
+
+    def _begin_here(self, snapshot: int) -> None:
         self.begin_snapshot(snapshot)
         self._note_cuts()
         self._seen.add(snapshot)
-        self._reply(command)
 
     def _collect(self, command: Command, snapshot: int) -> None:
-        """Reply with the record of a snapshot: balance, channels and whether it is complete."""
+        self._reply(command, *self._record_of(snapshot))
+
+    def _record_of(self, snapshot: int) -> list[Any]:
+        """Return a snapshot, whether it has a record, its balance, its channels and those open."""
         record = self.records.get(snapshot)
         if record is None:
-            self._reply(command, snapshot, False, 0, [], [])
-            return
+            return [snapshot, False, 0, [], []]
         channels = [[source, *amounts] for source, amounts in sorted(record.channels.items())]
         still_open = sorted(set(record.open) & set(self.others))
-        self._reply(command, snapshot, True, record.balance, channels, still_open)
+        return [snapshot, True, record.balance, channels, still_open]
 
     def _go(self, command: Command, transfers: int) -> None:
         self._transfers_left = transfers
@@ -244,7 +257,10 @@ class Node(Device):
 
     def _transfer_now_and_then(self) -> None:
         """Send money to a random node in every second round."""
-        if draw(self, 2):
+        if self._is_by_hand:
+            self._transfers_left = 0
+            self._say_done()
+        elif draw(self, 2):
             self._transfers_left -= 1
             if self.balance > 0:
                 other = self.others[draw(self, len(self.others))]
@@ -254,6 +270,28 @@ class Node(Device):
 
     def _say_done(self) -> None:
         self.medium.send(Reply(self.index, self._master, "Done", [], []))
+
+    # -- in a live run
+
+    def go_by_hand(self) -> None:
+        """Leave transfers and snapshots to a person."""
+        self._is_by_hand = True
+
+    @property
+    def is_in_business(self) -> bool:
+        """Whether the master has created and connected all nodes, and has told this one so."""
+        return self._master != self.index
+
+    def take_snapshot(self) -> None:
+        """Begin the first snapshot that this node has not heard of; others may begin it, too."""
+        self._begin_here(1 + max(self._seen | self._cuts, default=0))
+        self._report_records()
+
+    def _report_records(self) -> None:
+        for snapshot in sorted(self.records.keys() - self._reported):
+            if not (values := self._record_of(snapshot))[-1]:
+                self._reported |= {snapshot}
+                self.medium.send(Reply(self.index, self.number_of_devices - 2, "Record", values, []))
 
     def appearance(self) -> dict[str, str]:
         """Return the name of the node, which has its number in the script."""
@@ -268,10 +306,14 @@ class Node(Device):
 class Observer(CommandingDevice):
     """Device that starts snapshots and collects their records, when the master says so."""
 
+    _records: tuple[Reply, ...] = ()  # those that nodes have sent in a live run
+
     def run(self) -> None:
         """Carry out commands until the bank is closed."""
         while True:
             command = self.next_message()
+            if isinstance(command, Reply) and command.name == "Record":
+                self._add_up(command)
             if not isinstance(command, Command):
                 continue
             if command.name == "Kill":
@@ -282,6 +324,22 @@ class Observer(CommandingDevice):
     def appearance(self) -> dict[str, str]:
         """Return the label of the observer in the window."""
         return {"text": "observer", "shape": "diamond", "name": "observer"}
+
+    def _add_up(self, record: Reply) -> None:
+        """Keep the record of a node; with the last one of a snapshot, log its money."""
+        self._records += (record,)
+        snapshot = record.values[0]
+        found = {one.source: one.values for one in self._records if one.values[0] == snapshot}
+        balances = [balance for _, _, balance, _, _ in found.values()]
+        channels = [channel for *_, own, _ in found.values() for channel in own]
+        amounts = [amount for _, *caught in channels for amount in caught]
+        are_amounts = all(isinstance(amount, Number) for amount in (*balances, *amounts))
+        if len(found) == self.index and are_amounts:
+            kept, on_its_way = sum(balances), sum(amounts)
+            self.medium.log(
+                f"snapshot {snapshot} has {kept} in nodes and {on_its_way} in channels, "
+                f"together {kept + on_its_way}"
+            )
 
     def _begin(self, snapshot: int, node: int) -> tuple[list[Any], list[int]]:
         """Let a node begin a snapshot; return the messages that it sent."""

@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 
 Channel = tuple[int, int]
 """From this device to that one."""
+_WITH_RECORD = ("Collect", "Record")
+"""The replies in which a node sends its record: when it is asked, and by itself in a live run."""
 
 
 @lru_cache(maxsize=32)
@@ -124,7 +126,7 @@ class Snapshots(Property):
                 self._tokens.setdefault((number, (source, destination)), event)
         elif role == "Command" and name == "Create":
             self.numbers[destination], self.balances[destination] = fields["arguments"][:2]
-        elif role == "Reply" and name == "Collect" and source in self.numbers:
+        elif role == "Reply" and name in _WITH_RECORD and source in self.numbers:
             snapshot, is_there, *values, still_open = fields["values"]
             if is_there and not still_open:
                 self.recorded(event, snapshot, source, values)
@@ -363,6 +365,17 @@ class CompleteRecords(Snapshots):
         self.tokens: set[int] = set()  # on their way, by serial number
         self.lacks: dict[tuple[int, int], str] = {}  # snapshot and node -> what its record lacks
         self._replies: dict[tuple[int, int], Event] = {}
+        self._is_live = False
+        self._begun_live: dict[int, Event] = {}  # the first cut of each such snapshot
+
+    def on_live(self, event: Event) -> None:
+        """Note that nobody collects the records: the nodes send those that are complete."""
+        self._is_live = True
+
+    def cut(self, event: Event, snapshot: int, node: int) -> None:
+        """Note a snapshot that begins in a live run."""
+        if self._is_live and sum(number == snapshot for number, _ in self.cuts) == 1:
+            self._begun_live[snapshot] = event
 
     def on_send(self, event: Event) -> None:
         """Note a token, or what a node says of its record while no token is on its way."""
@@ -371,7 +384,7 @@ class CompleteRecords(Snapshots):
         serial, node, cls, fields = sent.serial, sent.sender, sent.cls, sent.fields
         if role_of(cls) == "token":
             self.tokens.add(serial)
-        elif role_of(cls) == "Reply" and fields["name"] == "Collect" and node in self.numbers:
+        elif role_of(cls) == "Reply" and fields["name"] in _WITH_RECORD and node in self.numbers:
             snapshot, is_there, *_, still_open = fields["values"]
             lack = "" if is_there else f"never records for snapshot {snapshot}"
             if still_open:
@@ -387,7 +400,7 @@ class CompleteRecords(Snapshots):
         self.tokens.discard(event.envelope.serial)
 
     def end(self, run: RunView) -> None:
-        """Report a record that lacked something when it was last collected."""
+        """Report a record that lacked something when it was last collected, or was never sent."""
         for (snapshot, node), lack in sorted(self.lacks.items()):
             if lack:
                 self.violated(
@@ -395,6 +408,16 @@ class CompleteRecords(Snapshots):
                     self._replies[snapshot, node],
                     about=self._subjects(snapshot, node),
                 )
+        for snapshot, begun in () if self.tokens else self._begun_live.items():
+            for node in self.money[snapshot]:
+                if (snapshot, node) not in self._replies:
+                    has_cut = (snapshot, node) in self.cuts
+                    lack = "completes its record of" if has_cut else "records for"
+                    self.violated(
+                        f"{self.named(node)} never {lack} snapshot {snapshot}",
+                        begun,
+                        about=about.value(node, "records", snapshot),
+                    )
 
     def _subjects(self, snapshot: int, node: int) -> list[about.Subject]:
         """Return the token that should have completed a record, or why that was not sent."""

@@ -162,6 +162,8 @@ class Master(CommandingDevice):
     the script are a failure of the run.
     """
 
+    _is_by_hand = False
+
     def __init__(
         self,
         index: int,
@@ -195,6 +197,8 @@ class Master(CommandingDevice):
             self._do_script()
         else:
             self._run_freely(*self._free)
+        while self._is_by_hand and not self._script:
+            self.next_message()
         if not self._is_over:
             self._close()
         if self._mistakes and self._is_strict:
@@ -202,6 +206,12 @@ class Master(CommandingDevice):
             raise StudentError(
                 f"the script has mistakes in {lines}", "read what was printed below the command"
             )
+
+    def go_by_hand(self) -> None:
+        """Begin no more snapshots, and keep the bank open. A script that has not begun is dropped."""
+        self._is_by_hand = True
+        if not self._is_started:
+            self._script = ""
 
     def _close(self) -> None:
         self._is_over = True
@@ -387,10 +397,12 @@ class Master(CommandingDevice):
         for node in range(self.number_of_devices - 2):
             self._create_node(node, balance)
         for node in self._nodes:
-            self.ask(node, "Go", transfers)
+            self.ask(node, "Go", 0 if self._is_by_hand else transfers)
         for _ in range(snapshots):
             for _ in range(self._draw(5)):
                 self.medium.wait_for_next_round()
+            if self._is_by_hand:
+                break
             node = self._draw(len(self._nodes))
             self._snapshots.append(Snapshot(node, list(self._nodes.values()), self._money))
             start = [len(self._snapshots), node]

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import TYPE_CHECKING
 
 from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
 from lectures.lecture14_monitor.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
@@ -28,6 +29,12 @@ def _of_readers() -> Sequence[Declared]:
     from lectures.lecture14_monitor.properties import WriterAlone
 
     return (WriterAlone,)
+
+
+def _workload(name: str) -> Workload:
+    from lectures.lecture14_monitor.workload import WORKLOADS
+
+    return WORKLOADS[name]
 
 
 _OF_ANY_STATE = ("mutual_exclusion", "one_token", "no_starvation", "termination")
@@ -54,12 +61,12 @@ LECTURE = Lecture(
     "A distributed monitor",
     algorithms={
         "MonitorDevice": Algorithm(laws={"messages/entries": "at most n"}),
-        "BoundedBuffer": Algorithm(properties=_of_buffer),
+        "BoundedBuffer": Algorithm(properties=_of_buffer, workload=partial(_workload, "buffer")),
         "SafeMonitorDevice": _SAFE,
         "SafeBoundedBuffer": _SAFE._replace(  # the others wait for the items of one that crashes
-            survives=("delay", "loss"), properties=_of_buffer
+            survives=("delay", "loss"), properties=_of_buffer, workload=partial(_workload, "buffer")
         ),
-        "ReadersWriters": Algorithm((*_OF_ANY_STATE, "writer_alone"), properties=_of_readers),
+        "ReadersWriters": Algorithm((*_OF_ANY_STATE, "writer_alone"), properties=_of_readers, workload=partial(_workload, "readers")),
     },
     promises=("mutual_exclusion", "one_token", "no_task_lost", "no_starvation", "termination"),
     survives=("delay",),
@@ -72,4 +79,5 @@ LECTURE = Lecture(
         *("ENTRIES", "ITEMS", "THINKING", "FINISH_ROUNDS"),
     ),
     picture=PICTURE,
+    workload=partial(_workload, "counter"),
 )

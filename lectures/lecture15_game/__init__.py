@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from types import ModuleType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Algorithm, Assumptions, Command, Constant, Lecture, Limits
 from lectures.lecture15_game.picture import PICTURE
+
+if TYPE_CHECKING:
+    from emulators.api.lectures import Workload
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -22,6 +25,12 @@ def _of_the_level(constant: Constant) -> dict[str, Any]:
     from emulators.api.lectures import Network
 
     return Network.load(f"game-{constant('level', 1)}").plain()
+
+
+def _workload() -> Workload:
+    from lectures.lecture15_game.workload import WORKLOAD
+
+    return WORKLOAD
 
 
 _ANY_DELAY = Assumptions(
@@ -53,6 +62,7 @@ LECTURE = Lecture(
         *("level", "ROUTING", "NUMBER_OF_CLIENTS"),
     ),
     picture=PICTURE,
+    workload=_workload,
     network=_of_the_level,
     data=("exercises/server.py",),
     commands={

@@ -9,7 +9,7 @@ from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Li
 from lectures.lecture16_coteries.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
@@ -17,6 +17,12 @@ def _properties() -> Sequence[Declared]:
     from lectures.lecture16_coteries.properties import IntersectingCoteries, OldestFirst
 
     return [PropertyFactory(kind, kind.of_program) for kind in (IntersectingCoteries, OldestFirst)]
+
+
+def _workload() -> Workload:
+    from lectures.lecture16_coteries.workload import WORKLOAD
+
+    return WORKLOAD
 
 
 def _late_now_and_then(constant: Constant) -> dict[str, Any]:
@@ -65,5 +71,6 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("Request", "Yes", "Release", "Received", "number"),
     picture=PICTURE,
+    workload=_workload,
     network=_late_now_and_then,
 )

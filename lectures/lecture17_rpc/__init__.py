@@ -9,7 +9,7 @@ from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
 from lectures.lecture17_rpc.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Declared
+    from emulators.api.lectures import Declared, Workload
 
 
 def _properties() -> Sequence[Declared]:
@@ -20,6 +20,12 @@ def _properties() -> Sequence[Declared]:
         *(memory.BoundedMemory, memory.AnswersForgotten),
         *(views.SafeViews, views.OnePrimary, views.AnsweredUnlessStuck),
     ]
+
+
+def _workload() -> Workload:
+    from lectures.lecture17_rpc.workload import WORKLOAD
+
+    return WORKLOAD
 
 
 _STORE = "linearizable=store"
@@ -69,4 +75,5 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("OPERATIONS", "PAUSE", "perform", "calls_answered"),
     picture=PICTURE,
+    workload=_workload,
 )

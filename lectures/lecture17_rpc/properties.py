@@ -95,7 +95,10 @@ class OwnAnswers(Calls):
 
 
 class AtMostOnce(Property):
-    """Property that no put and no append is executed twice. Each has a word of its own."""
+    """Property that no put and no append is executed twice.
+
+    Each has a word of its own, unless a person asks for the same once more.
+    """
 
     name = "at_most_once"
     sentence = "No put and no append is executed twice."
@@ -107,18 +110,30 @@ class AtMostOnce(Property):
         self.executed: set[str] = set()
         self.writes: dict[str, str] = {}  # how the line of its execution begins -> an operation
         self._first: dict[str, Event] = {}
+        self._repeats: dict[str, int] = {}  # further calls that have not been executed
+        self._is_by_hand = False
+
+    def on_request(self, event: Event) -> None:
+        """Note that a person chooses the words."""
+        self._is_by_hand = True
 
     def on_invoke(self, event: Event) -> None:
         """Note a put or an append."""
         name, word, key = event.subject
         if word is not None:
             operation = Operation(name, key, word)
-            self.writes[execution(operation, None).partition(":")[0]] = str(operation)
+            line = execution(operation, None).partition(":")[0]
+            if self._is_by_hand and line in self.writes:
+                self._repeats[line] = self._repeats.get(line, 0) + 1
+            else:
+                self.writes[line] = str(operation)
 
     def on_log(self, event: Event) -> None:
         """Report a second execution."""
-        operation = self.writes.get(event.subject.partition(":")[0])
-        if operation in self.executed:
+        operation = self.writes.get(line := event.subject.partition(":")[0])
+        if operation in self.executed and self._repeats.get(line):
+            self._repeats[line] -= 1
+        elif operation in self.executed:
             self.violated(
                 f"device {event.device} executes {operation} twice",
                 self._first[operation],
@@ -145,6 +160,26 @@ class AllAnswered(Calls):
     def __init__(self) -> None:
         super().__init__()
         self._sent: dict[int, list[Event]] = {}
+        self._is_live = False
+        self._obstacles = 0  # partitions that last, and devices that stand still
+
+    def on_live(self, event: Event) -> None:
+        """Note that a person decides when the run ends."""
+        self._is_live = True
+
+    def on_partition(self, event: Event) -> None:
+        """Count the partitions and the pauses that are not over."""
+        self._obstacles += 1 if event.kind in ("partition", "pause") else -1
+
+    on_heal = on_pause = on_resume = on_partition
+
+    @property
+    def _is_cut_off(self) -> bool:
+        return self._is_live and self._obstacles > 0 and bool(self.open)
+
+    def not_judged(self) -> str:
+        """Return that the person has not let messages arrive again, where that is so."""
+        return "the run ends in a partition or a pause" * self._is_cut_off or super().not_judged()
 
     def on_invoke(self, event: Event) -> None:
         """Begin to collect what the client sends."""
@@ -162,7 +197,7 @@ class AllAnswered(Calls):
 
     def end(self, run: RunView) -> None:
         """Report the call that has been open for longest."""
-        for client, operation in self.open.items():
+        for client, operation in () if self._is_cut_off else self.open.items():
             sent, in_transit = self._sent[client], {one.serial for one in run.in_transit()}
             arrived = [event for event in sent if event.envelope.serial not in in_transit]
             requests = [event for event in arrived if event.envelope.is_a("Request")] or arrived
@@ -192,6 +227,10 @@ class NoFlood(Calls):
         """Begin to count anew."""
         super().on_invoke(event)
         self._requests.get(event.device, []).clear()
+
+    def on_timeout(self, event: Event) -> None:
+        """Allow one more request after a timeout that a person has brought forward."""
+        del self._requests.get(event.device, [])[:1]
 
     def on_send(self, event: Event) -> None:
         """Report a request too many."""

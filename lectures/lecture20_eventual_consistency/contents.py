@@ -2,7 +2,7 @@
 
 Only the form of a value says how it is drawn. A row of numbers is one value, such as the entries of
 a counter. What lies in a set or under the keys of a dictionary is a cell for each entry, such as an
-element above its tag.
+element above its tag. Beside cells a single number, which may count the tags, is left out.
 """
 
 from __future__ import annotations
@@ -28,10 +28,11 @@ def contents(data: object, value: object) -> dict[str, Any]:
         if isinstance(held, (str, *_SETS)) and held and _is_same(held, value):
             continue
         if isinstance(held, (*_SETS, *_ROWS, dict)) and not _is_of_numbers(held):
-            cells[name] = [*map(_cell, _entries(held))]
+            cells[name] = (list if isinstance(held, _ROWS) else set)(map(_cell, _entries(held)))
         else:
-            values[name] = _text(held)
-    return {"cells": cells, "values": values}
+            values[name] = held
+    texts = {name: _text(held) for name, held in values.items() if not cells or type(held) is not int}
+    return {"cells": cells, "values": texts}
 
 
 def _is_same(held: Any, value: object) -> bool:
@@ -40,10 +41,10 @@ def _is_same(held: Any, value: object) -> bool:
 
 def _attributes(holder: object, depth: int = 0) -> Iterator[tuple[str, object]]:
     """Return what an object holds, by name. Those of the program's own classes are opened."""
-    for name, held in peek.own_attributes(holder).items():
-        if (name in _GIVEN and not depth) or callable(held):
+    for attribute, held in peek.own_attributes(holder).items():
+        if (attribute in _GIVEN and not depth) or callable(held):
             continue
-        name = name.lstrip("_")
+        name = attribute.lstrip("_")
         if _is_object(held) and depth < _DEEPEST:
             parts = [*_attributes(held, depth + 1)]
             yield from ((f"{name}.{part}" if parts[1:] else name, its) for part, its in parts)
@@ -72,17 +73,12 @@ def _is_of_numbers(held: Any) -> bool:
 def _entries(held: Any) -> list[Entry]:
     """Return the entries of a collection; under a key there is one for each member."""
     if not isinstance(held, dict):
-        entries = [*map(_flat, held)]
-        return sorted(entries, key=_order) if isinstance(held, _SETS) else entries
+        return [*map(_flat, held)]
     found: list[Entry] = []
     for key, under in held.items():
         members = _entries(under) if isinstance(under, (*_SETS, *_ROWS, dict)) else [_flat(under)]
         found += [(*_flat(key), *member) for member in members or [("–",)]]
-    return sorted(found, key=_order)
-
-
-def _order(entry: Entry) -> list[tuple[str, int]]:
-    return [("", part) if type(part) is int else (str(part), 0) for part in entry]
+    return found
 
 
 def _flat(value: Any, depth: int = 0) -> Entry:

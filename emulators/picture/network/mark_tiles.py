@@ -254,7 +254,7 @@ def _color_of(caption: str) -> str:
     if not caption:
         return "muted"
     numbers = re.findall("[0-9]{1,9}", caption)
-    return f"device {int(numbers[-1]) if numbers else zlib.crc32(caption.encode()) % 8}"
+    return f"device {int(numbers[0]) if numbers else zlib.crc32(caption.encode()) % 8}"
 
 
 @cache

@@ -27,7 +27,8 @@ ENTER = ClientRequest(
 
 def requests_of(device: object, workload: Workload) -> dict[str, ClientRequest]:
     """Return the requests that a device takes, by their names."""
-    found = {"enter": ENTER} if isinstance(device, WorkerDevice) else {}
+    looks_for_work = isinstance(device, WorkerDevice) and not is_among(device, workload.clients)
+    found = {"enter": ENTER} if looks_for_work else {}
     for name, request in workload.requests.items() if device is not None else ():
         with contextlib.suppress(Exception):  # the program lacks what the lecture looks at
             if request.to is None or is_among(device, request.to):

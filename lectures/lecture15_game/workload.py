@@ -1,0 +1,69 @@
+"""Workload of lecture 15: the reads and writes of the clients, and the node that gets the next."""
+
+from __future__ import annotations
+
+import threading
+from functools import partial
+from typing import Any
+
+from emulators.api.lectures import ClientRequest, Workload, peek
+
+_DEEDS = ("read", "write", "say_goodbye")
+"""The methods that the given `Client.work` calls."""
+
+
+def _is_client(device: object) -> bool:
+    return peek.is_a(device, "Client")
+
+
+def _stop_work(device: object) -> None:
+    """Let the thread in which a client works stand still before its next deed. It still receives."""
+    for deed in _DEEDS if _is_client(device) else ():
+        setattr(device, deed, lambda: threading.Event().wait())
+
+
+def _do(deed: str, client: Any) -> None:
+    getattr(type(client), deed)(client)
+
+
+def _is_busy(client: Any) -> str:
+    return f"client {client.index} has no answer to its last operation yet" * (
+        client.last.endswith("…")
+    )
+
+
+def _finish(device: Any) -> None:
+    if _is_client(device):
+        while _is_busy(device):
+            device.pause(1)
+        _do("say_goodbye", device)
+
+
+def _route(gateway: Any, node: int) -> None:
+    gateway.forwarded = gateway.nodes.index(node) - 1
+
+
+def _cannot_route(gateway: Any, node: int) -> str:
+    if gateway.leader is not None and gateway.next_node.__globals__["ROUTING"] == "leader":
+        return "the gateway sends every request to the leader, since ROUTING says so"
+    nodes = gateway.nodes
+    return f"the nodes are {nodes[0]} to {nodes[-1]}" * (node not in nodes)
+
+
+WORKLOAD = Workload(
+    {
+        "write": ClientRequest(
+            partial(_do, "write"), {}, _is_client, "write a new value", _is_busy, only_live=True
+        ),
+        "read": ClientRequest(partial(_do, "read"), {}, _is_client, "read", _is_busy, only_live=True),
+        "route": ClientRequest(
+            _route,
+            {"node": lambda gateway: gateway.nodes},
+            ("Gateway",),
+            "send the next request to node {node}",
+            _cannot_route,
+        ),
+    },
+    stop=_stop_work,
+    finish=_finish,
+)

@@ -1,0 +1,25 @@
+"""Workload of lecture 16: a device asks its coterie when a person says so, and not by chance."""
+
+from typing import Any
+
+from emulators.api.lectures import ClientRequest, Workload, peek
+
+
+def _ask(device: Any) -> None:
+    type(device).ask(device)
+
+
+def _has_asked(device: Any) -> str:
+    reason = f"device {device.index} has asked to enter, and has not left yet"
+    return reason * bool(device.waiting or device.inside)
+
+
+def _stop_asking(device: Any) -> None:
+    if peek.is_a(device, "Sanders"):
+        device.ask = lambda: None
+
+
+WORKLOAD = Workload(
+    {"enter": ClientRequest(_ask, {}, ("Sanders",), "enter the critical section", _has_asked)},
+    stop=_stop_asking,
+)
