@@ -291,7 +291,9 @@ class Node(Device):
         for snapshot in sorted(self.records.keys() - self._reported):
             if not (values := self._record_of(snapshot))[-1]:
                 self._reported |= {snapshot}
-                self.medium.send(Reply(self.index, self.number_of_devices - 2, "Record", values, []))
+                self.medium.send(
+                    Reply(self.index, self.number_of_devices - 2, "Record", values, [])
+                )
 
     def appearance(self) -> dict[str, str]:
         """Return the name of the node, which has its number in the script."""

@@ -39,8 +39,7 @@ def _marks(device: object) -> dict[str, Any]:
 
 
 def _message_marks(message: object) -> dict[str, Any]:
-    is_token = any(kind.__name__ == "SnapshotToken" for kind in type(message).__mro__)
-    return {"holds": ["token"]} if is_token else {}
+    return {"holds": ["token"]} if peek.is_a(message, "SnapshotToken") else {}
 
 
 PICTURE = Picture(

@@ -66,7 +66,11 @@ LECTURE = Lecture(
         "SafeBoundedBuffer": _SAFE._replace(  # the others wait for the items of one that crashes
             survives=("delay", "loss"), properties=_of_buffer, workload=partial(_workload, "buffer")
         ),
-        "ReadersWriters": Algorithm((*_OF_ANY_STATE, "writer_alone"), properties=_of_readers, workload=partial(_workload, "readers")),
+        "ReadersWriters": Algorithm(
+            (*_OF_ANY_STATE, "writer_alone"),
+            properties=_of_readers,
+            workload=partial(_workload, "readers"),
+        ),
     },
     promises=("mutual_exclusion", "one_token", "no_task_lost", "no_starvation", "termination"),
     survives=("delay",),

@@ -32,8 +32,7 @@ def _holds_in_library(device: object) -> bool:
 
 
 def _message_marks(message: object) -> dict[str, Any]:
-    is_token = any(kind.__name__ == "MonitorToken" for kind in type(message).__mro__)
-    return {"holds": ["token"]} if is_token else {}
+    return {"holds": ["token"]} if peek.is_a(message, "MonitorToken") else {}
 
 
 PICTURE = Picture(

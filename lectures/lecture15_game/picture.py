@@ -17,14 +17,11 @@ _BOOKKEEPING = ("_requests", "_handled")
 """What every server keeps of the messages that it has seen: see exercises/server.py."""
 
 
-def _is_a(device: object, name: str) -> bool:
-    return any(kind.__name__ == name for kind in type(device).__mro__)
-
-
 def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
     """Return the nodes on the left, the gateway in the middle, and the clients on the right."""
     sides = [
-        0.6 if _is_a(device, "Gateway") else float(_is_a(device, "Client")) for device in devices
+        0.6 if peek.is_a(device, "Gateway") else float(peek.is_a(device, "Client"))
+        for device in devices
     ]
     if sides.count(0.6) != 1:
         return []
@@ -39,15 +36,15 @@ def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
 
 
 def _partners(device: object) -> list[int] | None:
-    return [0] if _is_a(device, "Client") else peek.attribute(device, "nodes", list)
+    return [0] if peek.is_a(device, "Client") else peek.attribute(device, "nodes", list)
 
 
 def _marks(device: object) -> dict[str, Any]:
     state = peek.variables_of(device)
-    if _is_a(device, "Gateway"):
+    if peek.is_a(device, "Gateway"):
         leader = state.get("leader")
         return {"role": "gateway", "points": {"leader": leader} if type(leader) is int else None}
-    if _is_a(device, "Client"):
+    if peek.is_a(device, "Client"):
         last = str(state.get("last", ""))
         return {"role": last, "bold": last.endswith("…")}
     return _marks_of_node(device)

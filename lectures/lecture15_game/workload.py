@@ -55,7 +55,9 @@ WORKLOAD = Workload(
         "write": ClientRequest(
             partial(_do, "write"), {}, _is_client, "write a new value", _is_busy, only_live=True
         ),
-        "read": ClientRequest(partial(_do, "read"), {}, _is_client, "read", _is_busy, only_live=True),
+        "read": ClientRequest(
+            partial(_do, "read"), {}, _is_client, "read", _is_busy, only_live=True
+        ),
         "route": ClientRequest(
             _route,
             {"node": lambda gateway: gateway.nodes},

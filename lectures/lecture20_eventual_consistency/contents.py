@@ -31,7 +31,9 @@ def contents(data: object, value: object) -> dict[str, Any]:
             cells[name] = (list if isinstance(held, _ROWS) else set)(map(_cell, _entries(held)))
         else:
             values[name] = held
-    texts = {name: _text(held) for name, held in values.items() if not cells or type(held) is not int}
+    texts = {
+        name: _text(held) for name, held in values.items() if not cells or type(held) is not int
+    }
     return {"cells": cells, "values": texts}
 
 

@@ -10,14 +10,10 @@ from emulators.api.lectures import Picture, peek
 _PARTS = ("home", "home", "home", "stand-in", "stand-in")
 
 
-def _is_a(device: object, name: str) -> bool:
-    return any(kind.__name__ == name for kind in type(device).__mro__)
-
-
 def _marks(device: object) -> dict[str, Any]:
-    if _is_a(device, "StorageNode"):
+    if peek.is_a(device, "StorageNode"):
         return {"role": _PARTS[min(peek.index(device) or 0, len(_PARTS) - 1)]}
-    return {"role": "client"} if _is_a(device, "Shopper") else {}
+    return {"role": "client"} if peek.is_a(device, "Shopper") else {}
 
 
 def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
@@ -25,11 +21,11 @@ def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
 
     Replicas stand one below the other, so that what they hold can be compared.
     """
-    if all(_is_a(device, "Replica") for device in devices):
+    if all(peek.is_a(device, "Replica") for device in devices):
         from emulators.api.lectures import layout
 
         return [*layout.column(devices)]
-    clients = sum(_is_a(device, "Shopper") for device in devices)
+    clients = sum(peek.is_a(device, "Shopper") for device in devices)
     if not clients or len(devices) - clients != len(_PARTS):
         return []
     between = [(number / max(1, clients - 1), 0.55) for number in range(clients)]

@@ -16,6 +16,7 @@ __all__ = [
     "constant",
     "has",
     "index",
+    "is_a",
     "is_of_student",
     "number_of_devices",
     "ring_neighbors",
@@ -50,6 +51,11 @@ def _reader(kind: type) -> Callable[[object], Mapping[str, Any]]:
     from emulators.inspection.own_attributes import OwnAttributes
 
     return OwnAttributes(kind).of
+
+
+def is_a(owner: object, name: str) -> bool:
+    """Return whether an object is of a class with this name, such as one of the template."""
+    return any(kind.__name__ == name for kind in type(owner).__mro__)
 
 
 def is_of_student(kind: type) -> bool:
