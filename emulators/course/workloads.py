@@ -9,6 +9,7 @@ from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Algorithm
 from emulators.course.mistakes import mistake_in_course
 from emulators.network.workload import ClientRequest, Workload
+from emulators.stdlib.given_programs import give_stand_ins
 
 _DEVICES = 'a tuple of names of classes, as ("Server",), or a function'
 
@@ -23,6 +24,9 @@ def workload_of(algorithm: Algorithm) -> Workload:
         raise UsageError(mistake_in_course(error) or words) from None
     for flaw in _flaws(workload):
         raise UsageError(f"your declaration: {flaw}")
+    deeds = (request.do for request in workload.requests.values())
+    for function in (*deeds, workload.stop, workload.idle, workload.finish):
+        give_stand_ins(getattr(function, "func", function))  # it runs in a device
     return workload
 
 

@@ -84,8 +84,8 @@ class Node(Device):
     """Node of the bank; the exercise writes what it does with money and snapshot tokens.
 
     In a script a message waits in its channel until the master says Receive. Without a script a
-    node sends money by itself, and takes every message as soon as it arrives. In a live run a person
-    makes the transfers and the snapshots, and a node sends each complete record to the observer.
+    node sends money by itself, and takes every message as soon as it arrives. In a live run a
+    person asks for transfers and snapshots, and a node sends each complete record to the observer.
     """
 
     _is_by_hand = False

@@ -208,7 +208,7 @@ class Master(CommandingDevice):
             )
 
     def go_by_hand(self) -> None:
-        """Begin no more snapshots, and keep the bank open. A script that has not begun is dropped."""
+        """Begin no more snapshots, keep the bank open, and drop a script that has not begun."""
         self._is_by_hand = True
         if not self._is_started:
             self._script = ""

@@ -17,7 +17,7 @@ def _is_client(device: object) -> bool:
 
 
 def _stop_work(device: object) -> None:
-    """Let the thread in which a client works stand still before its next deed. It still receives."""
+    """Let the thread in which a client works stand still before its next deed."""
     for deed in _DEEDS if _is_client(device) else ():
         setattr(device, deed, lambda: threading.Event().wait())
 
@@ -26,7 +26,16 @@ def _do(deed: str, client: Any) -> None:
     getattr(type(client), deed)(client)
 
 
-def _is_busy(client: Any) -> str:
+def _write(client: Any, value: int) -> None:
+    """Write a value. The given client computes it from the number of its writes."""
+    writes, client.writes = client.writes, value - 100 * client.index - 1
+    try:
+        _do("write", client)
+    finally:
+        client.writes = writes + 1
+
+
+def _is_busy(client: Any, value: int = 0) -> str:
     return f"client {client.index} has no answer to its last operation yet" * (
         client.last.endswith("…")
     )
@@ -53,7 +62,7 @@ def _cannot_route(gateway: Any, node: int) -> str:
 WORKLOAD = Workload(
     {
         "write": ClientRequest(
-            partial(_do, "write"), {}, _is_client, "write a new value", _is_busy, only_live=True
+            _write, {"value": range(11, 100, 11)}, _is_client, "", _is_busy, only_live=True
         ),
         "read": ClientRequest(
             partial(_do, "read"), {}, _is_client, "read", _is_busy, only_live=True
