@@ -71,6 +71,9 @@ class Workload(NamedTuple):
     the device drops the messages that arrive."""
     finish: Callable[[Any], object] | None = None
     """What follows the last request, when a live run is ended. It runs as a task of each device."""
+    quiet_after: float | None = None
+    """Virtual seconds without a step after which a live run waits, although its devices still
+    change, as those do that count rounds."""
 
     @property
     def waived(self) -> tuple[str, ...]:

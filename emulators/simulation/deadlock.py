@@ -6,7 +6,14 @@ from collections.abc import Callable, Iterator, Mapping
 from types import FrameType
 from typing import Any
 
-from emulators.base.errors import DEADLOCK, Failure, SourceLocation, is_framework_file, wait
+from emulators.base.errors import (
+    DEADLOCK,
+    Failure,
+    SourceLocation,
+    is_framework_file,
+    is_library_file,
+    wait,
+)
 from emulators.base.errors import devices as named
 from emulators.kernel.coroutines import Coroutine
 from emulators.kernel.scheduler import Task
@@ -145,7 +152,8 @@ class DeadlockDetector:
             frame for task in scheduler.tasks if task.coroutine for frame in _frames(task.coroutine)
         ]
         code = [(id(frame.f_code), frame.f_lasti, _variables(frame)) for frame in frames]
-        homes = {id(frame.f_globals): frame.f_globals for frame in frames}
+        own = (one for one in frames if not (is_live and is_library_file(one.f_code.co_filename)))
+        homes = {id(frame.f_globals): frame.f_globals for frame in own}
         classes = {
             base for device in run.devices for base in type(device).__mro__ if base is not object
         }

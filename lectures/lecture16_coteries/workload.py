@@ -22,4 +22,5 @@ def _stop_asking(device: Any) -> None:
 WORKLOAD = Workload(
     {"enter": ClientRequest(_ask, {}, ("Sanders",), "enter the critical section", _has_asked)},
     stop=_stop_asking,
+    quiet_after=5.0,  # the timestamps go on counting
 )

@@ -31,6 +31,7 @@ class LiveRun:
         """The last step at which it has waited or paused."""
         self._run, self._steps, self._limits = run, steps, run.limits
         self._seen, self._pause_at = -1, NEVER
+        self._quiet_after, self._last_change = run.workload().quiet_after, 0
         self._before: tuple[int, tuple[int, bytes]] | None = None
         self.open()
         self._look_again()
@@ -80,7 +81,7 @@ class LiveRun:
         if not self.is_on:
             if stands_still:
                 self._stop()
-        elif stands_still:
+        elif stands_still or self._has_been_quiet():
             self.wait()
         elif run.scheduler.now >= self._pause_at:
             self._idle(f"{seconds(UNATTENDED):g} virtual seconds have passed", is_waiting=False)
@@ -108,11 +109,22 @@ class LiveRun:
             return f"{devices(wanting)} {wait(wanting)} to enter, and nothing happens until you act"
         return "nothing happens until you act" if self._run.unfinished() else "no device is running"
 
+    def _has_been_quiet(self) -> bool:
+        """Return whether there was no step for as long as the lecture says, and none is due."""
+        run, injector = self._run, self._run.fault_injector
+        in_transit = any(port.inbox or port.arriving for port in run.unfinished())
+        is_planned = run.lifecycle.returning or (injector and injector.has_plans)
+        if self._quiet_after is None or in_transit or is_planned or run.critical_section.inside:
+            return False
+        return run.scheduler.now - self._last_change >= ticks(self._quiet_after)
+
     def _stands_still(self) -> bool:
         """Return whether no device can make another step by itself."""
         run, scheduler = self._run, self._run.scheduler
         before, self._before = self._before, None
         seen, self._seen = self._seen, self._steps()
+        if seen != self._seen:
+            self._last_change = scheduler.now
         injector = run.fault_injector
         if seen != self._seen or run.lifecycle.returning or (injector and injector.has_plans):
             return False

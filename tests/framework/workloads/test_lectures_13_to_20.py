@@ -1,0 +1,130 @@
+"""Live runs of lectures 13 to 20: what they refuse, what they catch, and what they leave alone."""
+
+import pytest
+
+from emulators.base.usage_error import UsageError
+from emulators.check.judgement import BAD
+from emulators.stdlib.loader import PROJECT
+from tests.framework.workloads.cases import Case, played
+from tests.framework.workloads.lectures_13_to_20 import logged, results
+from tests.running import SOLUTIONS
+
+OTHER_STYLES = PROJECT / "benchmarks" / "data" / "other_styles"
+BANK, BUFFER, GAME = (13, "Bank", 5), (14, "BoundedBuffer", 3), (15, "ReplicationNetwork", 7)
+SANDERS, CALLS, COMMIT = (16, "Sanders", 4), (17, "ExactlyOnce", 3), (19, "TwoPhaseCommit", 3)
+RAFT, STORE = (18, "Replication", 4), (18, "Store", 5)
+SET, REGISTER, DYNAMO = (20, "SetOnce", 2), (20, "RegisterOnce", 2), (20, "Dynamo", 7)
+
+
+def play(algorithm, script, exercises=SOLUTIONS, **settings):
+    return played(Case(*algorithm, "", bool, settings=settings).config(exercises), script)
+
+
+def verdict_after(algorithm, script, exercises=SOLUTIONS):
+    with play(algorithm, f"live; {script}", exercises) as run:
+        run.stepper.finish()
+        return run.verdict
+
+
+@pytest.mark.parametrize("before", ["", "wait 0.1"])
+@pytest.mark.parametrize("algorithm", [BANK, BUFFER, GAME, SANDERS, CALLS, SET], ids=str)
+def test_a_live_run_comes_to_wait_and_no_device_ends(algorithm, before):
+    with play(algorithm, f"{before}; live; wait") as run:
+        assert run.stepper.is_waiting
+        assert not [*run.stepper.trace.of("end")]
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "script", "reason"),
+    [
+        (BANK, "wait; request 0 transfer 1001 1", "node 0 has only 1000"),
+        (BANK, "request 0 transfer 5 3", "no channel to 3; the other nodes are 1, 2"),
+        (BANK, "request 0 transfer 0 1", "at least 1"),
+        (BUFFER, "request 0 put 99999999999", "an item is a number from 0"),
+        (BUFFER, "request 1 enter", "it takes take"),
+        (GAME, "request 0 route 1", "the nodes are 4 to 6"),
+        (SANDERS, "request 1 enter; wait 0.1; request 1 enter", "has not left yet"),
+        (CALLS, "request 1 get z", "the keys x and y, and no z"),
+        (STORE, "request 3 prefer 4", "the servers are 0 to 2"),
+        (COMMIT, "request 0 begin; wait; request 1 close", "too late"),
+        ((20, "CounterOnce", 2), "request 0 decrement -1", "at least 1"),
+    ],
+)
+def test_a_bad_value_is_refused(algorithm, script, reason):
+    with pytest.raises(UsageError, match=reason):
+        verdict_after(algorithm, script)
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "script"),
+    [
+        (BANK, "wait; request 0 snapshot; request 2 snapshot; request 1 transfer"),
+        (CALLS, "isolate 1; request 1 put; " + "timeout 1; wait 0.01; " * 4),
+        (COMMIT, "request 0 begin; timeout 1"),
+        (RAFT, "wait 2; " + "timeout 0; timeout 1; timeout 2; wait 0.15; " * 3),
+        (
+            REGISTER,
+            "request 0 write; wait; request 1 write a; request 1 write c; request 0 write a",
+        ),
+        (DYNAMO, "request 5 put a; wait 1; request 5 put b; wait 1; request 5 put a"),
+    ],
+)
+def test_a_right_program_keeps_its_promises_under_timeouts_and_repeated_values(algorithm, script):
+    verdict = verdict_after(algorithm, script)
+    assert verdict.tone != BAD, str(verdict)
+
+
+@pytest.mark.parametrize("exercises", [SOLUTIONS, OTHER_STYLES], ids=["timers", "deadlines"])
+def test_a_timeout_of_a_follower_brings_an_election(exercises):
+    with play(RAFT, "live; wait 2", exercises) as run:
+        follower = next(server for server in run.devices[:3] if server.role == "follower")
+        term = follower.term
+        run.play(f"timeout {follower.index}; wait 0.3")
+        assert (follower.role, follower.term) == ("leader", term + 1)
+
+
+def test_a_client_of_the_store_is_answered_after_its_restart():
+    script = "live; request 3 put x a; wait 3; restart 3; request 3 append x b; wait 2"
+    with play(STORE, script) as run:
+        assert results(run) == ["None", "ab"]
+
+
+def test_a_live_bank_drops_its_script():
+    script = (PROJECT / "exercises" / "bank.txt").read_text(encoding="utf-8")
+    with play(BANK, "live; wait; request 0 snapshot; wait", SCRIPT=script) as run:
+        assert logged(run) == ["snapshot 1 has 3000 in nodes and 0 in channels, together 3000"]
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "right", "wrong", "script", "violated"),
+    [
+        (
+            BANK,
+            "self.records[message.snapshot].open.discard(message.source)",
+            "pass",
+            "wait; request 0 snapshot",
+            "node 0 never completes its record of snapshot 1",
+        ),
+        (
+            CALLS,
+            "if name not in self.results:",
+            "if True:",
+            "request 1 append x a; wait; request 1 append x a; wait; repeat 1",
+            "executes append x a twice",
+        ),
+        (
+            SET,
+            "self.added |= other.added",
+            "self.added = set(other.added)",
+            "request 0 add tea; request 1 add jam",
+            "device 0 lacks tea, which nobody has removed",
+        ),
+    ],
+)
+def test_requests_catch_a_wrong_program(algorithm, right, wrong, script, violated, tmp_path):
+    name = f"exercise{algorithm[0]}.py"
+    source = (SOLUTIONS / name).read_text(encoding="utf-8")
+    (tmp_path / name).write_text(source.replace(right, wrong), encoding="utf-8")
+    verdict = verdict_after(algorithm, script, tmp_path)
+    assert verdict.tone == BAD
+    assert violated in str(verdict)
