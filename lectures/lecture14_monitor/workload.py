@@ -16,7 +16,7 @@ def _enter(device: Any) -> None:
 
 
 def _put(device: Any, item: int) -> None:
-    capacity = peek.constant(device, "produce", "CAPACITY")
+    capacity = peek.constant(device, "produce", "CAPACITY") or 0
     device.execute(
         lambda buffer: len(buffer.values) < capacity, lambda buffer: buffer.values.append(item)
     )

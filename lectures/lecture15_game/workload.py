@@ -36,9 +36,8 @@ def _write(client: Any, value: int) -> None:
 
 
 def _is_busy(client: Any, value: int = 0) -> str:
-    return f"client {client.index} has no answer to its last operation yet" * (
-        client.last.endswith("…")
-    )
+    reason = f"client {client.index} has no answer to its last operation yet"
+    return reason if client.last.endswith("…") else ""
 
 
 def _finish(device: Any) -> None:

@@ -4,8 +4,10 @@ import pytest
 
 from emulators.base.usage_error import UsageError
 from emulators.check.judgement import BAD
+from emulators.runs.default_checks import with_promises
+from emulators.runs.run import RunConfig
 from emulators.stdlib.loader import PROJECT
-from tests.framework.workloads.cases import Case, played
+from tests.framework.workloads.cases import played
 from tests.framework.workloads.lectures_13_to_20 import logged, results
 from tests.running import SOLUTIONS
 
@@ -17,7 +19,9 @@ SET, REGISTER, DYNAMO = (20, "SetOnce", 2), (20, "RegisterOnce", 2), (20, "Dynam
 
 
 def play(algorithm, script, exercises=SOLUTIONS, **settings):
-    return played(Case(*algorithm, "", bool, settings=settings).config(exercises), script)
+    lecture, name, devices = algorithm
+    config = RunConfig(lecture, name, "async", devices, 1, exercises, settings=settings)
+    return played(with_promises(config), script)
 
 
 def verdict_after(algorithm, script, exercises=SOLUTIONS):
