@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping
+from itertools import repeat
 from typing import Any
 
 from emulators.course.declaration import Algorithm, Assumptions, Command, Lecture, Measure, Picture
@@ -53,9 +54,10 @@ def _are_values(value: object) -> bool:
 def _are_sentences(value: object) -> bool:
     if not isinstance(value, Mapping) or not _are_names((*value, *value.values())):
         return False
-    return not any(
-        re.search("[{}]", re.sub("{(device|name|value)}", "", text)) for text in value.values()
-    )
+    of_operation = {"invoke": "key|value", "respond": "key|value|result"}
+    fields = (of_operation.get(key.partition(":")[0], "name|value") for key in value)
+    rests = map(re.sub, (f"{{(device|{names})}}" for names in fields), repeat(""), value.values())
+    return not any(re.search("[{}]", rest) for rest in rests)
 
 
 def _wrong_laws(laws: Mapping[str, object]) -> Iterator[tuple[str, str]]:

@@ -134,7 +134,8 @@ class EventRow(Struct, frozen=True):
 
     `message` is the number of the message that it is about, 0 for none; `type` is its class.
     `line` is where the program's main file stands, or 0. An answer has its `operation`.
-    What a person has done is `by_person`. An operation that `is_quiet` has no sentence.
+    What a person has done is `by_person`. An operation that `is_quiet` has no sentence; another
+    may have the `wording` of its lecture, in which only ``{device}`` is left to fill in.
     """
 
     row: int
@@ -153,6 +154,7 @@ class EventRow(Struct, frozen=True):
     begins_step: bool = False
     by_person: bool = False
     is_quiet: bool = False
+    wording: str = ""
 
 
 def is_step_row(row: EventRow) -> bool:

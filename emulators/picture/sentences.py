@@ -140,7 +140,7 @@ def sentence_of(event: EventRow, names: Names, template: str = "") -> Sentence:
     """Return an event as a sentence."""
     kind = "failure" if event.kind == "fail" and event.device is None else event.kind
     ends = (named(end, names) for end in (event.device, event.source, event.destination))
-    template = template or SENTENCES.get(kind, "{device}: {text}")
+    template = template or event.wording or SENTENCES.get(kind, "{device}: {text}")
     if not event.text:
         template = template.removesuffix(": {text}")
     text = shown(event.text) if kind in ("partition", "heal") else event.text

@@ -81,6 +81,10 @@ PICTURE = Picture(
     sentences={
         "value": "{device} now stores {value}",
         "leader": "{device} takes {value} for the leader",
+        "invoke:read": "{device} begins to read",
+        "invoke:write": "{device} begins to write {value}",
+        "respond:read": "{device} has read {result}",
+        "respond:write": "{device} has written {value}",
     },
     score=_score,
     bookkeeping=_BOOKKEEPING,

@@ -64,5 +64,11 @@ PICTURE = Picture(
         "view": "{device} is in view {value}",
         "x": "{device} now has {value} in x",
         "y": "{device} now has {value} in y",
+        "invoke:get": "{device} asks for {key}",
+        "invoke:put": "{device} wants to put {value} under {key}",
+        "invoke:append": "{device} wants to append {value} to {key}",
+        "respond:get": "{device} learns that {key} is {result}",
+        "respond:put": "{device} has put {value} under {key}",
+        "respond:append": "{device} has appended {value}: {key} is {result}",
     },
 )

@@ -27,5 +27,11 @@ PICTURE = Picture(
         "log": "{device} stores {value}",
         "log:final": "{device} commits {value}",
         "term": "{device} enters term {value}",
+        "invoke:get": "{device} asks for {key}",
+        "invoke:put": "{device} wants to put {value} under {key}",
+        "invoke:append": "{device} wants to append {value} to {key}",
+        "respond:get": "{device} learns that {key} is {result}",
+        "respond:put": "{device} has put {value} under {key}",
+        "respond:append": "{device} has appended {value}: {key} is {result}",
     },
 )

@@ -185,7 +185,7 @@ class Replica(Watched):
 
     def appearance(self) -> dict[str, Any]:
         """Return the value, and after it the marks of the data."""
-        marks = getattr(self.data, "appearance", dict)()
+        marks: dict[str, Any] = getattr(self.data, "appearance", dict)()
         value = super().appearance()["values"]
         return {"values": None, **marks} | {"values": value | marks.get("values", {}) | value}
 

@@ -61,7 +61,10 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
     The headline tells its message, or else what that has led to; the message is then above it.
     """
     events = [event for event in draft.events if event.kind not in ("round", "pick")]
-    events = [event for event in events if not event.is_quiet]
+    asked = {("invoke", event.device) for event in events if event.kind == "request"}
+    events = [
+        event for event in events if not event.is_quiet and (event.kind, event.device) not in asked
+    ]
     if not events:
         return (), ()
     changes = [event for event in events if event.kind in _OF_NETWORK and draft.network]

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import contextlib
+import re
 from bisect import bisect_right
 from collections.abc import Sequence
 from types import SimpleNamespace
 
 from msgspec.structs import replace
 
-from emulators.base.errors import Unresponsive
+from emulators.base.errors import Unresponsive, safe_str
 from emulators.check.describe_violations import message_label
 from emulators.course.layout import Layout
 from emulators.MessageStub import MessageStub
+from emulators.operations import Invocation
 from emulators.picture.description import EventRow, Mark
 from emulators.picture.sentences import event_text, shown
 from emulators.picture.telling.looks import Looks
@@ -33,9 +35,8 @@ class EventRows:
         self._layout, self._looks, self._student_calls = layout, looks, student_calls
         self._sent: dict[int, EventRow] = {}
         self._first_round = 0
-        self._calls: dict[int | None, tuple[str, bool]] = {}
-        """The operation of each client, and whether it has no argument: then None is a result."""
-        self._is_quiet: dict[int | None, bool] = {}
+        self._calls: dict[int | None, tuple[str, Invocation]] = {}
+        """The last operation of each client, in words and as it was invoked."""
 
     def add(self, event: RawEvent, step: int, line: int, is_acting: bool = False) -> None:
         """Add an event of a step, which has happened at a line, perhaps while a person acts."""
@@ -43,33 +44,50 @@ class EventRows:
         is_sequel = event[0] == "lose" and hasattr(event[3], "reason")  # of a crash or a partition
         if event[0] in ("request", "timeout") or (is_acting and not is_sequel):
             self.rows[-1] = replace(self.rows[-1], by_person=True)
-        if event[0] == "invoke":
-            self._is_quiet[event[2]] = getattr(event[3], "is_quiet", False)
-        if event[0] in ("invoke", "respond") and self._is_quiet.get(event[2]):
-            self.rows[-1] = replace(self.rows[-1], is_quiet=True)
 
     def _add(self, event: RawEvent, step: int, line: int) -> None:
         kind, time, device, subject = event
         rows, device = self.rows, device if type(device) is int else None
         if kind in MESSAGE_KINDS:
             rows.append(self._of_message(event, device, step, line))
+        elif kind in ("invoke", "respond"):
+            rows.append(self._of_operation(event, device, step, line))
         elif kind != "round":
-            text, operation = event_text(kind, subject), ""
+            text = event_text(kind, subject)
             text = text if kind in ("partition", "heal") else shown(text)  # groups are read from it
-            if kind == "invoke":
-                self._calls[device] = text, subject[1] is None
-            elif kind == "respond":
-                operation, only_asks = self._calls.get(device, ("operation", False))
-                text = "None" if subject is None and only_asks else text
             where = len(rows), kind, time, device, step
-            rows.append(
-                EventRow(*where, text, line, operation=operation, begins_step=is_step(event))
-            )
+            rows.append(EventRow(*where, text, line, begins_step=is_step(event)))
         elif rows and rows[-1].kind == kind and rows[-1].step == step:
             rows[-1] = replace(rows[-1], time=time, text=f"Rounds {self._first_round} to {subject}")
         else:
             self._first_round = subject
             rows.append(EventRow(len(rows), kind, time, None, step, f"Round {subject}"))
+
+    def _of_operation(self, event: RawEvent, device: int | None, step: int, line: int) -> EventRow:
+        """Return the call of an operation, or its answer. Without an argument None is a result."""
+        kind, time, _, subject = event
+        text = shown(event_text(kind, subject))
+        if kind == "invoke":
+            self._calls[device] = text, subject
+        operation, call = self._calls.get(device, ("operation", Invocation("", "")))
+        name, argument, key = call
+        if kind == "respond" and subject is not None:
+            text = text or "''"
+        elif kind == "respond" and argument is None:
+            text = "None"
+        template = (self._layout.picture.sentences or {}).get(f"{kind}:{safe_str(name)}", "")
+        fields = {"key": key, "value": argument, "result": text or None}
+        texts = {
+            field: re.sub("[{}]", r"\g<0>\g<0>", shown(safe_str(value)))
+            for field, value in fields.items()
+        }
+        return EventRow(
+            *(len(self.rows), kind, time, device, step, text, line),
+            operation=operation if kind == "respond" else "",
+            begins_step=is_step(event),
+            is_quiet=getattr(call, "is_quiet", False),
+            wording=template.format(device="{device}", **texts),
+        )
 
     def _of_message(self, event: RawEvent, device: int | None, step: int, line: int) -> EventRow:
         kind, time, _, envelope = event

@@ -4,6 +4,8 @@ from dataclasses import dataclass
 
 import pytest
 
+from emulators.picture.lookahead import Lookahead
+from emulators.picture.sentences import words_of
 from lectures.lecture20_eventual_consistency.contents import contents
 from tests.framework.workloads.test_lectures_13_to_20 import OTHER_STYLES, SET, play
 from tests.running import SOLUTIONS
@@ -59,6 +61,15 @@ def test_a_data_type_may_say_itself_what_it_shows():
             "values": {"value": "{}", "tags": 0},
             "role": "empty",
         }
+
+
+def test_an_operation_is_told_in_the_words_of_its_lecture():
+    with play(SET, "live; isolate 0; request 0 add '{tea}'; wait") as run:
+        lookahead = Lookahead()
+        lookahead.step(run.config, run.stepper, run.stepper.position)
+        told = [words_of(row) for row in lookahead.rows if row.kind in ("invoke", "respond")]
+        lookahead.close()
+    assert told == ["Device 0 adds {tea}", "Device 0 has added {tea}, and shows {{tea}}"]
 
 
 def test_what_the_user_only_looks_at_is_no_step():
