@@ -34,7 +34,7 @@ def contents(data: object, value: object) -> dict[str, Any]:
     texts = {
         name: _text(held) for name, held in values.items() if not cells or type(held) is not int
     }
-    return {"cells": cells, "values": texts}
+    return {"cells": cells, "values": texts} if cells else {"values": texts}
 
 
 def _is_same(held: Any, value: object) -> bool:
