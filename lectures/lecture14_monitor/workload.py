@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.api.lectures import ClientRequest, Workload, peek
+from emulators.api.lectures import ClientRequest, Workload, live, peek
 
 _LARGEST_ITEM = 2**31 - 1
 
@@ -16,7 +16,7 @@ def _enter(device: Any) -> None:
 
 
 def _put(device: Any, item: int) -> None:
-    capacity = peek.constant(device, "produce", "CAPACITY") or 0
+    capacity = live.defined(device, "CAPACITY")
     device.execute(
         lambda buffer: len(buffer.values) < capacity, lambda buffer: buffer.values.append(item)
     )

@@ -6,7 +6,7 @@ import threading
 from functools import partial
 from typing import Any
 
-from emulators.api.lectures import ClientRequest, Workload, peek
+from emulators.api.lectures import ClientRequest, Workload, live, peek
 
 _DEEDS = ("read", "write", "say_goodbye")
 """The methods that the given `Client.work` calls."""
@@ -52,7 +52,7 @@ def _route(gateway: Any, node: int) -> None:
 
 
 def _cannot_route(gateway: Any, node: int) -> str:
-    if gateway.leader is not None and gateway.next_node.__globals__["ROUTING"] == "leader":
+    if gateway.leader is not None and live.defined(gateway, "ROUTING") == "leader":
         return "the gateway sends every request to the leader, since ROUTING says so"
     nodes = gateway.nodes
     return f"the nodes are {nodes[0]} to {nodes[-1]}" * (node not in nodes)

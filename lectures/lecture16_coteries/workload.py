@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from emulators.api.lectures import ClientRequest, Workload, peek
+from emulators.api.lectures import ClientRequest, Workload, live, peek
 
 
 def _ask(device: Any) -> None:
@@ -16,7 +16,7 @@ def _has_asked(device: Any) -> str:
 
 def _stop_asking(device: Any) -> None:
     if peek.is_a(device, "Sanders"):
-        device.ask = lambda: None
+        live.mute(device, "ask")
 
 
 WORKLOAD = Workload(
