@@ -426,8 +426,8 @@ def _of_sets(
             if mark is not None:
                 part = _part(mark, room - 0.5, company, 1)
                 strip.append(_spot(part, x, y + (_TWO_LINES - part.height) / 2))
-                strip += [_spot(name, head, y + (_TWO_LINES - LINE) / 2)] * is_stacked
-                folded += part != _part(mark, _FRAMES[0], company, 1)
+                strip.extend([_spot(name, head, y + (_TWO_LINES - LINE) / 2)] * is_stacked)
+                folded += max(0, math.ceil(_part(mark, _FRAMES[0], company, 1).width - part.width))
     shown = Tile(width, LINE, tuple(legend)), (width, height), tuple(map(tuple, strips))
     heights, ways = (round(height + 0.3, 2),) * len(faces), tuple(ways for _, ways in heads)
     return Table(False, *shown, ways, (), heights, _least_radius(company), folded)
