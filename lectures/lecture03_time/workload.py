@@ -74,9 +74,9 @@ def _answer(server: TimeServer) -> None:
 _CLIENTS = ("TimeClient",)
 OF_CLOCKS = Workload(
     {
-        "read": ClientRequest(_read, to=_CLIENTS, words="read its clock"),
+        "read": ClientRequest(_read, to=_CLIENTS, words="read the clock"),
         "synchronize": ClientRequest(
-            _synchronize, to=_CLIENTS, words="synchronize its clock", only_live=True
+            _synchronize, to=_CLIENTS, words="synchronize the clock", only_live=True
         ),
     },
     clients=("TimeServer",),  # whose `run` would end the whole run after a minute

@@ -50,7 +50,7 @@ OF_CLIENTS = Workload(
         "look": ClientRequest(
             _look,
             to=lambda device: hasattr(device, "request_blockchain"),
-            words="ask its miner for the chain",
+            words="ask for the chain",
         ),
     },
     clients=("BlockchainClient",),

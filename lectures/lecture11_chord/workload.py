@@ -85,6 +85,8 @@ def _get(client: Any, key: int) -> str:
     answer = live.await_answer(client, is_answer, _patience(client))
     if answer is None:
         return f"gives up on key {key}"
+    if wanted is not None and hasattr(client, "found"):
+        client.found[key] = wanted
     return f"finds {answer.data or 'nothing'} under {key}"
 
 
@@ -95,6 +97,7 @@ def _join(client: Any) -> str:
         live.await_answer(client, lambda message: False, _patience(client))
     client.medium.send(live.defined(client, "StartJoinMessage")(index_of(client), _NEWCOMER))
     if live.await_answer(client, lambda message: isinstance(message, done), _patience(client)):
+        client.joined = True
         return f"hears that device {_NEWCOMER} has joined"
     return f"hears nothing from device {_NEWCOMER}"
 

@@ -78,7 +78,8 @@ class Teller:
         if emulator.ports[index].ended or "ended" in view.flags:
             print(f"{who} has ended")
         elif view.place is None:
-            print(f"{who} has not begun")
+            has_begun = emulator.is_live and emulator.ports[index].begun
+            print(f"{who} {'takes your requests' if has_begun else 'has not begun'}")
         else:
             file = self._lookahead.files[view.place.file]
             print(f"{who} stands at {shown_path(file)}, line {view.place.line}")

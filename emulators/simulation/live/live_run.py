@@ -105,6 +105,10 @@ class LiveRun:
         return [] if requests is None else requests.waiting
 
     def _what_waits(self) -> str:
+        if self._run.awaits_beginning:
+            requests = self._run.workload().requests.items()
+            names = " or ".join(name for name, request in requests if request.begins_run)
+            return f"the run begins with your request: {names}"
         if wanting := self._wanting():
             return f"{devices(wanting)} {wait(wanting)} to enter, and nothing happens until you act"
         return "nothing happens until you act" if self._run.unfinished() else "no device is running"
