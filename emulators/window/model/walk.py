@@ -41,6 +41,8 @@ SLICE = 0.04
 """Real seconds of running between two snapshots."""
 _LONG_SLICE = 0.15
 """The same on the way to a place, where nobody watches every step."""
+_FLOOD = 100
+"""More messages in transit than anybody can follow."""
 _WAITS = "Nothing happens until you act: right-click a device, or press Enter to end the run"
 _BY_HAND = "The run waits for you: right-click a device for what it can do"
 
@@ -266,16 +268,19 @@ class Walk:
         elif self._has_found(goal, 1):
             self._arrive(goal)
 
-    def _steps_allowed(self) -> int:
-        """Return how many steps are due in simulated time, of those found in a slice of time."""
+    def _steps_allowed(self) -> float:
+        """Return how many steps are due in simulated time, of those found in a slice of time.
+
+        In a flood of messages they are not counted, and the run stops one step too late.
+        """
         until, position = time.perf_counter() + SLICE, self.stepper.position
         number, allowed = position + 1, self.allowed
         while time.perf_counter() < until:
             step = self.step_at(number + 1)
             if step.number <= number or step.time > allowed:
-                break
+                return number - position
             number += 1
-        return number - position
+        return float("inf") if len(self.stepper.waiting()) > _FLOOD else number - position
 
     def _has_found(self, goal: Goal, wanted: int) -> bool:
         """Search for a slice of time; `goal.stop` becomes the last of some stops."""
@@ -306,7 +311,8 @@ class Walk:
         def there(event: Event) -> bool:
             nonlocal reached
             reached = self._is_reached(goal, event)
-            return reached or self.is_stopping or time.perf_counter() >= until
+            is_early = goal.in_time and event.time > self.allowed
+            return reached or is_early or self.is_stopping or time.perf_counter() >= until
 
         with self.output.capture():
             stepper.run_until(there, most if most == float("inf") else int(most))  # type: ignore[arg-type]

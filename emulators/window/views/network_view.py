@@ -6,6 +6,7 @@ picture.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -127,7 +128,14 @@ class NetworkView(NetworkCanvas):
 
     def _at(self, place: QPointF) -> tuple[int, list[MessageInTransit]]:
         """Return the device or the messages in transit at a point of the widget."""
-        pieces = self._pieces_at(place)
+        pieces, spot = self._pieces_at(place), self._spot(place)
+        for piece in pieces:  # a message that flies over a device does not take its click
+            if (
+                piece.device != NONE
+                and piece.box
+                and math.dist(spot, piece.at) < piece.box.width / 2
+            ):
+                return piece.device, []
         known = {message.serial: message for message in self._session.waiting}
         serials = dict.fromkeys(map(self._serial, pieces))
         found = [known[serial] for serial in serials if serial in known]
