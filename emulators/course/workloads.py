@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from inspect import signature
 from string import Formatter
+from typing import Any
 
 from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Algorithm
@@ -37,7 +39,14 @@ def _flaws(workload: object) -> Iterator[str]:
         yield f"the clients of a workload must be {_DEVICES}"
     elif not _is_table(workload.requests):
         yield 'requests must be a dictionary, as {"submit": ClientRequest(…)}'
+    elif not _is_table(workload.constants) or not _are_names(workload.waives):
+        yield 'constants must be a dictionary, and waives a tuple of names, as ("fairness",)'
+    elif not isinstance(workload.quiet_after or 0, (int, float)):
+        yield "quiet_after must be a number of virtual seconds"
     else:
+        for name in ("stop", "idle", "finish"):
+            if not _takes(getattr(workload, name), 1):
+                yield f"{name} of a workload must be a function that gets a device"
         for name, request in workload.requests.items():
             yield from (f"request {name!r}: {flaw}" for flaw in _flaws_of_request(name, request))
 
@@ -53,6 +62,27 @@ def _flaws_of_request(name: object, request: object) -> Iterator[str]:
         yield 'values must have suggestions for each name, as {"key": ("x", "y")}'
     elif not _fits(request.words, request.values):
         yield "words must be a text that has only names of its values in braces"
+    else:
+        for field in ("do", "refuses"):
+            if not _takes(getattr(request, field), 1 + len(request.values)):
+                wanted = ", ".join(["device", *map(str, request.values)])
+                yield f"{field} must be a function that takes ({wanted})"
+
+
+def _takes(function: Any, count: int) -> bool:
+    """Return whether a function, if there is one, can be called with so many arguments."""
+    try:
+        if function is not None:
+            signature(function).bind(*range(count))
+    except TypeError:
+        return False
+    except ValueError:  # built into Python
+        pass
+    return True
+
+
+def _are_names(value: object) -> bool:
+    return isinstance(value, (tuple, list)) and all(isinstance(name, str) for name in value)
 
 
 def _is_table(value: object) -> bool:
@@ -60,8 +90,7 @@ def _is_table(value: object) -> bool:
 
 
 def _are_devices(value: object) -> bool:
-    are_names = isinstance(value, (tuple, list)) and all(isinstance(name, str) for name in value)
-    return are_names or (callable(value) and not isinstance(value, type))
+    return _are_names(value) or (callable(value) and not isinstance(value, type))
 
 
 def _suggests(row: object) -> bool:

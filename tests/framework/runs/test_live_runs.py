@@ -256,6 +256,10 @@ def test_any_live_run_replays_from_its_file(tmp_path_factory, config, lines):
         (Workload({"put": print}), "must be a ClientRequest"),
         (Workload({"put": ClientRequest(print, {"key": ()})}), "suggestions for each name"),
         (Workload({"put": ClientRequest(print, words="put {key}")}), "only names of its values"),
+        (Workload({"put": ClientRequest(lambda device: 0, {"key": "x"})}), "takes .device, key"),
+        (Workload({"put": ClientRequest(print, refuses="no")}), "refuses must be a function"),
+        (Workload(stop=lambda: None), "stop of a workload must be a function that gets a device"),
+        (Workload(waives="fairness"), "waives a tuple of names"),
     ],
 )
 def test_a_mistake_in_a_declaration_is_named(workload, error):
