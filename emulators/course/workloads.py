@@ -41,7 +41,7 @@ def _flaws(workload: object) -> Iterator[str]:
         yield 'requests must be a dictionary, as {"submit": ClientRequest(…)}'
     elif not _is_table(workload.constants) or not _are_names(workload.waives):
         yield 'constants must be a dictionary, and waives a tuple of names, as ("fairness",)'
-    elif not isinstance(workload.quiet_after or 0, (int, float)):
+    elif type(workload.quiet_after or 0) not in (int, float):
         yield "quiet_after must be a number of virtual seconds"
     else:
         for name in ("stop", "idle", "finish"):

@@ -12,7 +12,14 @@ from emulators.base.blame import calls_program
 from emulators.base.usage_error import UsageError
 from emulators.network.actions import Action
 from emulators.network.workload import ClientRequest, MadeRequest, is_among
-from emulators.simulation.live.requests import ENTER, Value, in_words, request_named, values_for
+from emulators.simulation.live.requests import (
+    ENTER,
+    Value,
+    in_words,
+    mistake_in,
+    request_named,
+    values_for,
+)
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.trace.events import Observer, RawEvent
@@ -35,9 +42,18 @@ class _Job:
         self.sequel: _Job | None = None
 
     def do(self, device: object) -> object:
-        """Carry it out, unless the device has changed since it was made, and refuses by now."""
-        refusal = self.request.refuses and self.request.refuses(device, *self.values)
-        return refusal or self.request.do(device, *self.values)
+        """Carry it out, unless the device has changed since it was made, and refuses by now.
+
+        An error in the request's own file is returned in words: the program is not to blame.
+        """
+        request = self.request
+        try:
+            refusal = request.refuses and request.refuses(device, *self.values)
+            return refusal or request.do(device, *self.values)
+        except Exception as error:
+            if mistake := mistake_in(request, error):
+                return f"cannot {self.words}: {mistake}"
+            raise
 
 
 class Clients(Observer):

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+from traceback import walk_tb
+from types import FunctionType
 from typing import Any
 
-from emulators.base.errors import describe, listed
+from emulators.base.errors import StudentError, describe, listed, shown_path
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.Device import WorkerDevice
 from emulators.network.workload import ClientRequest, Workload, is_among
@@ -41,11 +43,38 @@ def request_named(name: str, device: object, index: int, workload: Workload) -> 
     known = requests_of(device, workload)
     if name in known:
         return known[name]
+    if name in workload.requests:
+        raise UsageError(_not_for(name, workload.requests[name], device, index, known))
     if not known:
         raise UsageError(f"device {index} takes no requests")
     hint = closest_match(name, known)
     meant = f"did you mean {hint}?" if hint else f"it takes {listed(known)}"
     raise UsageError(f"device {index} takes no request {name!r}; {meant}")
+
+
+def _not_for(
+    name: str, request: ClientRequest, device: object, index: int, known: Collection[str]
+) -> str:
+    """Return why a device does not take a request that is declared."""
+    reason = f"device {index} takes no request {name!r}"
+    if not callable(request.to):
+        reason += f", which is for the class {' or '.join(request.to or ())}"
+    else:
+        try:
+            request.to(device)
+        except Exception as error:
+            reason += f": {mistake_in(request, error) or describe(error)}"
+    return f"{reason}; it takes {listed(known)}" if known else reason
+
+
+def mistake_in(request: ClientRequest, error: Exception) -> str:
+    """Return an error with its line, if the file that declares a request has raised it."""
+    *_, (frame, line) = walk_tb(error.__traceback__)
+    functions = (getattr(one, "func", one) for one in (request.do, request.refuses, request.to))
+    files = (one.__code__.co_filename for one in functions if isinstance(one, FunctionType))
+    if isinstance(error, StudentError) or (file := frame.f_code.co_filename) not in files:
+        return ""
+    return f"{describe(error)}, in line {line} of {shown_path(file)}"
 
 
 def suggested(request: ClientRequest, device: object, turn: int) -> tuple[Value, ...]:

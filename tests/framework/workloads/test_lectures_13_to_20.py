@@ -87,6 +87,23 @@ def test_a_timeout_of_a_follower_brings_an_election(exercises):
         assert (follower.role, follower.term) == ("leader", term + 1)
 
 
+def test_a_stale_leader_takes_a_command_and_loses_it():
+    with play((18, "Replication", 6), "live; wait 1; partition 0 1; request 0 submit X") as run:
+        run.play("wait 0.1; timeout 3; wait 0.2; request 3 submit Y; wait 0.5")
+        assert [str(server.log[0]) for server in run.devices[:5]] == [*"XXYYY"]
+        run.play("heal; wait 1")
+        assert all(server.applied_commands == [(1, "Y")] for server in run.devices[:5])
+
+
+def test_banks_are_blocked_until_the_coordinator_restarts():
+    with play((19, "TwoPhaseCommit", 4), "live; request 0 begin") as run:
+        run.stepper.run_until(lambda event: len(logged(run)) == 3)
+        run.play("crash 0; wait 5")
+        assert logged(run) == ["prepared"] * 3
+        run.play("restart 0; wait")
+        assert logged(run)[3:] == ["aborted"] * 3
+
+
 def test_a_client_of_the_store_is_answered_after_its_restart():
     script = "live; request 3 put x a; wait 3; restart 3; request 3 append x b; wait 2"
     with play(STORE, script) as run:
