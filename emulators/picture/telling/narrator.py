@@ -107,6 +107,8 @@ class Narrator(Observer):
         self._run: Simulation | None = None
         self._open: _Open | None = None
         self._told = 0
+        self._paused: tuple[_Open, int] | None = None
+        """The last step and its first row, if it was over before the run stopped at it."""
         self._sends: list[EventRow] = []
         self._last: dict[int, EventRow] = {}
         self._handling: Handling | None = None
@@ -223,6 +225,8 @@ class Narrator(Observer):
         if len(self.rows) >= self._most:
             self.left_out += kind != "round"
             return
+        if run.is_acting and self._open is None and self._paused and not begins_step:
+            self._open, self._told = self._paused  # what a person does there belongs to it
         number = self.count + (not (begins_step or self._is_beginning) and self._open is None)
         frames = of_program(stack(sys._getframe())) if self.wanted(number) else []
         lines = (frame.f_lineno for frame in frames if frame.f_code.co_filename == self.main_file)
@@ -310,6 +314,7 @@ class Narrator(Observer):
         step, self._open = self._open, None
         if step is None or self._run is None:
             return
+        self._paused = (step, self._told) if step.event.kind in ("idle", "timeout") else None
         self._describe(step.event.step, step._replace(sends_more=sends_more))
 
     def _describe(self, number: int, step: _Open | None) -> None:

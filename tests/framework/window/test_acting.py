@@ -79,7 +79,7 @@ def test_a_form_keeps_its_error_until_the_value_is_right(counter):
     form.fields[0].selectAll()
     type_in(counter, form, "7")
     assert QApplication.activeModalWidget() is None
-    assert "increment 7" in counter.headline.text
+    assert counter.session.snapshot.last_action == "ask device 1: increment 7"
 
 
 def test_a_remark_on_the_model_moves_nothing(counter):
@@ -159,6 +159,14 @@ def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown):
     assert shown.session.snapshot.ended
     press(shown, Key.Key_V)
     assert (shown.session.snapshot.position, shown.session.snapshot.by_hand) == (0, False)
+
+
+def test_what_is_done_to_a_run_that_waits_is_seen_at_once(shown):
+    press(shown, Key.Key_V)
+    go_to(shown, 1000)
+    position = shown.session.snapshot.position
+    draw(shown, *loop_around(shown, 0))
+    assert (shown.session.snapshot.position, splits(shown)) == (position, (((0,), (1, 2, 3)),))
 
 
 @pytest.mark.parametrize("is_presented", [False, True])
