@@ -62,8 +62,10 @@ def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = No
     judgements = verdict.judgements if verdict else judgements_of(result, result.todos)
     failures = Failures(result, narrator)
     steps = [failures.step_of(found.violation) if found.violation else -1 for found in judgements]
+    is_broken = result.todos or any(failure.fatal for failure in result.failures)
+    broken = _first_step(narrator.rows, "todo", "fail") if is_broken else -1
     lights = tuple(
-        _light(found, step if found.violation else _unjudged_from(found, narrator.rows))
+        _light(found, step if found.violation else _unjudged_from(found, narrator.rows, broken))
         for found, step in zip(judgements, steps, strict=True)
     )
     rules = tuple(
@@ -83,12 +85,18 @@ def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = No
     return Findings(lights, rules, failure, verdict, next(deeds, None), first.violation)
 
 
-def _unjudged_from(judgement: Judgement, rows: Sequence[EventRow]) -> int:
-    """Return the step from which it is clear that a property is not judged, or -1."""
-    if judgement.outcome != NOT_JUDGED or judgement.detail == NOT_OVER:
-        return -1
-    causes = ("live",) if judgement.detail == BY_HAND else ("todo", "fail")
-    return next((row.step for row in rows if row.kind in causes), -1)
+def _unjudged_from(judgement: Judgement, rows: Sequence[EventRow], broken: int) -> int:
+    """Return the step from which it is clear that a property is not judged, or -1.
+
+    None is from the step at which the program is `broken`: it fails, or lacks a part.
+    """
+    if judgement.detail == BY_HAND:
+        return _first_step(rows, "live")
+    return -1 if judgement.is_judged else broken
+
+
+def _first_step(rows: Sequence[EventRow], *kinds: str) -> int:
+    return next((row.step for row in rows if row.kind in kinds), -1)
 
 
 class _Way(NamedTuple):
@@ -206,5 +214,5 @@ def _light(judgement: Judgement, step: int) -> Light:
         return Light(name, _kept(title), True, shown(text))
     is_open = judgement.detail == NOT_OVER
     text = judgement.sentence if is_open else f"{judgement.outcome}: {judgement.detail}"
-    outcome = "" if is_open else BLOCKED if judgement.outcome == BLOCKED else NOT_JUDGED
+    outcome = BLOCKED if judgement.outcome == BLOCKED else NOT_JUDGED * (step >= 0 or not is_open)
     return Light(name, _kept(title), None, shown(text), step, outcome)

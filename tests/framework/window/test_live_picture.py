@@ -47,6 +47,11 @@ def test_a_failure_in_a_live_run_says_that_the_person_has_left_the_model(tmp_pat
     file = tmp_path / "calm.py"
     file.write_text("def calm(devices):\n    return devices[2]._leader is None\n", encoding="utf-8")
     with begun(7, "Bully", 3, checks=(f"{file}:calm",)) as session:
-        step = step_after(session, "live", 1, "timeout 1", 60)
+        step = step_after(session, "live", "request 0 start", "timeout 1", 60)
         assert not step.is_end
         assert step.failure.beyond.startswith("Bully is not meant to survive")
+
+
+def test_no_property_holds_so_far_of_a_program_that_lacks_a_part():
+    with closing(started(RunConfig(18, "Replication", "stepping", 4, 1))) as session:
+        assert {light.outcome for light in step_after(session, 3).lights} == {"not judged"}
