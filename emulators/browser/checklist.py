@@ -16,8 +16,9 @@ from emulators.check.judgement import OPEN
 from emulators.course.catalog import default_exercises
 from emulators.feedback.case_results import OF_COURSE
 from emulators.feedback.checklist import Checklist
-from emulators.feedback.results import Verdict
+from emulators.feedback.results import CaseResult, Verdict
 from emulators.feedback.wording import sentence
+from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 
@@ -55,7 +56,11 @@ class _Checklist(Checklist):
     def __init__(self, lecture: int, folder: Path) -> None:
         self._samples = SampleRuns()
         submission = Submission(lecture, folder, evidence_of=evidence_of, on_run=self._samples.add)
-        super().__init__(submission, with_run)
+        super().__init__(submission)
+
+    def explained(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
+        """Return a failed result with its run and its chain."""
+        return with_run(result, evidence, self.submission.file)
 
     def outcome(self, asked: Sequence[Case], tell: Tell) -> Outcome:
         """Report some cases; return the verdict on them all, and a run unless one has failed."""

@@ -1,4 +1,4 @@
-"""Host of the command line: where commands are given. The site has a subclass of its own."""
+"""Host of the command line: where commands are given. Site and start window have subclasses."""
 
 from __future__ import annotations
 
@@ -9,22 +9,20 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from emulators.base.usage_error import UsageError
-    from emulators.commands.job import Job
     from emulators.commands.result import CommandResult
     from emulators.commands.run_request import RunRequest
 
 
 class Host:
-    """A terminal, which takes every command as it is; the start window may have given it a `job`.
+    """A terminal, which takes every command as it is.
 
-    `scratch` and `is_confined` are those of a `Listener`.
+    `scratch` and `is_confined` are those of a `Listener`. The window of a recording opens at
+    `step`, if there is one.
     """
 
     scratch: Path | None = None
     is_confined = False
-
-    def __init__(self, job: Job | None = None) -> None:
-        self.job = job
+    step: int | None = None
 
     def objection(self, words: str) -> UsageError | None:
         """Return why a command, or an option with its value, cannot be used; None if it can."""
@@ -41,6 +39,12 @@ class Host:
     def takes_live_run(self, request: RunRequest) -> bool:
         """Return whether the host shows a live run itself, in place of window and terminal."""
         return False
+
+    def concluded(self, result: CommandResult) -> None:
+        """Take note of the final result of a command."""
+
+    def refused(self, error: UsageError) -> None:
+        """Take note of why a command could not be done."""
 
     def adjust(self, command: str, options: argparse.Namespace) -> None:
         """Change the options of a command, which were just read, or raise `UsageError`."""

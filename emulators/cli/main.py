@@ -14,9 +14,8 @@ from emulators.base.usage_error import UnknownArgument, UsageError
 from emulators.cli.commands.table import COMMANDS, all_commands
 from emulators.cli.host import Host
 from emulators.cli.options.course_option import course_of
-from emulators.commands.job import Job
 from emulators.course.catalog import current_course
-from emulators.start.file_locations import PROGRAM, command
+from emulators.start.file_locations import JOB_VARIABLE, PROGRAM, command
 
 if TYPE_CHECKING:
     from argparse import Namespace
@@ -28,18 +27,23 @@ if TYPE_CHECKING:
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command that was typed, print errors in one line, and return the exit status."""
     given = list(sys.argv[1:] if arguments is None else arguments)
+    host = Host()
+    options: Mapping[str, Any] = {}
     try:
-        host = Host()
         if arguments is None:
             _answer_interrupts()
             _prepare_process()
-            host.job = Job.of_this_process()
-        options = host.job.options() if host.job else {}
+            if JOB_VARIABLE in os.environ:
+                from emulators.cli.job_host import JobHost
+
+                host = JobHost()
+                options = host.options
         status = status_of(perform(given, host, options, is_own_process=arguments is None))
         if sys.stdout is not None:
             sys.stdout.flush()
         return status
     except UsageError as error:
+        host.refused(error)
         print(f"{PROGRAM}: {_one_line(str(error))}", file=sys.stderr)
         return 2
     except MemoryError:

@@ -24,7 +24,6 @@ from emulators.runs.program import UnknownAlgorithm, load
 from emulators.stdlib.output_capture import capture_output
 
 Tell = Callable[[CaseNews], object]
-Explain = Callable[[CaseResult, Evidence, Path], CaseResult]
 _NOT_THEIRS = "Not checked: this is about given code that you have not changed, or have removed."
 
 
@@ -44,16 +43,14 @@ def _load_error(lecture: int, folder: Path) -> Verdict | None:
 class Checklist:
     """The cases of a lecture, with what is known of them for one version of the program.
 
-    `explain` adds to the result of a failed case what its evidence shows. `load_error` is the
-    verdict on a program that does not load.
+    `load_error` is the verdict on a program that does not load.
     """
 
-    def __init__(self, submission: Submission, explain: Explain) -> None:
+    def __init__(self, submission: Submission) -> None:
         self.cases = {case.name: case for case in suite(submission.lecture)}
         prepare_data(submission.lecture)
         self._judging = Judging(self.cases.values(), replace(submission, traces=False), full=False)
         self.load_error = _load_error(submission.lecture, submission.folder)
-        self._explain = explain
         self._failed: dict[str, CaseResult] = {}
 
     @property
@@ -86,6 +83,15 @@ class Checklist:
         verdict = judging.ahead(case)
         if verdict.outcome in (graded.Outcome.FAILED, graded.Outcome.NOT_YET_IMPLEMENTED):
             self._report(verdict, tell)
+        elif verdict.outcome is graded.Outcome.PASSED:
+            self.passed_ahead(case)
+
+    def passed_ahead(self, case: Case) -> None:
+        """Take note of a case that passes, and whose result waits for those that it needs."""
+
+    def explained(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
+        """Return the result of a failed case, which is reported, with what its evidence shows."""
+        return result
 
     def _has_to_wait(self, case: Case) -> bool:
         """Return whether cases that it needs are untested, and none is known to block it."""
@@ -118,7 +124,7 @@ class Checklist:
         elif result.state == "failed" and verdict.evidence:
             if name not in self._failed:
                 tell(CaseNews(name, result))
-                self._failed[name] = self._explain(result, verdict.evidence, self.submission.file)
+                self._failed[name] = self.explained(verdict.case, result, verdict.evidence)
             result = self._failed[name]
         tell(CaseNews(name, result))
         return result

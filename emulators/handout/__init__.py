@@ -10,7 +10,7 @@ template_points   whether a template is a solution, of its lecture or of another
 missing_files     files that a lecture uses, and that would stay behind
 task_texts        the tasks in the text of a lecture
 template_lines    where in a template the work on a task begins
-site_tasks        tasks with their cases, for a web site
+site_tasks        tasks with their cases, for a web site and the start window
 site_content      what a web site shows of them
 site_python       Python for browsers, packed with the course
 site_edition      the files of a web site as one edition, and their folder

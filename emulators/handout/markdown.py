@@ -50,7 +50,7 @@ def parsed(source: str) -> Text:
     """Return the links and anchors of a text."""
     starts = [0, *(end.end() for end in re.finditer(r"\r\n?|\n", source)), len(source)]
     tokens = _parser().parse(source.removeprefix("\ufeff"))
-    text, html, in_row = Text([], {*_anchors_of_headings(tokens)}, []), _Html(), 0
+    text, html, in_row = Text([], {*anchors_of_headings(tokens)}, []), _Html(), 0
     for before, token in zip([None, *tokens], tokens, strict=False):
         start, end = (starts[min(line, len(starts) - 1)] for line in token.map or (0, 0))
         in_row = 0 if token.type == "tr_open" else in_row
@@ -94,7 +94,8 @@ def _places(text: str, character: str, start: int, end: int) -> Iterator[int]:
         yield start - 1
 
 
-def _anchors_of_headings(tokens: Sequence[Token]) -> Iterator[str]:
+def anchors_of_headings(tokens: Sequence[Token]) -> Iterator[str]:
+    """Return the anchor of each heading of a text, as GitHub makes it."""
     seen: Counter[str] = Counter()
     for opening, heading in pairwise(tokens):
         if opening.type == "heading_open":

@@ -21,7 +21,7 @@ from emulators.Device import Device
 from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
-from emulators.handout.site_tasks import SiteTask, site_tasks
+from emulators.handout.site_tasks import SiteTask, tasks_of, whole_text
 from emulators.handout.task_texts import TaskText, tasks_in
 from emulators.inspection.imported_files import imports_of
 from emulators.inspection.source import decoded, parse
@@ -38,8 +38,6 @@ _MOST_DEVICES = 12
 """Of an example."""
 _HELP = "docs/on-the-site.md"
 _TEXT_OF_A_LECTURE = re.compile(r"docs/lectures/\d+\.md")
-_TITLE = re.compile(r"\A\s*# .*")
-_WITHOUT_WORDS = "Read the program, change it, and run it."
 
 
 class _Field(msgspec.Struct, forbid_unknown_fields=True):
@@ -123,18 +121,12 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
     tree = parse(source)
     text = _decoded(files.get(_text(number), b""))
     cases, hidden = _cases(number)
-    apart = text.replace("](#", f"]({number:02}.md#")  # a task is shown without the rest
-    description = _TITLE.sub("", apart).strip() or _description(tree)
-    texts = tasks_in(apart)
-    if not texts and not cases:
-        words = description or (_WITHOUT_WORDS if source else "")
-        texts = [TaskText("1", lecture.title, text=words)]
     algorithms, parts = algorithms_and_parts(course, number)
     first_and_all = [*filter(None, [first_algorithm(course, number)]), *algorithms]
     return _SiteLecture(
         number=number,
         title=lecture.title,
-        text=text or f"# Lecture {number}: {lecture.title}\n\n{description}",
+        text=whole_text(lecture, text, tree),
         file=f"{lecture.file}.py" if template in files else "",
         source=source,
         algorithm=next(iter(lecture.networks), ""),
@@ -142,7 +134,7 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
         algorithms=algorithms,
         parts=parts,
         in_rounds=[name for name, declared in lecture.algorithms.items() if declared.in_rounds],
-        tasks=[*site_tasks(number, texts, cases, tree, first_and_all, description)],
+        tasks=tasks_of(lecture, text, cases, tree, first_and_all),
         given=_given_code(template, _text(number), files),
         watch=watch,
         hidden=str(hidden) if hidden.cases else "",
@@ -155,12 +147,6 @@ def _text(number: int) -> str:
 
 def _decoded(content: bytes) -> str:
     return content.decode("utf-8-sig", "replace")
-
-
-def _description(template: ast.Module) -> str:
-    """Return the docstring of a template without its title, as a block of Markdown."""
-    lines = (ast.get_docstring(template) or "").partition("\n")[2].strip("\n").splitlines()
-    return "\n".join(f"    {line}" for line in lines)
 
 
 def _cases(number: int) -> tuple[list[Case], HiddenCases]:

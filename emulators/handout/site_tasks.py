@@ -1,4 +1,4 @@
-"""Tasks of a lecture on a web site: each with its words, its cases and its line in the template."""
+"""Tasks of a lecture, for site and start window: each with its words, its cases and its line."""
 
 from __future__ import annotations
 
@@ -10,11 +10,14 @@ from typing import NamedTuple
 
 import msgspec
 
+from emulators.course.declaration import Lecture
 from emulators.grading.suites import Case
-from emulators.handout.task_texts import TaskText, capitalized
+from emulators.handout.task_texts import TaskText, capitalized, tasks_in
 from emulators.handout.template_lines import TemplateLines
 
 _IN_CODE = re.compile(r"`(?:\w+\.)*(\w+)(?:\([^`]*\))?`")
+_TITLE = re.compile(r"\A\s*# .*")
+_WITHOUT_WORDS = "Read the program, change it, and run it."
 _GIVEN = TaskText(
     "",
     "The given code still works",
@@ -53,6 +56,34 @@ class _Task(NamedTuple):
     def names(self) -> list[str]:
         """The names of Python in its title and its text."""
         return _IN_CODE.findall(f"{self.text.title}\n{self.text.text}")
+
+
+def tasks_of(
+    lecture: Lecture,
+    text: str,
+    cases: Sequence[Case],
+    template: ast.Module,
+    algorithms: Sequence[str],
+) -> list[SiteTask]:
+    """Return the tasks of a lecture, which may lack a `text` or `cases`: at least one."""
+    apart = text.replace("](#", f"]({lecture.number:02}.md#")  # a task is shown without the rest
+    description = _TITLE.sub("", apart).strip() or _description(template)
+    texts = tasks_in(apart)
+    if not texts and not cases:
+        words = description or (_WITHOUT_WORDS if template.body else "")
+        texts = [TaskText("1", lecture.title, text=words)]
+    return [*site_tasks(lecture.number, texts, cases, template, algorithms, description)]
+
+
+def whole_text(lecture: Lecture, text: str, template: ast.Module) -> str:
+    """Return the `text` of a lecture, or else one that is made of the docstring of its template."""
+    return text or f"# Lecture {lecture.number}: {lecture.title}\n\n{_description(template)}"
+
+
+def _description(template: ast.Module) -> str:
+    """Return the docstring of a template without its title, as a block of Markdown."""
+    lines = (ast.get_docstring(template) or "").partition("\n")[2].strip("\n").splitlines()
+    return "\n".join(f"    {line}" for line in lines)
 
 
 def site_tasks(

@@ -21,6 +21,8 @@ ORIGINALS = COURSE if INSTALLED else os.path.dirname(PACKAGE)
 """The folder with the given `exercises`, `lectures`, `tests/lectures` and their data."""
 COURSE_VARIABLE = "TEACHING_FRAMEWORK_COURSE"
 """The environment variable that names a course, as ``--course`` does."""
+JOB_VARIABLE = "TEACHING_FRAMEWORK_JOB"
+"""The environment variable with the folder of a job that the start window gives to a process."""
 SCRIPT = "exercise_runner.py"
 PROGRAM = "exercise-runner" if INSTALLED else SCRIPT
 """The name of the program, for its usage and in front of its errors."""

@@ -97,7 +97,7 @@ class Why(msgspec.Struct, frozen=True):
 
 def _heading(lines: list[WhyLine]) -> str:
     first = lines[0]
-    return f"{first.file.rpartition('/')[2]}, in {first.function}"
+    return first.file.rpartition("/")[2] + f", in {first.function}" * bool(first.function)
 
 
 def _code(lines: list[WhyLine]) -> Iterator[str]:

@@ -8,12 +8,12 @@ import math
 import signal
 import sys
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import cache
 from pathlib import Path
 from types import FrameType, TracebackType
 
-from PyQt6.QtCore import QBuffer, QEvent, QTimer
+from PyQt6.QtCore import QBuffer, QEvent, Qt, QTimer
 from PyQt6.QtGui import QImage, QPainter
 from PyQt6.QtSvg import QSvgRenderer
 from PyQt6.QtWidgets import QApplication
@@ -23,17 +23,19 @@ from emulators.base.files import write_whole
 from emulators.base.input_limits import PICTURE_PIXELS
 from emulators.picture.story import Story
 from emulators.runs.run import RunConfig, check
+from emulators.runs.signal_handlers import ENDINGS, handling
 from emulators.simulation.memory import install_psutil
 from emulators.trace.recording import Recorded
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
+from emulators.window.model.snapshot import Snapshot
 from emulators.window.slides import write_slides
-from emulators.window.start.start_window import StartWindow
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.theme import settings
 
 _LAST_PATIENCE = 15.0
 _INTERRUPTED = 130
+_ONCE = Qt.ConnectionType.SingleShotConnection
 
 
 @cache
@@ -47,15 +49,15 @@ def application() -> QApplication:
     return made
 
 
-def run_stepping(config: RunConfig, recorded: Recorded | Path | None = None) -> int:
-    """Open a window to step through a run; return when it is closed.
+def run_stepping(config: RunConfig, recorded: Recorded | Path | None = None, step: int | None = None) -> int:
+    """Open a window to step through a run, or a recorded one from a `step`; return when it is closed.
 
     Raises `UsageError` for what can be seen to be wrong before anything runs. The status is 1 where
     the run failed, or the display was lost.
     """
     check(config)
     try:
-        return _walk_through(config, recorded)
+        return _walk_through(config, recorded, step)
     finally:
         destroy_windows()
 
@@ -68,7 +70,7 @@ def play_story(story: Story) -> int:
         destroy_windows()
 
 
-def _walk_through(run: RunConfig | Story, recorded: Recorded | Path | None) -> int:
+def _walk_through(run: RunConfig | Story, recorded: Recorded | Path | None, step: int | None = None) -> int:
     made = application()
     theme = str(settings().value("theme", themes.NAMES[0]))
     path = recorded.path if isinstance(recorded, Recorded) else recorded
@@ -78,9 +80,11 @@ def _walk_through(run: RunConfig | Story, recorded: Recorded | Path | None) -> i
     window = MainWindow(session)
     moves = window.actions_table["motion"]
     moves.setChecked(str(settings().value("motion", 1)) == "1")
+    if step is not None:
+        _begin_at(session, step)
     window.show()
     session.start()
-    with _show_exceptions(session):
+    with _show_exceptions(session.failed.emit):
         status = _execute(made)
     window.hide()
     session.close(_LAST_PATIENCE)
@@ -96,16 +100,35 @@ def _walk_through(run: RunConfig | Story, recorded: Recorded | Path | None) -> i
     return status or int(has_failed or bool(snapshot.failures))
 
 
+def _begin_at(session: Session, step: int) -> None:
+    """Go to a step once the run is loaded; if that stands at a failure, once it is explained."""
+
+    def go(*_: object) -> None:
+        session.request("go_to", step)
+
+    def on_loaded(snapshot: Snapshot) -> None:
+        if snapshot.step.is_focused:
+            session.answered.connect(go, _ONCE)  # type: ignore[call-arg]
+        else:
+            go()
+
+    session.moved.connect(on_loaded, _ONCE)  # type: ignore[call-arg]
+
+
 def run_start_window() -> int:
     """Open the start window; return when it is closed."""
+    from emulators.window.start.start_window import StartWindow  # no other window needs grading
+
     install_psutil()  # to stop a run
     made = application()
     themes.apply_theme(made, themes.theme(str(settings().value("theme", themes.NAMES[0]))))
     window = StartWindow()
     window.show()
     try:
-        return _execute(made)
+        with _show_exceptions(window.say), handling(dict.fromkeys(ENDINGS, lambda *_: made.quit())):
+            return _execute(made)
     finally:
+        window.close()
         del window
         destroy_windows()
 
@@ -160,13 +183,13 @@ def destroy_windows() -> None:
 
 
 @contextlib.contextmanager
-def _show_exceptions(session: Session) -> Iterator[None]:
+def _show_exceptions(say: Callable[[str], object]) -> Iterator[None]:
     """Context manager: show exceptions of the window in it, so that Qt does not end the process."""
 
     def tell(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
         traceback.print_exception(kind, error, trace, file=sys.__stderr__)
         text = f"a fault of the window, not of the exercise: {describe(error)}; please report it"
-        session.failed.emit(f"{text} with the lines that the terminal shows")
+        say(f"{text} with the lines that the terminal shows")
 
     before, sys.excepthook = sys.excepthook, tell
     try:

@@ -59,8 +59,7 @@ def conclude(result: CommandResult, options: argparse.Namespace, has_page: bool 
         if has_page and not _is_page_written(result, options):
             result.status = result.status or 1
     finally:
-        if options.host.job is not None:
-            options.host.job.answer(result.summary, result.tone)
+        options.host.concluded(result)
         if not options.json:
             print_last(result.summary, result.tone)
     if options.json or options.json_file:

@@ -1,1 +1,17 @@
-"""The start window: choose an algorithm, start runs, and read their results."""
+"""The start window: a student's tasks, their checks, and the runs of the program.
+
+start_window    puts the parts together, and connects them
+work            a lecture's tasks, with the results of one program
+checker         checks a program in a process that is kept ready
+file_watcher    tells when a program has been saved
+job_process     a process that does a job, and is ended with all that it has started
+lecture_list    the lectures with their points
+task_bar        the tasks of a lecture with their state
+task_page       the text of a task, and its checks
+result_card     a verdict with its chain, and the button that opens its run
+run_form        the options of a run
+run_view        the verdict and the output of one command
+text_view       a text of the course; markdown_html converts it
+editor          opens a file in the user's editor
+style           the look of all these
+"""

@@ -129,9 +129,9 @@ class WhyPane(QWidget):
             self.code.fontMetrics().horizontalAdvance("0"),
         )
         self.code.setVisible(bool(why.lines))
-        self.steps.show_html("".join(_account(why, snapshot.position, snapshot.end, theme, em)))
+        self.steps.show_html("".join(account(why, snapshot.position, snapshot.end, theme, em)))
         columns = round(_FOR_CODE * self.width() / letter) - 6
-        rows = [*_listing(why, theme, letter, columns)]
+        rows = [*listing(why, theme, letter, columns)]
         marked = [number for number, (_, line) in enumerate(rows) if line and line.is_marked]
         headings = [f"in {line.function}" if line else "" for _, line in rows]
         self.code.show_html("".join(html for html, _ in rows), marked[:1], headings)
@@ -183,7 +183,7 @@ def _place(step: int, end: int) -> str:
     return "the end" if step == end else f"step {step}" if step else "the start"
 
 
-def _account(why: Why, here: int, end: int, theme: Theme, em: int) -> Iterator[str]:
+def account(why: Why, here: int, end: int, theme: Theme, em: int) -> Iterator[str]:
     """Return the paragraphs of an answer but its code."""
     if why.sentence:
         yield paragraph(escape(why.sentence), 0, 0)
@@ -206,7 +206,7 @@ def _step(step: WhyStep, end: int, theme: Theme) -> str:
     return "  ".join(parts) + effect
 
 
-def _listing(
+def listing(
     why: Why, theme: Theme, letter: int, columns: int
 ) -> Iterator[tuple[str, WhyLine | None]]:
     """Return the paragraphs of the code of an answer, each with its line.

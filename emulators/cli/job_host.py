@@ -1,0 +1,34 @@
+"""The start window as the host of a command, which works in a process of its own."""
+
+from __future__ import annotations
+
+from emulators.base.usage_error import UsageError
+from emulators.cli.host import Host
+from emulators.commands.result import CommandResult
+from emulators.feedback.job import Concluded, Explanation, Job
+from emulators.feedback.verdicts import ending_of, refusal, verdict_from
+
+
+class JobHost(Host):
+    """Host that takes its `options` from the job of this process, and tells it the results."""
+
+    def __init__(self) -> None:
+        self._job = Job.of_this_process()
+        order = self._job.begin()
+        self.options, self.step = order.options, order.step
+        self.scratch = self._job.folder / "run.jsonl"
+
+    def judged(self, result: CommandResult) -> None:
+        """Tell the verdict, which waits for no tracing."""
+        self._job.tell(Concluded(verdict_from(ending_of(result), result.score)))
+
+    def concluded(self, result: CommandResult) -> None:
+        """Tell the verdict, its chain, and the run that shows it."""
+        self.judged(result)
+        run = result.recorded
+        recording, checks = (str(run.recording.absolute()), (*run.checks,)) if run else ("", ())
+        self._job.tell(Explanation(result.why, recording, checks))
+
+    def refused(self, error: UsageError) -> None:
+        """Tell why the command could not be done."""
+        self._job.tell(Concluded(refusal(error)))

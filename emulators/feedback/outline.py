@@ -1,0 +1,61 @@
+"""Outline of a lecture: its text, and its tasks with their cases."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+from typing import NamedTuple
+
+from emulators.base.usage_error import UsageError
+from emulators.course.catalog import current_course
+from emulators.course.declaration import Lecture
+from emulators.course.roles import algorithms_and_parts, usual_algorithm
+from emulators.feedback.program_version import ProgramVersion
+from emulators.feedback.wording import sentence
+from emulators.grading.suites import Case, left_out_of, suite
+from emulators.handout.site_tasks import SiteCase, SiteTask, tasks_of, whole_text
+from emulators.inspection.source import syntax_tree
+
+
+class Outline(NamedTuple):
+    """The `text` of a lecture in Markdown, and at least one task.
+
+    The `remark` says which cases are hidden, or why there are none.
+    """
+
+    text: str
+    tasks: list[SiteTask]
+    remark: str
+
+    @property
+    def cases(self) -> dict[str, SiteCase]:
+        """The cases of all tasks, by their names."""
+        return {case.name: case for task in self.tasks for case in task.cases}
+
+    def task_of(self, name: str) -> SiteTask | None:
+        """Return the task that has a case."""
+        return next((task for task in self.tasks for case in task.cases if case.name == name), None)
+
+
+def outline_of(lecture: Lecture, program: ProgramVersion) -> Outline:
+    """Return the outline of a lecture, with the cases of `grade`. The program does not run."""
+    text, tree, algorithms = "", ast.Module([], []), []
+    with contextlib.suppress(OSError):
+        text = current_course().text(lecture.number).read_text("utf-8-sig", "replace")
+    with contextlib.suppress(OSError, SyntaxError, ValueError, UsageError):
+        tree = syntax_tree(program.source)
+        algorithms = algorithms_and_parts(lecture, program.file)[0]
+    cases, remark = _cases(lecture.number)
+    first_and_all = [*filter(None, [usual_algorithm(lecture, algorithms)]), *algorithms]
+    tasks = tasks_of(lecture, text, cases, tree, first_and_all)
+    return Outline(whole_text(lecture, text, tree), tasks, remark)
+
+
+def _cases(number: int) -> tuple[list[Case], str]:
+    if not current_course().suite(number).is_file():
+        return [], ""
+    try:
+        cases, hidden = suite(number), left_out_of(number)
+    except UsageError as error:
+        return [], sentence(str(error))
+    return cases, f"In this lecture, {hidden}: only your instructor can check that." * bool(hidden.cases)

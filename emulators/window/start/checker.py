@@ -1,0 +1,158 @@
+"""Checker: tests a program in another process, and has the next process ready before it is due."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from PyQt6.QtCore import QObject, QTimer
+
+from emulators.check.judgement import BAD
+from emulators.feedback.job import Concluded, Explanation, News, PassedAhead
+from emulators.feedback.program_version import ProgramVersion
+from emulators.feedback.results import CaseNews, CaseResult, Verdict
+from emulators.start.bootstrap import calling_main
+from emulators.stdlib.loader import PROJECT
+from emulators.window.start.job_process import JobProcess, sudden_end
+from emulators.window.start.work import Origin, Work
+from emulators.window.widgets.basic import signal
+
+_PAUSE = 400
+"""Milliseconds before a spare process is started, which would slow down the first verdict."""
+_MOST_ERRORS = 1_000
+"""Characters that are kept of the errors that a process prints."""
+_SUDDEN = "Look for os._exit, a library in C, or a call that takes very long or all the memory."
+
+
+class Checker(QObject):
+    """Does one check at a time, and enters its results into a `work`.
+
+    `waiting` are the cases without a result so far, of which it is `testing` one, and `ahead` are
+    those that pass if the cases that they need do. `total` counts all that are asked for. It is
+    `tracing` the case that has just failed.
+    """
+
+    changed = signal()
+
+    def __init__(self, parent: QObject | None = None) -> None:
+        super().__init__(parent)
+        self.work: Work | None = None
+        self.waiting: set[str] = set()
+        self.ahead: set[str] = set()
+        self.testing, self.tracing, self.total = "", "", 0
+        self._others: Sequence[str] = ()
+        self._has_failed = False
+        self._errors = ""
+        self._lecture: int | None = None
+        self._origin: Origin
+        self._process: JobProcess | None = None
+        self._spare: JobProcess | None = None
+        self._pause = QTimer(self)
+        self._pause.setSingleShot(True)
+        self._pause.timeout.connect(self._warm_up)
+
+    @property
+    def is_running(self) -> bool:
+        """Whether a check goes on."""
+        return self._process is not None
+
+    def prepare(self, lecture: int) -> None:
+        """Have a process ready for a lecture soon."""
+        self._lecture = lecture
+        self._pause.start(_PAUSE)
+
+    def check(self, work: Work, cases: Sequence[str], others: Sequence[str] = ()) -> None:
+        """Test some cases in place of the present check; if all pass, go on to the `others`."""
+        self._end()
+        self._process = process = self._ready()
+        self._spare, self.work, work.problem = None, work, None
+        self._origin = Origin(work.program, work.version, process.folder)
+        self.waiting, self.total, self._others = {*cases}, len(cases), others
+        self._has_failed, self._errors = False, ""
+        process.told.connect(self._on_news)
+        process.printed.connect(self._on_printed)
+        process.ended.connect(self._on_ended)
+        number, program = work.lecture.number, str(work.program)
+        process.job.ask({"lecture": number, "program": program, "cases": cases, "others": others})
+        process.write("")
+        process.listen()
+        self.prepare(number)
+        if not process.is_running:
+            self._on_ended(2)
+        self.changed.emit()
+
+    def stop(self) -> None:
+        """End the present check. Its results so far stay."""
+        self._end()
+        self.changed.emit()
+
+    def close(self) -> None:
+        """End all processes."""
+        self._pause.stop()
+        self._end()
+        _discard(self._spare)
+        self._spare = None
+
+    def _ready(self) -> JobProcess:
+        if self._spare is None or not self._spare.is_running:
+            _discard(self._spare)
+            self._spare = JobProcess(self)
+            self._spare.start(["-c", calling_main("emulators.feedback.check_process"), str(PROJECT)])
+        return self._spare
+
+    def _warm_up(self) -> None:
+        self._ready().write(str(self._lecture))
+
+    def _end(self) -> None:
+        _discard(self._process)
+        self._process, self.testing, self.tracing = None, "", ""
+        self.waiting, self.ahead = set(), set()
+
+    def _on_news(self, news: News) -> None:
+        work = self.work
+        assert work is not None
+        if ProgramVersion.of(work.file) != self._origin.version:  # it may be about either version
+            self._end()
+        elif isinstance(news, CaseNews):
+            self._on_case(work, news)
+        elif isinstance(news, PassedAhead):
+            self.ahead.add(news.name)
+        elif isinstance(news, Explanation):
+            work.explanations[news.case] = news
+        elif isinstance(news, Concluded):
+            work.problem = news.verdict
+        self.changed.emit()
+
+    def _on_case(self, work: Work, news: CaseNews) -> None:
+        name, result = news.name, news.result
+        self.testing = "" if result else name
+        self.tracing = name if result and result.state == "failed" else ""
+        if result is None:
+            return
+        is_first_failure = result.state == "failed" and not self._has_failed
+        work.enter(name, result, self._origin, is_first_failure)
+        self._has_failed |= result.state != "passed"
+        self.waiting.discard(name)
+        self.ahead.discard(name)
+        if not self.waiting and not self._has_failed:
+            fresh = (name for name in self._others if work.origins.get(name) is not self._origin)
+            self.waiting, self._others = {*fresh}, ()
+            self.total += len(self.waiting)
+
+    def _on_printed(self, text: str, is_error: bool) -> None:
+        self._errors = (self._errors + text * is_error)[-_MOST_ERRORS:]
+
+    def _on_ended(self, status: int) -> None:
+        work = self.work
+        assert work is not None
+        if self.waiting and work.problem is None:
+            work.problem = Verdict(sudden_end(status), BAD, f"{_SUDDEN}\n{self._errors}".strip())
+        if self.testing and work.problem:
+            lost = CaseResult("could not run", happened=work.problem.text)
+            work.enter(self.testing, lost, self._origin, not self._has_failed)
+        self.stop()
+
+
+def _discard(process: JobProcess | None) -> None:
+    if process is not None:
+        process.end_now(clearing=0)
+        process.deleteLater()

@@ -1,0 +1,176 @@
+"""Card with a verdict. Unfolded, it shows why, and offers to open the run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from html import escape
+from pathlib import Path
+from typing import NamedTuple
+
+from msgspec.structs import replace
+from PyQt6.QtCore import QEvent, QRectF, Qt, QUrl
+from PyQt6.QtGui import QColor, QFontMetrics, QKeyEvent, QMouseEvent, QPainter, QPaintEvent, QResizeEvent
+from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
+
+from emulators.course.catalog import current_course
+from emulators.feedback.job import Explanation
+from emulators.feedback.results import Place
+from emulators.feedback.wording import sentences
+from emulators.why.answer import Why, WhyLine
+from emulators.window.start.style import SIGNS, button, label
+from emulators.window.start.text_view import TextView
+from emulators.window.start.work import Origin
+from emulators.window.views.state_view import monospaced, paragraph
+from emulators.window.views.why_pane import account, listing
+from emulators.window.widgets.basic import signal
+from emulators.window.widgets.theme import Theme, pen
+
+_NO_STEP = -1
+_PRESSING = (Qt.Key.Key_Space, Qt.Key.Key_Return, Qt.Key.Key_Enter)
+
+
+class Finding(NamedTuple):
+    """What a card shows: a `title` in a `tone`, with an `aside`; then what has `happened`.
+
+    `remark` is the last line. An `explanation` is of the program that its `origin` has.
+    """
+
+    title: str
+    tone: str = ""
+    aside: str = ""
+    happened: str = ""
+    hint: str = ""
+    remark: str = ""
+    place: Place | None = None
+    explanation: Explanation | None = None
+    origin: Origin | None = None
+
+    @property
+    def why(self) -> Why:
+        """The chain, which may be empty. Without lines of its own, it has that of the `place`."""
+        why = (self.explanation.why if self.explanation else None) or Why()
+        if why.lines or self.place is None:
+            return why
+        file, line = Path(current_course().folder, self.place.file), self.place.line
+        code = self.origin.version.line(file, line) if self.origin else ""
+        return replace(why, lines=(WhyLine(self.place.file, line, "", code, is_marked=True),))
+
+    @property
+    def step(self) -> int | None:
+        """The step that has made it so, if one is known."""
+        why = self.why
+        marked = (line.step for line in why.lines if line.is_marked and line.step)
+        return why.step if why.step is not None else next(marked, None)
+
+
+class ResultCard(QWidget):
+    """Shows a finding. A card that `folds` is `pressed` by a click on its title, or by a key.
+
+    `run_asked` comes with the finding, and the step at which to open its run or None.
+    """
+
+    pressed = signal()
+    run_asked = signal(object, object)
+
+    def __init__(self, theme: Theme, folds: bool = False) -> None:
+        super().__init__()
+        self.finding, self.is_unfolded, self._theme = Finding(""), not folds, theme
+        self.title, self.aside = label(wraps=True), label("aside")
+        self.title.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        self.body = TextView("What has happened, and why")
+        self.body.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
+        self.body.anchorClicked.connect(self._on_link)
+        tip = "Step through this run in a window of its own"
+        self.open_button = button("", tip, lambda: self._ask(self.finding.step))
+        if folds:
+            self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
+            self.title.setCursor(Qt.CursorShape.PointingHandCursor)
+        self.top = QHBoxLayout()
+        self.top.addWidget(self.title, 1)
+        self.top.addWidget(self.aside)
+        self.top.addWidget(self.open_button)
+        self._column = QVBoxLayout(self)
+        self._column.addLayout(self.top)
+        self._column.addWidget(self.body)
+
+    def show_finding(self, finding: Finding, theme: Theme, is_unfolded: bool = True) -> None:
+        """Show a finding, or only its title."""
+        self.finding, self._theme, self.is_unfolded = finding, theme, is_unfolded
+        self.title.setText(f"{SIGNS[finding.tone]}  {finding.title}")
+        look = f"color: {theme.of_tone(finding.tone)}; font-weight: {700 if is_unfolded else 400}"
+        if look != self.title.styleSheet():
+            self.title.setStyleSheet(look)
+        self.aside.setText(finding.aside)
+        self.setAccessibleName(f"{finding.title} {finding.aside}")
+        html = "".join(self._parts()) if is_unfolded else ""
+        self.body.show_html(html, theme)
+        self.body.setVisible(bool(html))
+        self.open_button.setText("Open the run" + " at this step" * (finding.step is not None))
+        self.open_button.setAccessibleName(self.open_button.text())
+        self.open_button.setVisible(is_unfolded and self._has_run)
+        self._column.setContentsMargins(14, *((10, 14, 10) if is_unfolded else (4, 14, 4)))
+        self.update()
+
+    @property
+    def _has_run(self) -> bool:
+        return bool(self.finding.explanation and self.finding.explanation.recording)
+
+    def _parts(self) -> Iterator[str]:
+        finding, theme = self.finding, self._theme
+        why = finding.why
+        if finding.happened:
+            yield f"<p style='font-size:large; margin-top:0'>{escape(finding.happened)}</p>"
+        steps = tuple(replace(step, message=0) for step in why.steps)  # nobody is there to ask
+        em = self.fontInfo().pixelSize()
+        yield from account(replace(why, steps=steps), _NO_STEP, _NO_STEP, theme, em)
+        if why.lines:
+            yield self._code(why)
+        if finding.hint:
+            first, _, more = finding.hint.partition("\n")
+            yield f"<p><b>Hint:</b> {escape(sentences(first))}</p>"
+            yield f"<pre>{escape(more)}</pre>" * bool(more)
+        if finding.remark:
+            yield paragraph(escape(finding.remark), 0, 0, f"color:{theme.muted}; margin-top:6px")
+
+    def _code(self, why: Why) -> str:
+        font = monospaced(self.font())
+        letter = QFontMetrics(font).horizontalAdvance("0")
+        rows = "".join(html for html, _ in listing(why, self._theme, letter, self.width() // letter - 8))
+        cell = f"<td class='code' style=\"font-family:'{font.family()}', monospace\">{rows}</td>"
+        return f"<table width='100%' cellpadding='8' class='block'><tr>{cell}</tr></table>"
+
+    def _on_link(self, target: QUrl) -> None:
+        self._ask(int(target.toString().partition("/")[2]))
+
+    def _ask(self, step: int | None) -> None:
+        if self._has_run:
+            self.run_asked.emit(self.finding, step)
+
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Put the values beside their lines, or below them."""
+        super().resizeEvent(event)
+        if event is not None and event.size().width() != event.oldSize().width():
+            self.show_finding(self.finding, self._theme, self.is_unfolded)
+
+    def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
+        """Tell of a click on the title."""
+        if event is not None and event.position().y() <= self.top.geometry().bottom() + 4:
+            self.pressed.emit()
+
+    def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
+        """Tell of Space and Enter."""
+        if event is not None and event.key() in _PRESSING and self.hasFocus():
+            self.pressed.emit()
+        else:
+            super().keyPressEvent(event)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint the sheet of an unfolded card, and a frame if it has the keyboard."""
+        theme, tone = self._theme, self.finding.tone
+        if self.is_unfolded or self.hasFocus():
+            edge = theme.inside if self.hasFocus() else theme.of_tone(tone) if tone else theme.lane
+            with QPainter(self) as painter:
+                painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+                painter.setPen(pen(QColor(edge), 3 if self.hasFocus() else 1))
+                painter.setBrush(QColor(theme.surface))
+                painter.drawRoundedRect(QRectF(self.rect()).adjusted(1.5, 1.5, -1.5, -1.5), 9, 9)

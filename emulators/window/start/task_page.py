@@ -1,0 +1,226 @@
+"""Page of a task: its text, and its checks as they come in."""
+
+from __future__ import annotations
+
+from PyQt6.QtCore import QPoint, Qt, QTimer
+from PyQt6.QtGui import QResizeEvent
+from PyQt6.QtWidgets import QBoxLayout, QScrollArea, QVBoxLayout, QWidget
+
+from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.course.catalog import current_course
+from emulators.feedback.results import CaseResult
+from emulators.handout.site_tasks import SiteTask
+from emulators.window.start.checker import Checker
+from emulators.window.start.markdown_html import details, plain
+from emulators.window.start.result_card import Finding, ResultCard
+from emulators.window.start.style import button, label
+from emulators.window.start.text_view import CourseText
+from emulators.window.start.work import Origin, Work, names_of
+from emulators.window.widgets.basic import signal
+from emulators.window.widgets.theme import Theme
+
+_WIDE = 1250
+"""Pixels from which on the checks stand beside the text."""
+_TONES = {"passed": GOOD, "failed": BAD, "could not run": BAD, "to do": OPEN}
+_URGENT = ("failed", "could not run", "to do")
+_ASIDES = {"to do": "not written yet", "blocked": "needs another check"}
+_UNCHECKED = "No check looks at this task: run your program, and judge for yourself."
+
+
+class TaskPage(QScrollArea):
+    """Shows the current task of a work. One check is unfolded: the chosen or the most urgent."""
+
+    run_asked = signal(object, object)
+    next_asked = signal()
+
+    def __init__(self, checker: Checker, theme: Theme) -> None:
+        super().__init__()
+        self._checker, self._theme = checker, theme
+        self._work: Work | None = None
+        self._task: SiteTask | None = None
+        self._chosen: str | None = None
+        self._follows = False
+        self.cards: dict[str, ResultCard] = {}
+        self.text = CourseText("The task", theme, is_task=True)
+        self.summary = ResultCard(theme)
+        self.next_button = button("&Go to the next task", "Ctrl+Page Down", self.next_asked.emit)
+        self.summary.top.addWidget(self.next_button)
+        self.remark = label("aside", wraps=True)
+        self._lay_out()
+        self._scrolling = QTimer(self)
+        self._scrolling.setSingleShot(True)
+        self._scrolling.timeout.connect(self._scroll)
+        if (bar := self.verticalScrollBar()) is not None:
+            bar.actionTriggered.connect(self._stay)
+            bar.rangeChanged.connect(lambda low, high: self._scrolling.start())
+        self.text.anchorClicked.connect(self._stay)
+
+    def _lay_out(self) -> None:
+        self._checks = QVBoxLayout()
+        self._checks.setSpacing(2)
+        right = QVBoxLayout()
+        right.addWidget(self.summary)
+        right.addLayout(self._checks)
+        right.addWidget(self.remark)
+        right.addStretch()
+        left = QVBoxLayout()
+        left.addWidget(self.text)
+        left.addStretch()
+        self._columns = QBoxLayout(QBoxLayout.Direction.TopToBottom, inside := QWidget())
+        self._columns.setContentsMargins(0, 0, 6, 0)
+        self._columns.addLayout(left)
+        self._columns.addLayout(right, 3)
+        self.setObjectName("page")
+        self.setWidget(inside)
+        self.setWidgetResizable(True)
+        self.setAccessibleName("The task and its checks")
+        self.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
+        self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Put the checks beside the text, or below it."""
+        is_wide, direction = self.width() >= _WIDE, QBoxLayout.Direction
+        self._columns.setDirection(direction.LeftToRight if is_wide else direction.TopToBottom)
+        self._columns.setStretch(0, 2 * is_wide)
+        self._columns.setSpacing(28 if is_wide else 8)
+        super().resizeEvent(event)
+
+    def show_work(self, work: Work, theme: Theme) -> None:
+        """Show the current task of a work, with what is known of its checks."""
+        task = work.task
+        if theme != self._theme:
+            self.text.dress(theme)
+        if work is not self._work or task is not self._task:
+            self._chosen, self._follows = None, False
+            self._clear()
+            self.text.show_text(_markdown(task), current_course().text(work.lecture.number))
+            self.ensureVisible(0, 0)
+        self._work, self._task, self._theme = work, task, theme
+        names = [*dict.fromkeys([*_blockers(work), *names_of(task)])]
+        if names != [*self.cards]:
+            self._clear()
+            self.cards = {name: self._new_card(name) for name in names}
+            self._order_keys()
+        unfolded = self._urgent(work) if self._chosen is None else self._chosen
+        for name, card in self.cards.items():
+            card.show_finding(self._finding(work, name), theme, name == unfolded)
+        self._summarize(work)
+        self.remark.setText(work.outline.remark or ("" if names else _UNCHECKED))
+        self._scrolling.start()
+
+    def follow(self) -> None:
+        """Keep the verdict of a new check in view, until the user scrolls."""
+        self._chosen, self._follows = None, True
+
+    def _stay(self) -> None:
+        self._follows = False
+
+    def _clear(self) -> None:
+        for card in self.cards.values():
+            self._checks.removeWidget(card)
+            card.hide()
+            card.deleteLater()
+        self.cards = {}
+
+    def _new_card(self, name: str) -> ResultCard:
+        card = ResultCard(self._theme, folds=True)
+        card.pressed.connect(lambda: self._toggle(name))
+        card.run_asked.connect(self.run_asked)
+        self._checks.addWidget(card)
+        return card
+
+    def _order_keys(self) -> None:
+        before: QWidget = self.next_button
+        for card in self.cards.values():
+            for widget in (card, card.open_button):
+                self.setTabOrder(before, widget)
+                before = widget
+
+    def _toggle(self, name: str) -> None:
+        assert self._work is not None
+        self._chosen, self._follows = "" if self.cards[name].is_unfolded else name, True
+        self.show_work(self._work, self._theme)
+
+    def _is_awaited(self, work: Work, name: str) -> bool:
+        checker = self._checker
+        return checker.work is work and name in (checker.testing, *checker.waiting)
+
+    def _urgent(self, work: Work) -> str:
+        """Return the case to look at first: the last failure, or else what is still to do."""
+        known = [name for name in work.in_order(self.cards) if not self._is_awaited(work, name)]
+        known.sort(key=work.is_stale)
+        results = {name: result.state for name in known if (result := work.result(name))}
+        urgent = (name for state in _URGENT for name in results if results[name] == state)
+        return "" if work.problem else next(urgent, "")
+
+    def _finding(self, work: Work, name: str) -> Finding:
+        case, task, result = work.outline.cases[name], work.outline.task_of(name), work.result(name)
+        of_task = f"Task {task.label}: " if task and task is not work.task else ""
+        title, checker = of_task + plain(case.sentence), self._checker
+        if self._is_awaited(work, name):
+            doing = "checking …" if name == checker.testing else "waits"
+            return Finding(title, "", "passes so far" if name in checker.ahead else doing)
+        if result is None:
+            return Finding(title, "", "not checked yet", remark="Save your file, or press Check.")
+        points = f"{result.points:g}/{case.points:g}{' bonus' * case.bonus}" if case.points else ""
+        aside = points if result.state in ("passed", "failed") else result.state
+        is_stale = work.is_stale(name)
+        return Finding(
+            title,
+            "" if is_stale and result.state == "passed" else _TONES.get(result.state, ""),
+            f"{result.state} before your edit" if is_stale else _ASIDES.get(aside, aside),
+            result.happened,
+            result.hint,
+            self._remark(work, name, result),
+            result.place,
+            work.explanations.get(name),
+            work.origins.get(name),
+        )
+
+    def _remark(self, work: Work, name: str, result: CaseResult) -> str:
+        tried = "; ".join(filter(None, (result.runs, result.looked_at)))
+        tried = f"Checked: {tried}. " * bool(tried)
+        if result.state != "failed":
+            return tried
+        if name not in work.origins:
+            return f"{tried}Press Check to see why."
+        if (explanation := work.explanations.get(name)) is None:
+            return tried + "Finding out why …" * (self._checker.tracing == name)
+        return tried + "This run cannot be repeated in a window." * (not explanation.recording)
+
+    def _summarize(self, work: Work) -> None:
+        names, problem = names_of(work.task), work.problem
+        is_known = not any(self._is_awaited(work, name) or work.is_stale(name) for name in names)
+        has_passed = is_known and work.state(work.task) == "passed"
+        self.summary.setVisible(bool(problem or has_passed))
+        self.next_button.setVisible(has_passed and work.task is not work.outline.tasks[-1])
+        if problem:
+            origin = Origin(work.program, work.version)
+            finding = Finding("The program cannot be checked", problem.tone, "", problem.text)
+            finding = finding._replace(hint=problem.hint, place=problem.place, origin=origin)
+        else:
+            finding = Finding(f"Task {work.task.label} is solved.", GOOD)
+        self.summary.show_finding(finding, self._theme)
+
+    def _scroll(self) -> None:
+        """Show as much of the verdict as fits, with its beginning."""
+        chosen = [card for card in self.cards.values() if card.is_unfolded]
+        cards = chosen or [card for card in (self.summary,) if not card.isHidden()]
+        bar, port, inside = self.verticalScrollBar(), self.viewport(), self.widget()
+        if self._follows and cards and bar and port and inside:
+            top = cards[0].mapTo(inside, QPoint()).y()
+            bar.setValue(min(top, max(bar.value(), top + cards[0].height() - port.height())))
+
+
+def _blockers(work: Work) -> list[str]:
+    """Return the cases of other tasks that keep those of the current one from being tested."""
+    results = map(work.result, names_of(work.task))
+    blockers = (result.blocker for result in results if result and result.blocker)
+    return [name for name in blockers if work.outline.task_of(name) not in (None, work.task)]
+
+
+def _markdown(task: SiteTask) -> str:
+    is_unsaid = task.bonus and "bonus" not in task.title.lower()
+    level = ", ".join(filter(None, ("bonus" * is_unsaid, task.level)))
+    hints = (details(f"Hint {number}", hint) for number, hint in enumerate(task.hints, start=1))
+    return f"### {task.label}. {task.title}{f' ({level})' * bool(level)}\n\n{task.text}{''.join(hints)}"
