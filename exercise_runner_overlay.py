@@ -37,6 +37,9 @@ def main():
     except UsageError as error:
         print(f"exercise_runner_overlay.py: {error}", file=sys.stderr)
         return 2
+    except ModuleNotFoundError as error:  # why it was not installed has been said
+        print(f"exercise_runner_overlay.py: the window needs {error.name}", file=sys.stderr)
+        return 2
 
 
 if __name__ == "__main__":

@@ -19,6 +19,7 @@ NAMES = (
     "scale",
     "recording",
     "start",
+    "start_window",
     "site",
     "lectures",
     "stepping",

@@ -318,7 +318,7 @@ MOVED = {
     "window.model.run_thread": "window.model.walk",
     "window.model.snapshot": "picture.description picture.telling.scene",
     "window.presenter_remote": "window.key_listener",
-    "window.start.start_window": "window.start.run_view",
+    "window.start.start_window": "window.start.run_view window.start.run_form",
     "window.views.footer": "window.views.timeline",
     "window.views.network_view": "window.views.network_canvas",
     "window.views.strips": "window.views.caption",

@@ -60,7 +60,9 @@ def check(job: Job, lecture: int, program: str, cases: list[str], others: list[s
     """Tell the results of some `cases` in their order, and if all pass, those of `others`."""
 
     def give_up(place: SourceLocation) -> None:
-        job.tell(Concluded(verdict_from(Ending(sentence(does_not_end(place)), BAD, ENDLESS, place))))
+        job.tell(
+            Concluded(verdict_from(Ending(sentence(does_not_end(place)), BAD, ENDLESS, place)))
+        )
 
     try:
         with last_words(give_up):
@@ -110,7 +112,9 @@ class _Checklist(Checklist):
         why, recorded = evidence.why, evidence
         with contextlib.suppress(Exception):  # an explanation is not worth the other verdicts
             if isinstance(evidence, _Unrecorded):
-                recorded = evidence.record(self._job.folder / f"{[*self.cases].index(case.name)}.jsonl")
+                recorded = evidence.record(
+                    self._job.folder / f"{[*self.cases].index(case.name)}.jsonl"
+                )
             why = evidence.trace() if evidence.trace else why
         self._job.tell(Explanation(why, str(recorded.recording or ""), recorded.checks, case.name))
         return result

@@ -58,4 +58,6 @@ def _cases(number: int) -> tuple[list[Case], str]:
         cases, hidden = suite(number), left_out_of(number)
     except UsageError as error:
         return [], sentence(str(error))
-    return cases, f"In this lecture, {hidden}: only your instructor can check that." * bool(hidden.cases)
+    return cases, f"In this lecture, {hidden}: only your instructor can check that." * bool(
+        hidden.cases
+    )

@@ -76,10 +76,14 @@ def _imported(source: bytes, importer: Path, exercises: Path) -> Iterator[Path]:
             elif parts[0] == _PACKAGE:
                 parts, folders = parts[1:], [exercises, course.exercises]
             else:
-                folders = [importer.parent, exercises, Path(course.folder)] * (parts[0] not in _GIVEN)
+                folders = [importer.parent, exercises, Path(course.folder)] * (
+                    parts[0] not in _GIVEN
+                )
             for length in range(1, len(parts) + 1):
                 name = "/".join(parts[:length])
-                files = (folder / f"{name}{end}" for folder in folders for end in (".py", "/__init__.py"))
+                files = (
+                    folder / f"{name}{end}" for folder in folders for end in (".py", "/__init__.py")
+                )
                 yield from [file for file in files if _is_file(file)][:1]
 
 

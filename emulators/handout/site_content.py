@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import contextlib
 import inspect
 import re
@@ -22,7 +21,6 @@ from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, l
 from emulators.handout import links
 from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
 from emulators.handout.site_tasks import SiteTask, tasks_of, whole_text
-from emulators.handout.task_texts import TaskText, tasks_in
 from emulators.inspection.imported_files import imports_of
 from emulators.inspection.source import decoded, parse
 from emulators.Medium import Medium

@@ -49,8 +49,10 @@ def application() -> QApplication:
     return made
 
 
-def run_stepping(config: RunConfig, recorded: Recorded | Path | None = None, step: int | None = None) -> int:
-    """Open a window to step through a run, or a recorded one from a `step`; return when it is closed.
+def run_stepping(
+    config: RunConfig, recorded: Recorded | Path | None = None, step: int | None = None
+) -> int:
+    """Open a window to step through a run, at a `step` if given; return when it is closed.
 
     Raises `UsageError` for what can be seen to be wrong before anything runs. The status is 1 where
     the run failed, or the display was lost.
@@ -70,7 +72,9 @@ def play_story(story: Story) -> int:
         destroy_windows()
 
 
-def _walk_through(run: RunConfig | Story, recorded: Recorded | Path | None, step: int | None = None) -> int:
+def _walk_through(
+    run: RunConfig | Story, recorded: Recorded | Path | None, step: int | None = None
+) -> int:
     made = application()
     theme = str(settings().value("theme", themes.NAMES[0]))
     path = recorded.path if isinstance(recorded, Recorded) else recorded

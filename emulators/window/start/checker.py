@@ -96,7 +96,9 @@ class Checker(QObject):
         if self._spare is None or not self._spare.is_running:
             _discard(self._spare)
             self._spare = JobProcess(self)
-            self._spare.start(["-c", calling_main("emulators.feedback.check_process"), str(PROJECT)])
+            self._spare.start(
+                ["-c", calling_main("emulators.feedback.check_process"), str(PROJECT)]
+            )
         return self._spare
 
     def _warm_up(self) -> None:

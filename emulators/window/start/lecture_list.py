@@ -59,7 +59,9 @@ class _Rows(QStyledItemDelegate):
     def sizeHint(self, option: QStyleOptionViewItem, index: QModelIndex) -> QSize:  # noqa: N802
         return QSize(0, round(1.7 * option.fontMetrics.height()))
 
-    def paint(self, painter: QPainter | None, option: QStyleOptionViewItem, index: QModelIndex) -> None:
+    def paint(
+        self, painter: QPainter | None, option: QStyleOptionViewItem, index: QModelIndex
+    ) -> None:
         assert painter is not None
         theme, font, score = self._view.theme, QFont(option.font), index.data(_POINTS)
         is_current = bool(option.state & QStyle.StateFlag.State_Selected)
@@ -79,6 +81,8 @@ class _Rows(QStyledItemDelegate):
         font.setBold(is_current)
         painter.setFont(font)
         painter.setPen(QColor(theme.text))
-        title = painter.fontMetrics().elidedText(index.data(), Qt.TextElideMode.ElideRight, area.width())
+        title = painter.fontMetrics().elidedText(
+            index.data(), Qt.TextElideMode.ElideRight, area.width()
+        )
         painter.drawText(area, middle, title)
         painter.restore()

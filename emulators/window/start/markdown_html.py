@@ -82,7 +82,9 @@ def _block(_: Any, tokens: Sequence[Token], index: int, options: Any, context: A
     lines = [line for line in lines if not context["is_task"] or words_of(line)[:1] != ["grade"]]
     code = "\n".join(_link(line) + escape(line) for line in lines)
     cell = f"<td class='code'><pre>{code}</pre></td>"
-    return f"<table width='100%' cellpadding='6' class='block'><tr>{cell}</tr></table>" * bool(lines)
+    return f"<table width='100%' cellpadding='6' class='block'><tr>{cell}</tr></table>" * bool(
+        lines
+    )
 
 
 def _span(_: Any, tokens: Sequence[Token], index: int, options: Any, context: Any) -> str:

@@ -8,8 +8,16 @@ from pathlib import Path
 from typing import NamedTuple
 
 from msgspec.structs import replace
-from PyQt6.QtCore import QEvent, QRectF, Qt, QUrl
-from PyQt6.QtGui import QColor, QFontMetrics, QKeyEvent, QMouseEvent, QPainter, QPaintEvent, QResizeEvent
+from PyQt6.QtCore import QRectF, Qt, QUrl
+from PyQt6.QtGui import (
+    QColor,
+    QFontMetrics,
+    QKeyEvent,
+    QMouseEvent,
+    QPainter,
+    QPaintEvent,
+    QResizeEvent,
+)
 from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
 
 from emulators.course.catalog import current_course
@@ -135,7 +143,9 @@ class ResultCard(QWidget):
     def _code(self, why: Why) -> str:
         font = monospaced(self.font())
         letter = QFontMetrics(font).horizontalAdvance("0")
-        rows = "".join(html for html, _ in listing(why, self._theme, letter, self.width() // letter - 8))
+        rows = "".join(
+            html for html, _ in listing(why, self._theme, letter, self.width() // letter - 10)
+        )
         cell = f"<td class='code' style=\"font-family:'{font.family()}', monospace\">{rows}</td>"
         return f"<table width='100%' cellpadding='8' class='block'><tr>{cell}</tr></table>"
 

@@ -1,39 +1,43 @@
-"""Tab of the start window that shows the output and the verdict of one run."""
+"""Tab of the start window with the progress, the verdict and the output of one command."""
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from PyQt6.QtCore import QProcess, QProcessEnvironment, Qt, QTemporaryDir, QTimer
-from PyQt6.QtGui import QColor, QFontDatabase, QTextCharFormat, QTextCursor
-from PyQt6.QtWidgets import QHBoxLayout, QLabel, QVBoxLayout, QWidget
+from PyQt6.QtCore import QEvent, QObject, Qt
+from PyQt6.QtWidgets import QScrollArea, QVBoxLayout, QWidget
 
 from emulators.check.judgement import BAD, OPEN
-from emulators.commands.job import VARIABLE, Job
-from emulators.course.catalog import current_course
-from emulators.processes.process_tree import ProcessTree
+from emulators.feedback.job import Concluded, Explanation, News
+from emulators.feedback.results import ProgressNews, Verdict
 from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
-from emulators.window.widgets.basic import Button, OutputText, signal
+from emulators.window.start.job_process import INTERRUPTED, JobProcess, sudden_end
+from emulators.window.start.output_view import OutputView
+from emulators.window.start.result_card import Finding, ResultCard
+from emulators.window.start.style import ProgressBar, button
+from emulators.window.start.work import Origin
+from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme
 
-_MOST_LINES = 20_000
-_PATIENCE = 1500
-_CLEARING = 0.5
-"""Seconds in which the processes of a killed run may end by themselves, and remove their files."""
-STATUS = {0: "Finished", 1: "Failed", 2: "Not started", 130: "Interrupted"}
+STATUS = {0: "Finished", 1: "Failed", 2: "Not started", INTERRUPTED: "Interrupted"}
+_FOR_VERDICT = 0.75
+"""The largest share of the height that is not left to the output."""
+_LONGEST_TITLE = 110
+_IN_WINDOW = "It opens in a window of its own."
 
 
 class RunView(QWidget):
-    """Tab with the output of one command, which works in a process of its own.
+    """Tab for one command, which works in a process of its own.
 
     It gets the `arguments` as they were typed, and `options` as values. `shown` is what the first
-    line says of both.
+    line says of both. The program is that of the `origin`. A command that `has_window` shows its
+    result there, and a recording opens at `step`.
     """
 
     ended = signal(int)
+    run_asked = signal(object, object)
 
     def __init__(
         self,
@@ -44,107 +48,117 @@ class RunView(QWidget):
         shown: Sequence[str] = (),
     ) -> None:
         super().__init__(parent)
-        self._typed, self.arguments = arguments, [*shown] or arguments
+        self._typed, self._options, self.arguments = arguments, options, [*shown] or arguments
         self.theme = theme
+        self.origin: Origin | None = None
+        self.has_window = False
+        self.step: int | None = None
         self.status: int | None = None
-        self.tone = ""
-        self._stopped: ProcessTree | None = None
-        self.state = QLabel("Running …", self)
-        self.state.setAccessibleName("How the run stands")
-        self.state.setTextFormat(Qt.TextFormat.PlainText)
-        self.state.setWordWrap(True)
-        self.output = OutputText("What the run prints", self)
-        self.output.setMaximumBlockCount(_MOST_LINES)
-        self.output.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
-        self.button = Button("Stop", self)
-        self.button.setToolTip("End this run")
-        self.button.clicked.connect(self.stop)
-        top = QHBoxLayout()
-        top.addWidget(self.state, 1)
-        top.addWidget(self.button)
+        self.verdict: Verdict | None = None
+        self._explanation: Explanation | None = None
+        self._doing = "Starting …"
+        self.card, self.output, self._bar = ResultCard(theme), OutputView(), ProgressBar()
+        self.state = self.card.title
+        self.button = button("Stop", "End this (Esc)", self.stop)
+        self.card.top.addWidget(self._bar)
+        self.card.top.addWidget(self.button)
+        self.card.run_asked.connect(self.run_asked)
+        self._lay_out()
+        self.process = JobProcess(self)
+        self.process.told.connect(self._on_news)
+        self.process.printed.connect(lambda text, bad: self.output.add(text, self.theme.bad * bad))
+        self.process.ended.connect(self._on_ended)
+
+    def _lay_out(self) -> None:
+        self._top = QScrollArea()
+        self._top.setObjectName("page")
+        self._top.setWidget(self.card)
+        self._top.setWidgetResizable(True)
+        self._top.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
+        self._top.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         layout = QVBoxLayout(self)
-        layout.addLayout(top)
+        layout.setContentsMargins(0, 6, 0, 0)
+        layout.addWidget(self._top)
         layout.addWidget(self.output, 1)
-        self.process = QProcess(self)
-        environment = QProcessEnvironment.systemEnvironment()
-        environment.insert("PYTHONUNBUFFERED", "1")
-        environment.insert("PYTHONIOENCODING", "utf-8")
-        self._folder = QTemporaryDir()
-        self._job = Job(self._folder.path())
-        self._job.ask(options or {})
-        environment.insert(VARIABLE, self._job.folder)
-        self.process.setProcessEnvironment(environment)
-        self.process.setWorkingDirectory(current_course().folder)
-        self.process.readyReadStandardOutput.connect(lambda: self._read(False))
-        self.process.readyReadStandardError.connect(lambda: self._read(True))
-        self.process.finished.connect(self._on_finished)
-        self.process.errorOccurred.connect(self._on_error)
+        for watched in (self, self.card):
+            watched.installEventFilter(self)
+
+    def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
+        """Give the verdict the height that it needs, as far as there is room."""
+        if event is not None and event.type() in (QEvent.Type.LayoutRequest, QEvent.Type.Resize):
+            needed = max(0, self.card.heightForWidth(self.card.width()))
+            self._top.setMaximumHeight(min(needed, round(_FOR_VERDICT * self.height())))
+            self._top.setMinimumHeight(self._top.maximumHeight())
+        return False
 
     def start(self) -> None:
-        """Start the process of the run."""
-        self._write(f"{command(*self.arguments)}\n", self.theme.muted)
+        """Start the process of the command."""
+        self.output.add(f"{command(*self.arguments)}\n", self.theme.muted)
         program = ["-m", "emulators"] if INSTALLED else [str(Path(ORIGINALS, SCRIPT))]
-        self.process.start(sys.executable, [*program, *self._typed])
+        self.dress(self.theme)
+        self.process.job.ask(self._options or {}, self.step)
+        self.process.start([*program, *self._typed])
+        self.process.listen()
 
     @property
     def is_running(self) -> bool:
         """Return whether the process is running."""
-        return self.process.state() != QProcess.ProcessState.NotRunning
+        return self.process.is_running
+
+    @property
+    def tone(self) -> str:
+        """The tone of the verdict, or an empty text."""
+        return self.card.finding.tone
 
     def stop(self) -> None:
-        """Ask the process to end; kill what is left of it and of those that it has started."""
-        if self.is_running and self._stopped is None:
-            self._stopped = ProcessTree(self.process.processId())
-            self.process.terminate()  # a console program of Windows does not hear it
-            QTimer.singleShot(_PATIENCE, self._kill)
-
-    def _kill(self) -> None:
-        if self._stopped is not None:
-            self._stopped.kill(_CLEARING)
-        self.process.kill()
+        """End the command; a search says how far it has come."""
+        self.process.stop()
+        self.dress(self.theme)
 
     def end_now(self) -> None:
         """Kill the processes before the window is destroyed."""
-        self.process.blockSignals(True)
-        self.stop()
-        self._kill()
-        self.process.waitForFinished(_PATIENCE)
+        self.process.end_now()
 
-    def _read(self, problem: bool) -> None:
-        read = self.process.readAllStandardError if problem else self.process.readAllStandardOutput
-        text = bytes(read().data()).decode("utf-8", "replace")
-        self._write(text, self.theme.bad if problem else "")
+    def dress(self, theme: Theme) -> None:
+        """Show how the command stands, in a theme."""
+        self.theme, is_over = theme, self.status is not None
+        self._bar.setVisible(not (is_over or self.has_window))
+        self.button.setVisible(not is_over)
+        origin = self.origin._replace(folder=self.process.folder) if self.origin else None
+        self.card.show_finding(self._finding()._replace(origin=origin), theme)
 
-    def _write(self, text: str, color: str) -> None:
-        bar = self.output.verticalScrollBar()
-        follows = bar is None or bar.value() >= bar.maximum() - 2
-        cursor = QTextCursor(self.output.document())
-        cursor.movePosition(QTextCursor.MoveOperation.End)
-        shape = QTextCharFormat()
-        if color:
-            shape.setForeground(QColor(color))
-        cursor.insertText(text, shape)
-        if follows and bar is not None:
-            bar.setValue(bar.maximum())
+    def _finding(self) -> Finding:
+        status, verdict = self.status, self.verdict
+        if status is None and self.process.is_stopped:
+            return Finding("Stopping …")
+        if status == INTERRUPTED:
+            return Finding(STATUS[status], OPEN, happened=verdict.text if verdict else "")
+        if verdict is not None:
+            is_long = len(verdict.text) > _LONGEST_TITLE
+            title, happened = verdict.text.partition(": ")[::2] if is_long else (verdict.text, "")
+            doing, explanation = "Finding out why …" * (status is None), self._explanation
+            place = verdict.place
+            return Finding(
+                title, verdict.tone, "", happened, verdict.hint, doing, place, explanation
+            )
+        if status is None:
+            return Finding(_IN_WINDOW if self.has_window else self._doing)
+        if status == 0 or (status == 1 and self.has_window):
+            return Finding(STATUS[status], BAD * status)
+        return Finding(sudden_end(status), BAD, hint="The output may say why.")
 
-    def _on_finished(self, code: int, how: QProcess.ExitStatus) -> None:
-        self._read(False)
-        self._read(True)
-        is_killed = self._stopped is not None and code not in STATUS  # Windows gives it a status
-        ended = how == QProcess.ExitStatus.NormalExit and not is_killed
-        usual = STATUS.get(code, f"Ended with status {code}"), "" if code == 0 else BAD
-        words, tone = self._job.verdict() or usual
-        self.tone = tone if ended and code != 130 else OPEN
-        self.state.setStyleSheet(f"color: {self.theme.of_tone(self.tone)}")
-        self._end(code if ended else 130, words)
+    def _on_news(self, news: News) -> None:
+        if isinstance(news, ProgressNews):
+            self._doing = news.text
+            self._bar.show_share(news.share)
+        elif isinstance(news, Concluded):
+            self.verdict = news.verdict
+        elif isinstance(news, Explanation):
+            self._explanation = news
+        self.dress(self.theme)
 
-    def _on_error(self, error: QProcess.ProcessError) -> None:
-        if error == QProcess.ProcessError.FailedToStart:
-            self._write(f"{sys.executable} cannot be started\n", self.theme.bad)
-            self._end(2, STATUS[2])
-
-    def _end(self, status: int, words: str) -> None:
+    def _on_ended(self, status: int) -> None:
         self.status = status
-        self.state.setText(words if status != 130 else STATUS[130])
-        self.button.setEnabled(False)
+        self.output.catch_up()
+        self.dress(self.theme)
         self.ended.emit(status)

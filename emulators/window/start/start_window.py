@@ -1,425 +1,465 @@
-"""Start window: choose an algorithm, start runs, and read their output."""
+"""Start window: the student's desk beside an editor, with tasks, checks and runs."""
 
 from __future__ import annotations
 
-import random
+from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 
-from PyQt6.QtCore import QSettings, QSignalBlocker, Qt
-from PyQt6.QtGui import QCloseEvent, QKeyEvent
-from PyQt6.QtWidgets import (
-    QApplication,
-    QCheckBox,
-    QComboBox,
-    QFileDialog,
-    QFormLayout,
-    QHBoxLayout,
-    QLabel,
-    QLineEdit,
-    QListWidget,
-    QListWidgetItem,
-    QSpinBox,
-    QSplitter,
-    QTabWidget,
-    QVBoxLayout,
-    QWidget,
-)
+from PyQt6.QtCore import QByteArray, QEvent, Qt, QUrl
+from PyQt6.QtGui import QCloseEvent, QDesktopServices, QKeyEvent, QKeySequence, QShortcut
+from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu
 
-from emulators.base.errors import UsageError
-from emulators.check.judgement import BAD, GOOD
+from emulators.base.errors import UsageError, shown_path
+from emulators.commands.configuration import config_for
+from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RunRequest
-from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Lecture
-from emulators.course.roles import algorithms_and_parts, usual_algorithm
-from emulators.page.captioned_run import captioned_run
-from emulators.runs.program import usual_devices, usual_type
-from emulators.runs.run import RunConfig, check
+from emulators.feedback.program_version import ProgramVersion
+from emulators.runs.config import RunConfig, options_for
+from emulators.runs.recording_reader import program_of
 from emulators.stdlib.loader import PROJECT
+from emulators.window.start import editor
+from emulators.window.start.desk import Desk
+from emulators.window.start.file_watcher import FileWatcher
+from emulators.window.start.run_form import number_in, other_program
 from emulators.window.start.run_view import RunView
+from emulators.window.start.work import Origin, Work, names_of
 from emulators.window.widgets import theme as themes
-from emulators.window.widgets.basic import Banner, Button, TallRows, describe_widget, fit_to_screen
+from emulators.window.widgets.basic import fit_to_screen
 from emulators.window.widgets.theme import settings
 
-TYPES = (
-    ("sync", "Synchronous: in rounds"),
-    ("async", "Asynchronous: messages overtake"),
-    ("stepping", "Stepping: in a window of its own"),
-)
-_ROLE = Qt.ItemDataRole.UserRole
-_MOST_ADDED = 20
+_RUNS = "Runs (*.jsonl);;All files (*)"
 
 
-class StartWindow(QWidget):
-    """Window with the options of a run on the left and the output of all runs on the right."""
+class StartWindow(Desk):
+    """Does what the user asks of the desk. `work` is that on the chosen lecture, if there is one.
+
+    The exercise files are those of a `folder`, but for lectures for which one file was opened.
+    """
 
     def __init__(self) -> None:
         super().__init__()
-        self.setWindowTitle("Start a run")
-        self.theme = themes.theme(str(settings().value("theme", themes.NAMES[0])))
-        self.course = current_course()
         self.folder = self.course.exercises
-        self._chosen_type, self._chosen_devices = "", 0
-        self.banner = Banner(self)
-        self._make_fields()
-        self._lay_out()
-        fit_to_screen(self, 1120, 680)
+        self.work: Work | None = None
+        self._files: dict[int, Path] = {}
+        self._works: dict[tuple[int, Path], Work] = {}
+        self._watcher = FileWatcher(self)
+        self._connect()
+        self._add_keys()
+        self._fill_menu()
+        self.dress(self.theme)
+        fit_to_screen(self, 1180, 760)
         self._remember()
-        self.lectures.currentItemChanged.connect(lambda item, before: self._on_lecture())
-        self.algorithm.activated.connect(lambda index: self._fit_to_algorithm())
-        self.type.activated.connect(lambda index: self._on_type())
-        self.type.currentIndexChanged.connect(lambda index: self._on_type())
-        self.devices.valueChanged.connect(self._on_devices)
-        self.start_button.clicked.connect(self.start)
-        self.watch_button.clicked.connect(self.watch)
-        self.seed_button.clicked.connect(self._new_seed)
-        self.folder_button.clicked.connect(self._ask_folder)
-        self.theme_box.activated.connect(self._on_theme)
-        self.tabs.tabCloseRequested.connect(self._close_tab)
 
-    # -- building
+    def _connect(self) -> None:
+        for button, act in (
+            (self.check_button, self.check),
+            (self.check_all_button, self.check_all),
+            (self.stop_button, self.checker.stop),
+            (self.start_button, self.start),
+            (self.step_button, self.step),
+            (self.live_button, partial(self.step, is_live=True)),
+            (self.stress_button, self.stress),
+            (self.explore_button, self.explore),
+            (self.watch_button, self.watch),
+            (self.edit_button, self.edit),
+            (self.recording_button, self._ask_recording),
+            (self.text_button, self._toggle_text),
+        ):
+            button.clicked.connect(lambda is_checked, act=act: act())
+        self.lectures.currentRowChanged.connect(self._on_lecture)
+        self.tasks.currentChanged.connect(self.choose_task)
+        self.tasks.tabBarClicked.connect(lambda: self.show_page(self.page))
+        self.page.next_asked.connect(partial(self._move_task, 1))
+        self.page.run_asked.connect(self.tabs.open_run)
+        self.checker.changed.connect(self._refresh)
+        self._watcher.saved.connect(self._on_saved)
+        for text in (self.page.text, self.text):
+            text.followed.connect(self._follow)
+            text.command.connect(self._do_as_typed)
 
-    def _make_fields(self) -> None:
-        self.lectures = QListWidget()
-        self.lectures.setItemDelegate(TallRows(self.lectures))
-        self.algorithm = QComboBox()
-        self.type = QComboBox()
-        for name, title in TYPES:
-            self.type.addItem(title, name)
-        self.devices = QSpinBox()
-        self.devices.setRange(2, 100_000)
-        self.devices.setValue(3)
-        self.seed = QLineEdit()
-        self.seed.setPlaceholderText("a new one for every run")
-        self.seed_button = Button("Draw")
-        self.options = QLineEdit()
-        self.options.setPlaceholderText("--fifo   --latency 0:0.5   --max-rounds 50")
-        self.quiet = QCheckBox("Results only, no single messages")
-        self.folder_button = Button("…")
-        self.folder_label = QLabel()
-        self.folder_label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
-        self.theme_box = QComboBox()
-        for name in themes.NAMES:
-            self.theme_box.addItem(themes.theme(name).title, name)
-        self.start_button = Button("Start")
-        self.start_button.setDefault(True)
-        self.watch_button = Button("Watch a run")
-        self.tabs = QTabWidget()
-        self.tabs.setTabsClosable(True)
-        self.tabs.setDocumentMode(True)
-        for lecture in self.course.usable():
-            item = QListWidgetItem(f"{lecture.number:\u2007>2}   {lecture.title}", self.lectures)
-            item.setData(_ROLE, lecture.number)
-            if not lecture.file:
-                item.setToolTip("There is no exercise in this framework: see its text")
+    def _add_keys(self) -> None:
+        keys: dict[str, Callable[[], object]] = {
+            "Ctrl+Return": self.check,
+            "Ctrl+Shift+Return": self.check_all,
+            "Ctrl+PgDown": partial(self._move_task, 1),
+            "Ctrl+PgUp": partial(self._move_task, -1),
+            "Ctrl+Q": self.close,
+            "Ctrl+W": self._close_tab,
+            "Alt+L": self.focus_lectures,
+            "Esc": self._escape,
+            **{key: partial(self.focus_field, field) for key, field in self.form.fields.items()},
+        }
+        for key, act in keys.items():
+            QShortcut(QKeySequence(key), self).activated.connect(act)
 
-    def _lay_out(self) -> None:
-        form = QFormLayout()
-        form.setFieldGrowthPolicy(QFormLayout.FieldGrowthPolicy.AllNonFixedFieldsGrow)
-        self._row(form, "&Algorithm", self.algorithm, "A class of the exercise file")
-        self._row(form, "&Network", self.type, "How time passes")
-        self._row(form, "&Devices", self.devices, "How many devices there are")
-        self._row(form, "&Seed", self.seed, "The same seed gives the same run", self.seed_button)
-        self._row(form, "&Options", self.options, "More options, as on the command line")
-        self._row(form, "", self.quiet, "Print results and statistics only")
-        self._row(form, "&Folder", self.folder_label, "Of the exercise files", self.folder_button)
-        self._row(form, "&Colours", self.theme_box, "The theme of the windows")
-        _with_tip(self.lectures, "Lectures", "All lectures with their titles")
-        _with_tip(self.start_button, "Start", "Start a run; any number can run at the same time")
-        _with_tip(self.watch_button, "Watch a run", "See a right run of the lecture, with captions")
-        _with_tip(self.seed_button, "Draw a seed", "Draw a seed that stays for the next runs")
-        _with_tip(self.folder_button, "Another folder", "Take the exercise files of another folder")
-        _with_tip(self.tabs, "Runs", "What the runs print")
-        heading = QLabel("&Lectures")
-        heading.setBuddy(self.lectures)
-        left = QWidget()
-        column = QVBoxLayout(left)
-        column.addWidget(heading)
-        column.addWidget(self.lectures, 1)
-        column.addLayout(form)
-        buttons = QHBoxLayout()
-        buttons.addWidget(self.start_button, 1)
-        buttons.addWidget(self.watch_button)
-        column.addLayout(buttons)
-        self.split = QSplitter()
-        self.split.addWidget(left)
-        self.split.addWidget(self._right())
-        self.split.setStretchFactor(1, 1)
-        self.split.setSizes([420, 700])
-        self.split.setChildrenCollapsible(False)
-        layout = QVBoxLayout(self)
-        layout.setContentsMargins(0, 0, 0, 0)
-        layout.addWidget(self.banner)
-        layout.addWidget(self.split, 1)
-
-    def _right(self) -> QWidget:
-        right = QWidget()
-        self.hint = QLabel("Choose an algorithm and press Start.\nIts output appears here.")
-        self.hint.setAlignment(Qt.AlignmentFlag.AlignCenter)
-        self.hint.setEnabled(False)
-        column = QVBoxLayout(right)
-        column.addWidget(self.hint, 1)
-        column.addWidget(self.tabs, 1)
-        self.tabs.hide()
-        return right
-
-    def _row(
-        self, form: QFormLayout, title: str, field: QWidget, tip: str, beside: QWidget | None = None
-    ) -> None:
-        _with_tip(field, title.replace("&", "") or "Results only", tip)
-        if beside is None:
-            form.addRow(title, field)
-            return
-        line = QHBoxLayout()
-        line.addWidget(field, 1)
-        line.addWidget(beside)
-        label = QLabel(title)
-        label.setBuddy(beside if isinstance(field, QLabel) else field)
-        form.addRow(label, line)
+    def _fill_menu(self) -> None:
+        menu, ask = QMenu(self), self._ask
+        for title, key, act in (
+            ("Open a &recording…", "Ctrl+O", self._ask_recording),
+            ("&Watch a saved run…", "", partial(ask, "Watch a saved run", _RUNS, self.watch_file)),
+            ("", "", None),
+            ("Work in another &file…", "", partial(ask, "Work in a file", "*.py", self.set_file)),
+            ("Work in another f&older…", "", partial(ask, "Work in a folder", "", self.set_folder)),
+            ("Work in the &course's folder", "", partial(self.set_folder, self.course.exercises)),
+            ("", "", None),
+            (
+                "Choose your &editor…",
+                "",
+                partial(ask, "The program of your editor", "*", _use_editor),
+            ),
+            ("Use the &system's editor", "", partial(_use_editor, "")),
+        ):
+            action = menu.addAction(title) if act else menu.addSeparator()
+            if action and act:
+                action.setShortcut(QKeySequence(key))
+                action.triggered.connect(lambda is_checked, act=act: act())
+        colors = menu.addMenu("Co&lors")
+        for theme in map(themes.theme, themes.NAMES) if colors else ():
+            colors.addAction(theme.title, partial(self.set_theme, theme.name))
+        self.menu_button.setMenu(menu)
 
     # -- what is chosen
 
     @property
     def lecture(self) -> Lecture:
         """The chosen lecture."""
-        item = self.lectures.currentItem()
-        return Lecture("no lecture", file="") if item is None else self.course[item.data(_ROLE)]
+        return self.work.lecture if self.work else Lecture("no lecture", file="")
 
     def config(self) -> RunConfig:
-        """Return the configuration that the user chose. Raises `UsageError` for a mistake."""
-        seed = self.seed.text().strip()
-        if seed and not seed.lstrip("-").isdigit():
-            raise UsageError(f"{seed!r} is no seed: a seed is a whole number")
-        config = RunConfig(
-            self.lecture.number,
-            self.algorithm.currentText(),
-            self.type.currentData(),
-            self.devices.value(),
-            int(seed) if seed else None,
-            self.folder,
-        )
-        check(config)
-        return config
+        """Return the configuration that the user chose. Raises `UsageError` for a mistake.
 
-    def request(self) -> RunRequest:
-        """Return the request for what the form says. Raises `UsageError` for a mistake."""
-        config = self.config()
-        return RunRequest(
-            lecture=config.lecture,
-            algorithm=config.algorithm,
-            type=config.type,
-            devices=config.devices,
-            seed=config.seed,
-            exercises=None if config.exercises == self.course.exercises else config.exercises,
-        )
+        This may load the program, so the window itself does not call it.
+        """
+        return config_for(self.form.request())
 
     def arguments(self) -> list[str]:
         """Return what somebody would type for the chosen run."""
-        return [*self.request().words(), *["--quiet"] * self._is_quiet, *self._typed]
+        return [*self.form.request().words(), *["--quiet"] * self.form.is_quiet, *self.form.typed()]
 
-    @property
-    def _is_quiet(self) -> bool:
-        return self.quiet.isChecked() and self.type.currentData() != "stepping"
+    def set_folder(self, folder: str | Path) -> None:
+        """Choose the folder with the exercise files."""
+        self.folder, self._files = Path(folder).resolve(), {}
+        self._on_program()
 
-    @property
-    def _typed(self) -> list[str]:
-        return self.options.text().split()
+    def set_file(self, file: str | Path) -> None:
+        """Choose one file for the lecture whose file has this name, or else for the present one."""
+        path, lectures = Path(file).resolve(), self.lectures.lectures
+        rows = (row for row, lecture in enumerate(lectures) if lecture.file == path.stem)
+        self.lectures.setCurrentRow(next(rows, self.lectures.currentRow()))
+        self._files[self.lecture.number] = path
+        self._on_program()
+
+    def set_theme(self, name: str) -> None:
+        """Choose the colors of all windows."""
+        settings().setValue("theme", name)
+        application = QApplication.instance()
+        if isinstance(application, QApplication):
+            themes.apply_theme(application, themes.theme(name))
+        self.dress(themes.theme(name))
+        self._refresh()
+
+    def choose_task(self, index: int) -> None:
+        """Make a task of the lecture the current one."""
+        if self.work is not None and 0 <= index < len(tasks := self.work.outline.tasks):
+            self.work.choose(tasks[index])
+            self.form.begin(self.work)
+            self.show_page(self.page)
+            self._refresh()
+
+    def _move_task(self, steps: int) -> None:
+        self.choose_task(self.tasks.currentIndex() + steps)
+
+    def _work_on(self, lecture: Lecture) -> Work:
+        key = lecture.number, self._files.get(lecture.number, self.folder)
+        if key not in self._works:
+            self._works[key] = Work(lecture, key[1])
+        return self._works[key]
+
+    def _on_program(self) -> None:
+        self._on_lecture()
+        self._show_scores()
 
     def _on_lecture(self) -> None:
-        """Update the list of algorithms when another lecture is chosen."""
-        self.algorithm.clear()
-        lecture = self.lecture
-        self.start_button.setEnabled(bool(lecture.file))
-        self.watch_button.setVisible(_has_captioned_run(lecture))
-        if not lecture.file:
-            self._say(f"Lecture {lecture.number} has no exercise here: {lecture.title}", bad=False)
+        if (row := self.lectures.currentRow()) < 0:
             return
-        path = self.course.exercise_file(lecture, self.folder)
-        try:
-            found = algorithms_and_parts(lecture, path)[0]
-        except SyntaxError as error:
-            text = f": {error.text.strip()}" if error.text else ""
-            self._say(f"{path.name}, line {error.lineno}: {error.msg}{text}")
-            return
-        except OSError:
-            self._say(f"There is no file {path}")
-            return
+        self.work = work = self._work_on(self.lectures.lectures[row])
+        work.look_again()
         self.banner.hide()
-        self.algorithm.addItems(found)
-        self.algorithm.setCurrentText(usual_algorithm(lecture, found))
-        self._fit_to_algorithm()
-        if not found:
-            self._say(f"{path.name} has no class that extends Device", bad=False)
+        self.form.begin(work)
+        self._watcher.watch(work.version if work.lecture.file else None)
+        if work.outline.cases:
+            self.checker.prepare(work.lecture.number)
+        if self.pages.currentWidget() is self.text:
+            self._show_text()
+        else:
+            self.show_page(self.page)
+        if not work.lecture.file:
+            self.say(f"Lecture {work.lecture.number} has no exercise here: see its text", bad=False)
+        self._refresh()
 
-    def _fit_to_algorithm(self) -> None:
-        """Set the timing and the number of devices that the algorithm needs.
+    def _refresh(self) -> None:
+        if self.work is not None:
+            self.show_work(self.work)
+        for row, lecture in enumerate(self.lectures.lectures):
+            if (work := self._work_on(lecture)) in (self.work, self.checker.work):
+                self.show_score(row, work)
 
-        A timing that the user has chosen stays, and so does a number of devices that is enough.
-        """
-        name = self.algorithm.currentText()
-        config = RunConfig(self.lecture.number, name, exercises=self.folder)
-        with QSignalBlocker(self.type), QSignalBlocker(self.devices):
-            self.type.setCurrentIndex(self.type.findData(self._chosen_type or usual_type(config)))
-            self.devices.setValue(usual_devices(config, at_least=self._chosen_devices))
+    def _show_scores(self) -> None:
+        """Show the points of all lectures, whose files may have been edited meanwhile."""
+        for row, work in enumerate(map(self._work_on, self.lectures.lectures)):
+            if work is not self.work and work.score is not None:
+                work.look_again()
+            self.show_score(row, work)
 
-    def _on_type(self) -> None:
-        self._chosen_type = self.type.currentData()
+    # -- checks
 
-    def _on_devices(self, number: int) -> None:
-        self._chosen_devices = number
+    def check(self) -> None:
+        """Check the current task, the last failure first; if it passes, all other tasks."""
+        if self.work is not None:
+            self._check(names_of(self.work.task))
+            self.show_page(self.page)
 
-    def _say(self, text: str, bad: bool = True) -> None:
-        self.banner.say(text, self.theme, bad)
+    def check_all(self) -> None:
+        """Check all tasks of the lecture, beginning with the current one."""
+        if self.work is not None:
+            self._check(names_of(self.work.task), is_all=True)
+            self.show_page(self.page)
 
-    # -- buttons
+    def _check(self, names: Sequence[str], is_all: bool = False) -> None:
+        work = self.work
+        assert work is not None
+        work.look_again()
+        first, others = (
+            work.in_order(names),
+            [one for one in work.outline.cases if one not in names],
+        )
+        self.page.follow()
+        if is_all and (first or others):
+            self.checker.check(work, [*first, *others])
+        elif first:
+            self.checker.check(work, first, others)
+        self._watcher.watch(work.version)
+        self.form.offer()
+        self._refresh()
+
+    def _on_saved(self) -> None:
+        assert self.work is not None
+        names, view = names_of(self.work.task), self.tabs.currentWidget()
+        self._check(names)
+        self.banner.hide()
+        is_over = isinstance(view, RunView) and not view.is_running
+        if names and is_over and self.pages.currentWidget() is self.tabs:
+            self.show_page(self.page)
+
+    # -- commands
 
     def start(self) -> RunView | None:
         """Start the chosen run in a new tab; return its view, or None for an error."""
-        try:
-            options = {**self.request().plain(), "quiet": self._is_quiet}
-        except UsageError as error:
-            self._say(str(error))
-            return None
-        view = RunView(["run", *self._typed], self.theme, self, options, self.arguments())
-        return self._open_tab(view, f"{self.algorithm.currentText()} {self.type.currentData()}")
+        typed = ["--quiet"] * self.form.is_quiet
+        return self._do(str(self.form.type.currentData()), self.form.request, typed)
+
+    def step(self, is_live: bool = False) -> RunView | None:
+        """Open the chosen run in steps. In a live one, the user makes the requests."""
+
+        def request() -> RunRequest:
+            chosen = self.form.chosen(with_type=False)
+            return RunRequest(**chosen | {"type": (not is_live and chosen["type"]) or "stepping"})
+
+        return self._do(
+            "live" if is_live else "in steps", request, ["--gui", *["--live"] * is_live]
+        )
+
+    def stress(self) -> RunView | None:
+        """Let an adversary try to break the chosen algorithm."""
+        from emulators.commands.stress_request import StressRequest
+
+        return self._do("stress", lambda: StressRequest(**self.form.chosen(with_type=False)))
+
+    def explore(self) -> RunView | None:
+        """Try all orders of the messages of the chosen algorithm."""
+        from emulators.commands.explore import ExploreRequest
+
+        return self._do("explore", lambda: ExploreRequest(**self.form.chosen(with_type=False)))
 
     def watch(self) -> RunView:
         """Play the captioned run of the chosen lecture, in a window of its own."""
-        number = self.lecture.number
-        shown = ["watch", "--lecture", str(number)]
-        view = RunView(["watch"], self.theme, self, {"lecture": number}, shown)
-        return self._open_tab(view, f"Watch lecture {number}")
+        number = str(self.lecture.number)
+        return self.tabs.do_as_typed(f"Watch lecture {number}", ["watch", "--lecture", number])
 
-    def _open_tab(self, view: RunView, title: str) -> RunView:
+    def watch_file(self, file: str) -> RunView:
+        """Play a saved run from bookmark to bookmark."""
+        return self.tabs.do_as_typed(Path(file).name, ["watch", str(Path(file).absolute())])
+
+    def replay(self, file: str) -> RunView:
+        """Open a recording in steps. Its program is the chosen one, or one of the course."""
+        path = Path(file).absolute()
+        program = program_of(path, self.work.program if self.work else self.folder)
+        request = RunRequest(replay=path, exercises=other_program(program))
+        return self.tabs.do(path.name, request, ["--gui"])
+
+    def _do(
+        self, what: str, request: Callable[[], ProgramRequest], typed: Sequence[str] = ()
+    ) -> RunView | None:
+        try:
+            asked, typed = request(), [*typed, *self.form.typed()]
+        except UsageError as error:
+            self.say(str(error))
+            return None
+        return self._shown(self.tabs.do(f"{asked.algorithm} {what}", asked, typed, self._origin()))
+
+    def _do_as_typed(self, words: list[str]) -> None:
+        """Do a command of a text, with the files in which the user works."""
+        name, *options = words
+        if name == "grade" and options == ["--lecture", str(self.lecture.number)]:
+            self.check_all()
+            return
+        origin = None
+        if (
+            name != "watch"
+            and "--lecture" in options
+            and {"--exercises", "--file"}.isdisjoint(options)
+        ):
+            number = number_in([*options, ""][options.index("--lecture") + 1], NO_LECTURE)
+            origin = self._origin(number)
+            words = [*words, *options_for(origin.program if origin else self.folder)]
+        self._shown(self.tabs.do_as_typed(name.capitalize(), words, origin))
+
+    def _origin(self, number: int | None = None) -> Origin | None:
+        wanted = self.lecture.number if number is None else number
+        for work in (self._work_on(one) for one in self.lectures.lectures if one.number == wanted):
+            return Origin(work.program, ProgramVersion.of(work.file))
+        return None
+
+    def _shown(self, view: RunView) -> RunView:
         self.banner.hide()
-        self.hint.hide()
-        self.tabs.show()
-        self.tabs.setCurrentIndex(self.tabs.addTab(view, f"{title} …"))
-        view.ended.connect(lambda status: self._on_ended(view, title, status))
         self._keep()
-        view.start()
+        if not view.has_window:
+            self.show_page(self.tabs)
         return view
 
-    def _on_ended(self, view: RunView, title: str, status: int) -> None:
-        mark = "✗" if status else {GOOD: "✓", BAD: "✗"}.get(view.tone, "…")
-        self.tabs.setTabText(self.tabs.indexOf(view), f"{title} {mark}")
+    def _escape(self) -> None:
+        """Put the message away, or stop what is shown, or return to the task."""
+        view = self.tabs.currentWidget() if self.pages.currentWidget() is self.tabs else None
+        if self.banner.text:
+            self.banner.hide()
+        elif isinstance(view, RunView) and view.is_running and not view.has_window:
+            view.stop()
+        elif self.pages.currentWidget() is not self.page:
+            self.show_page(self.page)
+        else:
+            self.checker.stop()
 
-    def _close_tab(self, index: int) -> None:
-        view = self.tabs.widget(index)
-        self.tabs.removeTab(index)
-        if isinstance(view, RunView):
-            view.end_now()
-            view.deleteLater()
-        if not self.tabs.count():
-            self.tabs.hide()
-            self.hint.show()
+    def _close_tab(self) -> None:
+        if self.pages.currentWidget() is self.tabs:
+            self.tabs.close_tab(self.tabs.currentIndex())
 
-    def _new_seed(self) -> None:
-        self.seed.setText(str(random.getrandbits(32)))
+    # -- files and texts
 
-    def _ask_folder(self) -> None:
-        dialog = QFileDialog(self, "Folder of the exercise files", str(self.folder))
-        dialog.setFileMode(QFileDialog.FileMode.Directory)
-        dialog.fileSelected.connect(self.set_folder)
+    def edit(self, file: Path | None = None) -> None:
+        """Open a file in the user's editor; by default that of the lecture."""
+        path = file or (self.work.file if self.work else Path())
+        if not path.is_file():
+            self.say(f"There is no file {path}")
+        elif not editor.open_in_editor(path):
+            self.say(f"No editor could be started: open {path} yourself, or choose one under More")
+
+    def _ask(self, title: str, kinds: str, act: Callable[[str], object]) -> None:
+        """Ask for a file of some kinds, or without any for a folder."""
+        dialog = QFileDialog(self, title, str(self.course.folder), kinds)
+        modes = QFileDialog.FileMode
+        dialog.setFileMode(modes.ExistingFile if kinds else modes.Directory)
+        dialog.fileSelected.connect(act)
         dialog.finished.connect(dialog.deleteLater)
         dialog.open()
 
-    def set_folder(self, folder: str) -> None:
-        """Choose the folder with the exercise files."""
-        self.folder = Path(folder)
-        self.folder_label.setText(self.folder.name)
-        self.folder_label.setToolTip(str(self.folder))
-        self._on_lecture()
+    def _ask_recording(self) -> None:
+        self._ask("Open a recording", _RUNS, self.replay)
 
-    def _on_theme(self, index: int) -> None:
-        self.theme = themes.theme(self.theme_box.itemData(index))
-        settings().setValue("theme", self.theme.name)
-        application = QApplication.instance()
-        if isinstance(application, QApplication):
-            themes.apply_theme(application, self.theme)
-        self.banner.dress(self.theme)
+    def _toggle_text(self) -> None:
+        is_own = self.work is not None and self.text.file == self.course.text(self.lecture.number)
+        if self.pages.currentWidget() is self.text and is_own:
+            self.show_page(self.page)
+        else:
+            self._show_text()
+            self.text.setFocus()
+
+    def _show_text(self) -> None:
+        if self.work is not None:
+            self.text.show_text(self.work.outline.text, self.course.text(self.lecture.number))
+            self.show_page(self.text)
+
+    def _follow(self, address: QUrl) -> None:
+        """Show a page of the manual here, another file in the editor, and the web in a browser."""
+        path = Path(address.toLocalFile())
+        if not address.isLocalFile():
+            if address.scheme() in ("http", "https", "mailto"):
+                QDesktopServices.openUrl(address)
+        elif path.suffix != ".md":
+            is_own = self.work is not None and path.name == f"{self.lecture.file}.py"
+            self.edit(None if is_own else path)
+        else:
+            try:
+                self.text.show_text(path.read_text("utf-8-sig", "replace"), path)
+            except OSError as error:
+                self.say(f"{shown_path(str(path))} cannot be read: {error.strerror}")
+                return
+            self.show_page(self.text)
+            self.text.scrollToAnchor(address.fragment())
 
     # -- what is remembered
 
     def _keep(self) -> None:
         kept = settings()
+        self.form.keep(kept)
         kept.setValue("lecture", self.lecture.number)
-        kept.setValue("algorithm", self.algorithm.currentText())
-        kept.setValue("type", self.type.currentData())
-        kept.setValue("devices", self.devices.value())
-        kept.setValue("seed", self.seed.text())
-        kept.setValue("options", self.options.text())
-        kept.setValue("quiet", int(self.quiet.isChecked()))
         kept.setValue("folder", str(self.folder))
+        kept.setValue("file", str(self._files.get(self.lecture.number, "")))
         kept.setValue("course", self.course.folder)
+        kept.setValue("start_geometry", self.saveGeometry())
         kept.sync()
 
     def _remember(self) -> None:
         kept = settings()
-        folder = Path(str(kept.value("folder", str(self.course.exercises))))
-        if kept.value("course", PROJECT) != self.course.folder:  # the folder is of another one
-            folder = self.course.exercises
-        number = _number(kept.value("lecture"), NO_LECTURE)
-        rows = [row for row in range(self.lectures.count())
-                if self.lectures.item(row).data(_ROLE) == number]  # type: ignore[union-attr]  # fmt: skip
-        self.lectures.setCurrentRow(rows[0] if rows else 0)
-        self.set_folder(str(folder if folder.is_dir() else self.course.exercises))
-        self.algorithm.setCurrentText(str(kept.value("algorithm", "")))
-        self._remember_network(kept)
-        self.seed.setText(str(kept.value("seed", "")))
-        self.options.setText(str(kept.value("options", "")))
-        self.quiet.setChecked(bool(_number(kept.value("quiet"), 0)))
-        self.theme_box.setCurrentIndex(self.theme_box.findData(self.theme.name))
+        number = number_in(kept.value("lecture"), NO_LECTURE)
+        if kept.value("course", PROJECT) == self.course.folder:  # else they are of another one
+            folder, file = (Path(str(kept.value(key) or self.folder)) for key in ("folder", "file"))
+            self.folder = folder if folder.is_dir() else self.folder
+            self._files = {number: file} if file.is_file() else {}
+        rows = (row for row, one in enumerate(self.lectures.lectures) if one.number == number)
+        self.lectures.setCurrentRow(next(rows, 0))
+        self.form.remember(kept)
+        self._show_scores()
+        if isinstance(geometry := kept.value("start_geometry"), QByteArray):
+            self.restoreGeometry(geometry)
         try:
             dict(self.course)
         except UsageError as error:  # that lecture is not in the list
-            self._say(str(error))
+            self.say(str(error))
 
-    def _remember_network(self, kept: QSettings) -> None:
-        """Set the timing and the devices of last time. What was a default is no choice."""
-        if not self.algorithm.count():
-            return
-        self._fit_to_algorithm()
-        is_same = kept.value("algorithm") == self.algorithm.currentText()
-        index = self.type.findData(kept.value("type"))
-        if index >= 0 and index != self.type.currentIndex() and (is_same or index > 0):
-            self.type.setCurrentIndex(index)
-            self._on_type()
-        devices = _number(kept.value("devices"), self.devices.value())
-        if is_same and devices != self.devices.value():
-            self.devices.setValue(devices)
-            self._on_devices(devices)
+    def changeEvent(self, event: QEvent | None) -> None:  # noqa: N802
+        """Look at the files of all lectures when the user comes back from the editor."""
+        super().changeEvent(event)
+        if event and event.type() == QEvent.Type.ActivationChange and self.isActiveWindow():
+            self._show_scores()
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Start a run when Enter is pressed in the form."""
+        """Start a run when Enter is pressed outside the texts and results."""
         if event is None or event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
             super().keyPressEvent(event)
-        elif not event.isAutoRepeat() and not self.tabs.isAncestorOf(self.focusWidget()):
+        elif not event.isAutoRepeat() and not self.pages.isAncestorOf(self.focusWidget()):
             self.start_button.click()
 
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802
-        """End all runs when the window is closed."""
+        """End all processes when the window is closed."""
         self._keep()
-        for index in range(self.tabs.count()):
-            view = self.tabs.widget(index)
-            if isinstance(view, RunView):
-                view.end_now()
+        self._watcher.watch(None)
+        self.checker.close()
+        for view in self.tabs.views:
+            view.end_now()
         super().closeEvent(event)
 
 
-def _has_captioned_run(lecture: Lecture) -> bool:
-    try:
-        return captioned_run(lecture) is not None
-    except UsageError:  # it is damaged, which watching it says
-        return True
-
-
-def _with_tip(widget: QWidget, title: str, tip: str) -> None:
-    describe_widget(widget, title, tip)
-    widget.setToolTip(tip)
-
-
-def _number(value: object, otherwise: int) -> int:
-    try:
-        return int(str(value))
-    except ValueError:
-        return otherwise
+def _use_editor(program: str) -> None:
+    settings().setValue(editor.KEY, program)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TypeVar
 
-from PyQt6.QtCore import QSize, Qt
+from PyQt6.QtCore import Qt
 from PyQt6.QtGui import QPainter, QPaintEvent
 from PyQt6.QtWidgets import QApplication, QLabel, QProgressBar, QSizePolicy, QWidget
 
@@ -29,7 +29,14 @@ def style_sheet(theme: Theme) -> str:
     #heading {{ font-size: {1.15 * size}pt; font-weight: bold }}
     #aside {{ color: {theme.muted} }}
     #side {{ background: {side} }}
-    #side QListWidget, #page, #page > QWidget > QWidget {{ background: transparent; border: none }}
+    #side QListWidget {{ background: transparent; border: none }}
+    #page {{ background: {theme.window}; border: none }}
+    QScrollBar:vertical {{ background: transparent; width: 12px }}
+    QScrollBar::handle:vertical {{
+        background: {edge}; border-radius: 4px; min-height: 28px; margin: 0 0 0 4px
+    }}
+    QScrollBar::add-line, QScrollBar::sub-line {{ height: 0; width: 0 }}
+    QScrollBar::add-page, QScrollBar::sub-page {{ background: transparent }}
     OutputText {{ font-size: {0.9 * size}pt; border: 1px solid {theme.lane} }}
     TextView {{ background: transparent; border: none }}
     Button {{

@@ -44,7 +44,10 @@ class TaskBar(QTabBar):
                 sign = f"({SIGNS[_TONES[state]]})" if is_stale else SIGNS[_TONES[state]]
                 tone = "" if is_stale else _TONES[state]
                 self._tabs.append((f"{sign} {task.label}", title.partition(":")[0], tone))
-                told = f"Task {task.label}: {title}" + f" ({state}{' before your edit' * is_stale})" * bool(state)
+                told = (
+                    f"Task {task.label}: {title}"
+                    + f" ({state}{' before your edit' * is_stale})" * bool(state)
+                )
                 self.setTabToolTip(index, as_tooltip(told))
                 self.setAccessibleTabName(index, told)
             self.setCurrentIndex(tasks.index(work.task))
@@ -56,7 +59,9 @@ class TaskBar(QTabBar):
             whole[index] if index == self.currentIndex() else number
             for index, (number, _, _) in enumerate(self._tabs)
         ]
-        fitting = (texts for texts in (whole, brief) if sum(map(self._width, texts)) <= self.width())
+        fitting = (
+            texts for texts in (whole, brief) if sum(map(self._width, texts)) <= self.width()
+        )
         for index, text in enumerate(next(fitting, [number for number, _, _ in self._tabs])):
             if text != self.tabText(index):
                 self.setTabText(index, text)
@@ -92,7 +97,9 @@ class TaskBar(QTabBar):
                 ink = QColor(theme.of_tone(tone) if tone or is_current else theme.muted)
                 painter.setPen(ink)
                 painter.setFont(self._bold() if is_current else self.font())
-                painter.drawText(area.adjusted(3, 0, 0, 0), Qt.AlignmentFlag.AlignVCenter, self.tabText(index))
+                painter.drawText(
+                    area.adjusted(3, 0, 0, 0), Qt.AlignmentFlag.AlignVCenter, self.tabText(index)
+                )
                 if is_current:
                     painter.fillRect(area.x() + 3, area.bottom() - 2, area.width() - _GAP, 3, ink)
                 if is_current and self.hasFocus():

@@ -23,7 +23,7 @@ _WIDE = 1250
 """Pixels from which on the checks stand beside the text."""
 _TONES = {"passed": GOOD, "failed": BAD, "could not run": BAD, "to do": OPEN}
 _URGENT = ("failed", "could not run", "to do")
-_ASIDES = {"to do": "not written yet", "blocked": "needs another check"}
+_ASIDES = {"to do": "not written yet", "blocked": "waits for another check"}
 _UNCHECKED = "No check looks at this task: run your program, and judge for yourself."
 
 
@@ -223,4 +223,5 @@ def _markdown(task: SiteTask) -> str:
     is_unsaid = task.bonus and "bonus" not in task.title.lower()
     level = ", ".join(filter(None, ("bonus" * is_unsaid, task.level)))
     hints = (details(f"Hint {number}", hint) for number, hint in enumerate(task.hints, start=1))
-    return f"### {task.label}. {task.title}{f' ({level})' * bool(level)}\n\n{task.text}{''.join(hints)}"
+    heading = f"### {task.label}. {task.title}" + f" ({level})" * bool(level)
+    return f"{heading}\n\n{task.text}{''.join(hints)}"

@@ -49,7 +49,7 @@ class _Kept(msgspec.Struct):
 
 @dataclass(frozen=True)
 class Score:
-    """The `points` of the `most`, and the `bonus`. They are stale if they are from before an edit."""
+    """The `points` of the `most`, and the `bonus`. Those from before an edit are stale."""
 
     points: float
     most: float
@@ -117,7 +117,9 @@ class Work:
         outline = outline_of(self.lecture, self.version)
         if cases := outline.cases:
             self._kept.most = sum(case.points for case in cases.values() if not case.bonus)
-            self._kept.cases = {name: one for name, one in self._kept.cases.items() if name in cases}
+            self._kept.cases = {
+                name: one for name, one in self._kept.cases.items() if name in cases
+            }
         return outline
 
     @property

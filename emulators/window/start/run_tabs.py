@@ -1,0 +1,122 @@
+"""Tabs with the commands that were started, any number of them at the same time."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from PyQt6.QtWidgets import QTabWidget
+
+from emulators.check.judgement import BAD
+from emulators.commands.request import ProgramRequest
+from emulators.commands.run_request import RunRequest
+from emulators.feedback.program_version import ProgramVersion
+from emulators.window.start.result_card import Finding
+from emulators.window.start.run_form import other_program
+from emulators.window.start.run_view import RunView
+from emulators.window.start.style import SIGNS
+from emulators.window.start.work import Origin
+from emulators.window.widgets.basic import describe_widget, signal
+from emulators.window.widgets.theme import Theme
+
+_MOST_ENDED = 12
+"""Tabs of commands that have ended; each keeps its output and its recording."""
+_IN_WINDOW = {"watch", "--gui", "--live", "stepping"}
+_EARLIER = "You have edited your program since. The window shows the run of the earlier version."
+
+
+class RunTabs(QTabWidget):
+    """A tab for each command. What the user should know at once is `said`, as bad news or not."""
+
+    said = signal(str, bool)
+    changed = signal()
+
+    def __init__(self, theme: Theme) -> None:
+        super().__init__()
+        self._theme = theme
+        self.setTabsClosable(True)
+        self.setDocumentMode(True)
+        self.tabCloseRequested.connect(self.close_tab)
+        describe_widget(self, "Runs", "The verdict and the output of each run")
+
+    @property
+    def views(self) -> list[RunView]:
+        """The views of all tabs."""
+        return [view for view in map(self.widget, range(self.count())) if isinstance(view, RunView)]
+
+    def do(
+        self,
+        title: str,
+        request: ProgramRequest,
+        typed: Sequence[str] = (),
+        origin: Origin | None = None,
+        step: int | None = None,
+    ) -> RunView:
+        """Start a request, with further options as they were `typed`."""
+        shown = [*request.words(), *typed]
+        view = RunView([request.command, *typed], self._theme, self, request.plain(), shown)
+        view.step = step
+        return self._start(view, title, origin)
+
+    def do_as_typed(self, title: str, words: list[str], origin: Origin | None = None) -> RunView:
+        """Start a command line."""
+        return self._start(RunView(words, self._theme, self), title, origin)
+
+    def open_run(self, finding: Finding, step: int | None) -> RunView | None:
+        """Open the run of a finding in a window, with the version of the program that made it."""
+        origin, explanation = finding.origin, finding.explanation
+        assert explanation is not None
+        program = origin.program if origin else None
+        if (
+            origin
+            and origin.folder
+            and ProgramVersion.of((version := origin.version).file) != version
+        ):
+            try:
+                copy = version.write(Path(origin.folder.path(), "earlier"))
+            except OSError as error:
+                self.said.emit(f"The run cannot be repeated: {error.strerror}", True)
+                return None
+            program = copy if program == version.file else copy.parent
+            self.said.emit(_EARLIER, False)
+        request = RunRequest(
+            replay=explanation.recording,
+            exercises=program and other_program(program),
+            checks=explanation.checks,
+        )
+        return self.do("Step through", request, ["--gui"], origin, step)
+
+    def _start(self, view: RunView, title: str, origin: Origin | None) -> RunView:
+        view.origin, view.has_window = origin, not _IN_WINDOW.isdisjoint(view.arguments)
+        view.run_asked.connect(self.open_run)
+        view.ended.connect(lambda status: self._on_ended(view, title))
+        for old in [one for one in self.views if one.status is not None][:-_MOST_ENDED]:
+            self.close_tab(self.indexOf(old))
+        index = self.addTab(view, f"{title.replace('&', '&&')} …")
+        if not view.has_window:
+            self.setCurrentIndex(index)
+        view.start()
+        self.changed.emit()
+        return view
+
+    def _on_ended(self, view: RunView, title: str) -> None:
+        self.setTabText(self.indexOf(view), f"{title.replace('&', '&&')} {SIGNS[view.tone]}")
+        if view.has_window and view.tone == BAD and view.status != 1:
+            finding = view.card.finding
+            self.said.emit(": ".join(filter(None, (finding.title, finding.happened))), True)
+        self.changed.emit()
+
+    def close_tab(self, index: int) -> None:
+        """Remove a tab, and end its command."""
+        view = self.widget(index)
+        if isinstance(view, RunView):
+            self.removeTab(index)
+            view.end_now()
+            view.deleteLater()
+            self.changed.emit()
+
+    def dress(self, theme: Theme) -> None:
+        """Take the colors of a theme."""
+        self._theme = theme
+        for view in self.views:
+            view.dress(theme)
