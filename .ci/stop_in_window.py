@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Opens the start window, begins a run without end, presses Stop, and looks for processes left."""
+"""Opens the start window, stops a run without end, saves a file, and looks for processes left."""
 
 import sys
 import tempfile
@@ -29,6 +29,7 @@ class Gossip(Device):
             self.medium.wait_for_next_round()
             self.medium.receive()
 """
+SILENT = ENDLESS.replace("while True", "while False")
 
 
 def wait_until(condition, what):
@@ -52,10 +53,15 @@ with tempfile.TemporaryDirectory() as folder:
     window.options.setText("--quiet --max-rounds 1000000000 --max-messages 1000000000")
     view = window.start()
     wait_until(lambda: "has begun" in view.output.toPlainText(), "the run has begun")
-    processes = psutil.Process().children(recursive=True)
+    first = psutil.Process(view.process.pid)
+    processes = [first, *first.children(recursive=True)]
     view.button.click()
-    wait_until(lambda: view.state.text() == "Interrupted", "it is shown as interrupted")
+    wait_until(lambda: view.status == 130, "it is shown as interrupted")
     wait_until(
         lambda: not any(child.is_running() for child in processes), f"{processes} have ended"
     )
+    Path(folder, "exercise1.py").write_text(SILENT, encoding="utf-8")
+    wait_until(lambda: window.work.explanations, "saving has checked the file")
+    processes = psutil.Process().children(recursive=True)
     window.close()
+    wait_until(lambda: not any(map(psutil.Process.is_running, processes)), "closing has ended all")

@@ -34,7 +34,10 @@ from emulators.runs.stuck_code import ENDLESS, does_not_end, last_words
 from emulators.simulation.memory import load_psutil
 from emulators.start.bootstrap import ensure
 
-_LAZY = ("grading.schedules", "why.questions")
+_LAZY = (
+    *("grading.schedules", "why.questions", "inspection.lineage", "todo"),
+    *("simulation.faults.attack_injector", "simulation.state_bytes"),
+)
 """Modules that a check imports only when it needs them."""
 
 

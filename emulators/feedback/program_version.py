@@ -84,7 +84,7 @@ def _imported(source: bytes, importer: Path, exercises: Path) -> Iterator[Path]:
                 files = (
                     folder / f"{name}{end}" for folder in folders for end in (".py", "/__init__.py")
                 )
-                yield from [file for file in files if _is_file(file)][:1]
+                yield from [file for file in files if file != importer and _is_file(file)][:1]
 
 
 def _is_file(path: Path) -> bool:

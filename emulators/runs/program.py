@@ -121,7 +121,7 @@ def _unknown(config: RunConfig, known: list[str]) -> str:
     name = config.algorithm
     owner = config.exercises.name if config.exercises.is_file() else f"lecture {config.lecture}"
     text = f"{owner} has no algorithm {name!r}"
-    home = _lecture_with(name, config)
+    home = _lecture_with(name, config) if name else None
     roles = roles_in(current_course().get(config.lecture, Lecture()), exercise_file(config))
     known = [other for other in known if other not in roles] or known
     hint = closest_match(name, known)

@@ -45,7 +45,7 @@ class JobProcess(QObject):
         self.folder = JobFolder()
         self.job = Job(self.folder.path())
         self.is_stopped = False
-        self._pid = 0
+        self.pid = 0
         self._tree: ProcessTree | None = None
         self._decoders = [codecs.getincrementaldecoder("utf-8")("replace") for _ in range(2)]
         self._looking, self._killing = QTimer(self), QTimer(self)
@@ -71,7 +71,7 @@ class JobProcess(QObject):
     def start(self, arguments: Sequence[str]) -> None:
         """Start Python with some arguments."""
         self._process.start(sys.executable, arguments)
-        self._pid = self._process.processId()
+        self.pid = self._process.processId()
 
     def write(self, line: str) -> None:
         """Send a line to its standard input."""
@@ -91,7 +91,7 @@ class JobProcess(QObject):
     def stop(self) -> None:
         """Ask the process to end; kill what is left of it and of those that it has started."""
         if self.is_running and not self.is_stopped:
-            self.is_stopped, self._tree = True, ProcessTree(self._pid)
+            self.is_stopped, self._tree = True, ProcessTree(self.pid)
             self._process.terminate()  # a console program of Windows does not hear it
             self._killing.start(_PATIENCE)
 
@@ -120,9 +120,9 @@ class JobProcess(QObject):
 
     def _on_finished(self, code: int, how: QProcess.ExitStatus) -> None:
         self._looking.stop()
-        if sys.platform != "win32" and self._pid:
+        if sys.platform != "win32" and self.pid:
             with contextlib.suppress(OSError):  # nobody is left
-                os.killpg(self._pid, signals.SIGKILL)
+                os.killpg(self.pid, signals.SIGKILL)
         self._read()
         self._pass_news()
         has_crashed = how != QProcess.ExitStatus.NormalExit

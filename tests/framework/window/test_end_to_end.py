@@ -21,7 +21,7 @@ from tests.framework.commands import ROOT
 
 pytestmark = pytest.mark.slow
 PATIENCE = 30.0
-START, RUN, SAVE = "^Start a run", "^Lecture 4: SuzukiKasami", "^Save the run"
+START, RUN, SAVE = "^Exercises", "^Lecture 4: SuzukiKasami", "^Save the run"
 
 
 def cannot(reason):
@@ -83,7 +83,7 @@ class Person:
         return found[0]
 
     def begin(self):
-        """Choose Suzuki-Kasami with 5 devices to walk through, and click Start."""
+        """Choose Suzuki-Kasami with 5 devices to walk through, and click Run."""
         ended = self.program.poll
         wait_for(lambda: self.shows(START) or ended() is not None, "the window is shown")
         if ended() is not None:  # not every machine has the libraries of Qt for X
@@ -100,7 +100,7 @@ class Person:
         self.do("type", "7")
         shape = self.do("getwindowgeometry", "--shell", start).splitlines()
         height = int(dict(line.split("=", 1) for line in shape)["HEIGHT"])
-        place = ("200", str(height - 24))
+        place = ("390", str(height - 26))
         self.do("mousemove", "--sync", "--window", start, *place, "click", "1")
         return self.window(RUN)
 

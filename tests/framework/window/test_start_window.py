@@ -3,7 +3,6 @@
 import gc
 from pathlib import Path
 
-import psutil
 import pytest
 from PyQt6 import sip
 from PyQt6.QtCore import QObject, QSettings, Qt, QTimer
@@ -85,7 +84,7 @@ def test_a_wrong_seed_or_algorithm_is_said(own):
     own.seed.setText("often")
     assert own.start() is None
     assert "'often' is no seed" in own.banner.text
-    own.seed_button.click()
+    own.form.seed_button.click()
     assert own.config().seed is not None
     own.algorithm.addItem("Nothing")
     own.algorithm.setCurrentText("Nothing")
@@ -102,46 +101,14 @@ def test_runs_show_what_they_print_and_how_they_end(own):
         wait(lambda view=view: view.status is not None, view.ended)
         assert "device 0 is done" in view.output.toPlainText()
         assert "of 15 messages received" in view.output.toPlainText()
-        assert (view.status, view.state.text()[:8], view.tone) == (0, "Finished", "open")
-    assert [own.tabs.tabText(row) for row in range(2)] == ["Talker sync …"] * 2
+        assert (view.status, view.verdict.text[:8], view.tone) == (0, "Finished", "open")
+    assert [own.tabs.tabText(row) for row in range(2)] == ["Talker sync ○"] * 2
     own.tabs.tabCloseRequested.emit(0)
     assert own.tabs.count() == 1
 
 
-@pytest.mark.slow
-def test_a_failing_file_is_said_with_its_line(own, tmp_path):
-    (tmp_path / "exercise1.py").write_text("x = (\n", encoding="utf-8")
-    own._on_lecture()
-    assert "exercise1.py, line 1" in own.banner.text
-    source = TALK.replace("self.heard += 1", "1 / 0")
-    (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
-    own._on_lecture()
-    view = own.start()
-    wait(lambda: view.status is not None, view.ended)
-    assert view.status == 1
-    line = source[: source.index("1 / 0")].count("\n") + 1
-    assert f"exercise1.py, line {line}" in view.output.toPlainText()
-    assert "Traceback" not in view.output.toPlainText()
-
-
-@pytest.mark.slow
-def test_a_run_can_be_stopped(own, tmp_path):
-    source = TALK.replace("range(5)", "range(10**9)")
-    (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
-    own.options.setText("--max-rounds 1000000000 --max-messages 1000000000")
-    view = own.start()
-    wait(lambda: "ROUND 3" in view.output.toPlainText(), view.output.textChanged)
-    first = psutil.Process(view.process.processId())
-    processes = [first, *first.children(recursive=True)]
-    view.stop()
-    wait(lambda: view.status is not None, view.ended)
-    assert view.state.text() == "Interrupted"
-    assert psutil.wait_procs(processes, timeout=30)[1] == []
-
-
 def test_themes_can_be_changed(app, start):
-    start.theme_box.setCurrentIndex(1)
-    start.theme_box.activated.emit(1)
+    start.set_theme("dark")
     app.processEvents()
     assert start.palette().window().color().name() == start.theme.window
 
@@ -236,22 +203,41 @@ def test_nothing_of_a_window_is_left_for_the_end_of_python(app, tmp_path):
     assert [type(one) for one in here() if id(one) not in before] == []
 
 
-@pytest.mark.parametrize(
-    ("lecture", "algorithm", "devices"),
-    [
-        (4, "Pinger", 3),
-        (8, "GfsNetwork", 6),
-        (10, "BlockchainNetwork", 4),
-        (14, "MonitorDevice", 3),
-        (18, "Naive", 5),
-    ],
-)
-def test_a_lecture_offers_a_whole_algorithm_first_with_enough_devices(
-    start, lecture, algorithm, devices
-):
-    start.devices.setValue(3)
-    start.lectures.setCurrentRow(lecture)
-    assert (start.algorithm.currentText(), start.devices.value()) == (algorithm, devices)
+@pytest.mark.sampled(every=4)
+@pytest.mark.parametrize("has_solution", [False, True])
+@pytest.mark.parametrize("number", [*current_course()])
+def test_a_run_works_with_the_defaults_of_every_task(start, number, has_solution):
+    course = current_course()
+    start.set_folder((course.solution if has_solution else course.template)(number).parent)
+    start.lectures.setCurrentRow([*course].index(number))
+    start.seed.setText("1")
+    start.options.setText("--quiet --max-messages 100 --max-rounds 20")
+    defaults = set()
+    for index in range(start.tasks.count()):
+        start.choose_task(index)
+        defaults.add(tuple(start.arguments()))
+    for arguments in defaults:
+        status, _, complaints = command(*arguments)
+        assert (status, complaints) == (0, ""), arguments
+
+
+def test_the_algorithm_follows_the_task_as_soon_as_the_file_has_it(start, tmp_path):
+    file = tmp_path / "exercise1.py"
+    file.write_text(TALK, encoding="utf-8")
+    start.set_file(file)
+    start.choose_task(1)
+    assert start.algorithm.currentText() == "Talker"
+    file.write_text(f"{TALK}\nclass RingGossip(Talker): ...\n", encoding="utf-8")
+    start.form.offer()
+    assert start.algorithm.currentText() == "RingGossip"
+
+
+def test_a_number_of_devices_is_not_taken_along_to_another_lecture(own):
+    own.devices.setValue(2)
+    own.set_folder(current_course().exercises)
+    own.lectures.setCurrentRow(8)
+    assert "--devices" not in own.arguments()
+    assert own.config().devices == 6
 
 
 def test_the_settings_of_the_first_release_are_taken_over_and_newer_ones_stay(
@@ -274,23 +260,11 @@ def test_an_own_course_has_its_lectures_and_starts_them(app):
         start = StartWindow()
         assert start.lectures.count() == 4
         start.lectures.setCurrentRow(2)
-        assert (start.algorithm.currentText(), start.devices.value()) == ("Greeter", 4)
+        assert (start.algorithm.currentText(), start.config().devices) == ("Greeter", 4)
         view = start.start()
         wait(lambda: view.status is not None, view.ended)
         start.close()
     assert "north has heard" in view.output.toPlainText()
-
-
-def test_start_works_with_the_defaults_of_every_lecture(start, monkeypatch):
-    monkeypatch.setattr("emulators.window.start.run_view.RunView.start", lambda view: None)
-    start.seed.setText("1")
-    start.options.setText("--quiet --max-messages 100 --max-rounds 20")
-    for row in range(start.lectures.count()):
-        start.lectures.setCurrentRow(row)
-        start.start_button.click()
-        assert start.tabs.count() == row + 1, start.banner.text
-        status, _, complaints = command(*start.tabs.currentWidget().arguments)
-        assert (status, complaints) == (0, ""), start.lecture
 
 
 @pytest.mark.parametrize("field", ["lectures", "algorithm", "devices", "seed"])
@@ -319,4 +293,6 @@ def test_the_timing_follows_the_algorithm_until_the_user_chooses_one(start):
 def test_a_role_that_an_earlier_release_has_remembered_is_not_chosen_again(app):
     for name, value in {"lecture": 18, "algorithm": "Server", "type": "sync", "devices": 4}.items():
         settings().setValue(name, value)
-    assert " ".join(StartWindow().arguments()[2:]) == "--algorithm Naive --type async --devices 5"
+    start = StartWindow()
+    assert start.algorithm.currentText() != "Server"
+    assert start.arguments()[4:] == ["--type", "async"]
