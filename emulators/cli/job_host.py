@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import atexit
+
 from emulators.base.usage_error import UsageError
 from emulators.cli.host import Host
 from emulators.commands.result import CommandResult
-from emulators.feedback.job import Concluded, Explanation, Job
+from emulators.feedback.job import Concluded, Explanation, Finished, Job
 from emulators.feedback.verdicts import ending_of, refusal, verdict_from
 
 
@@ -17,6 +19,7 @@ class JobHost(Host):
         order = self._job.begin()
         self.options, self.step = order.options, order.step
         self.scratch = self._job.folder / "run.jsonl"
+        atexit.register(self._job.tell, Finished())
 
     def judged(self, result: CommandResult) -> None:
         """Tell the verdict, which waits for no tracing."""

@@ -59,7 +59,11 @@ class PassedAhead(Struct, tag_field="kind", tag="passed ahead"):
     name: str
 
 
-News = CaseNews | ProgressNews | Explanation | Concluded | PassedAhead
+class Finished(Struct, tag_field="kind", tag="finished"):
+    """News that a command has come to its end: no program has ended Python before that."""
+
+
+News = CaseNews | ProgressNews | Explanation | Concluded | PassedAhead | Finished
 
 
 class Job:

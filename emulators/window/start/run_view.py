@@ -10,7 +10,7 @@ from PyQt6.QtCore import QEvent, QObject, Qt
 from PyQt6.QtWidgets import QScrollArea, QVBoxLayout, QWidget
 
 from emulators.check.judgement import BAD, OPEN
-from emulators.feedback.job import Concluded, Explanation, News
+from emulators.feedback.job import Concluded, Explanation, Finished, News
 from emulators.feedback.results import ProgressNews, Verdict
 from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
 from emulators.window.start.job_process import INTERRUPTED, JobProcess, sudden_end
@@ -56,7 +56,7 @@ class RunView(QWidget):
         self.status: int | None = None
         self.verdict: Verdict | None = None
         self._explanation: Explanation | None = None
-        self._doing = "Starting …"
+        self._doing, self._has_returned = "Starting …", False
         self.card, self.output, self._bar = ResultCard(theme), OutputView(), ProgressBar()
         self.state = self.card.title
         self.button = button("Stop", "End this (Esc)", self.stop)
@@ -143,7 +143,7 @@ class RunView(QWidget):
             )
         if status is None:
             return Finding(_IN_WINDOW if self.has_window else self._doing)
-        if status == 0 or (status == 1 and self.has_window):
+        if status in (0, 1) and (self.has_window or self._has_returned):
             return Finding(STATUS[status], BAD * status)
         return Finding(sudden_end(status), BAD, hint="The output may say why.")
 
@@ -155,6 +155,7 @@ class RunView(QWidget):
             self.verdict = news.verdict
         elif isinstance(news, Explanation):
             self._explanation = news
+        self._has_returned |= isinstance(news, Finished)
         self.dress(self.theme)
 
     def _on_ended(self, status: int) -> None:

@@ -1,0 +1,355 @@
+"""The start window as a student's desk: saving, checks, points, and programs that misbehave."""
+
+import os
+import re
+from pathlib import Path
+
+import psutil
+import pytest
+from PyQt6.QtCore import QUrl
+from PyQt6.QtTest import QTest
+
+from emulators.course.catalog import using_course
+from emulators.feedback.program_version import ProgramVersion
+from emulators.feedback.results import CaseResult
+from emulators.runs.config import RunConfig
+from emulators.window.app import run_stepping
+from emulators.window.main_window import MainWindow
+from emulators.window.start.file_watcher import FileWatcher
+from emulators.window.start.markdown_html import html_of, words_of
+from emulators.window.start.output_view import OutputView
+from emulators.window.start.run_view import RunView
+from emulators.window.start.start_window import StartWindow
+from emulators.window.start.work import Origin
+from emulators.window.widgets.theme import settings
+from tests.framework.commands import command
+from tests.framework.feedback.small_course import RIGHT, WRONG, write_course
+from tests.framework.window.test_start_window import when_shown
+from tests.framework.window.walking import wait
+
+
+@pytest.fixture
+def file(tmp_path):
+    made = write_course(tmp_path / "course")
+    with using_course(tmp_path / "course"):
+        yield made
+
+
+@pytest.fixture
+def desk(app, file):
+    made = StartWindow()
+    made.show()
+    yield made
+    made.close()
+
+
+@pytest.fixture
+def no_process(monkeypatch):
+    monkeypatch.setattr(RunView, "start", lambda view: None)
+
+
+def save(desk, source):
+    """Save the program, and wait until it is checked."""
+    work = desk.work
+    work.file.write_bytes(source.encode())
+    wait(lambda: work.version.source == source.encode() and not desk.checker.is_running)
+
+
+def enter(desk, **states):
+    """Give cases their results without a check."""
+    work = desk.work
+    for name, state in states.items():
+        result = CaseResult(state, work.outline.cases[name].points * (state == "passed"))
+        work.enter(name, result, Origin(work.program, work.version), state == "failed")
+
+
+def doing(line):
+    return "import ctypes, os, subprocess, sys\n" + RIGHT.replace("self.heard = 0", line)
+
+
+def descendants():
+    return {*psutil.Process().children(recursive=True)}
+
+
+def have_ended(processes):
+    wait(lambda: not any(map(lives, processes)))
+    return True
+
+
+def lives(process):
+    try:
+        return process.status() != psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return False
+
+
+# -- saving
+
+
+def by_rename(file, content):
+    file.with_suffix(".new").write_bytes(content)
+    os.replace(file.with_suffix(".new"), file)
+
+
+def by_removal(file, content):
+    file.unlink()
+    QTest.qWait(40)
+    file.write_bytes(content)
+
+
+def by_emptying(file, content):
+    file.write_bytes(b"")
+    QTest.qWait(40)
+    file.write_bytes(content)
+
+
+@pytest.mark.parametrize("write", [Path.write_bytes, by_rename, by_removal, by_emptying])
+def test_each_way_of_saving_is_noticed_again_and_again(app, file, write):
+    watcher, seen = FileWatcher(), []
+    watcher.saved.connect(lambda: seen.append(file.read_bytes()))
+    watcher.watch(ProgramVersion.of(file))
+    for content in (b"x = 1", b"x = 2"):
+        write(file, content)
+        wait(lambda content=content: content in seen)
+    watcher.watch(None)
+    assert seen == [b"x = 1", b"x = 2"]
+
+
+def test_saving_a_helper_counts_and_saving_another_file_does_not(app, file):
+    helper, watcher, seen = file.with_name("helper.py"), FileWatcher(), []
+    helper.write_bytes(b"x = 1")
+    file.write_bytes(b"import helper")
+    watcher.saved.connect(lambda: seen.append(helper.read_bytes()))
+    watcher.watch(ProgramVersion.of(file))
+    file.with_name("notes.py").write_bytes(b"x = 1")
+    QTest.qWait(60)
+    helper.write_bytes(b"x = 2")
+    wait(lambda: seen)
+    watcher.watch(None)
+    assert seen == [b"x = 2"]
+
+
+@pytest.mark.slow
+def test_a_saved_mistake_shows_why_and_its_repair_earns_all_points(desk):
+    save(desk, WRONG)
+    card = desk.page.cards["three"]
+    assert "self.heard += 1 // (3" in card.body.toPlainText().replace("\u200b", "")
+    assert card.open_button.isVisible()
+    assert str(desk.work.score) == "1/4"
+    save(desk, RIGHT)
+    assert str(desk.work.score) == "✓ 4/4 +1"
+    desk.page.next_button.click()
+    assert desk.algorithm.currentText() == "Listener"
+
+
+@pytest.mark.slow
+def test_saving_during_a_check_begins_it_anew(desk, file):
+    file.write_text(doing("while True: pass"), encoding="utf-8")
+    wait(lambda: desk.checker.testing)
+    processes = descendants()
+    save(desk, "x = (")
+    assert "line 1" in desk.page.summary.body.toPlainText()
+    desk.close()
+    assert have_ended(processes)
+
+
+@pytest.mark.slow
+def test_a_failed_run_opens_with_its_own_program_after_an_edit(desk, file, no_process):
+    desk.choose_task(1)
+    save(desk, WRONG)
+    file.write_text(RIGHT, encoding="utf-8")
+    desk.page.cards["three"].open_button.click()
+    view = desk.tabs.currentWidget()
+    status, printed, complaints = command(*(word for word in view.arguments if word != "--gui"))
+    assert (status, "ZeroDivisionError" in printed + complaints) == (1, True)
+    assert "earlier version" in desk.banner.text
+
+
+@pytest.mark.slow
+def test_a_failed_run_opens_at_the_step_that_is_asked_for(app, file, tmp_path):
+    file.write_text(WRONG, encoding="utf-8")
+    recording, reached = tmp_path / "run.jsonl", []
+    command("--lecture", "42", "--algorithm", "Teller", "--record", str(recording))
+
+    def look(shown):
+        wait(lambda: shown.session.snapshot.position == 2)
+        reached.append(2)
+
+    when_shown(app, MainWindow, look)
+    run_stepping(RunConfig(42, "Teller"), recording, 2)
+    assert reached == [2]
+
+
+# -- points
+
+
+def test_points_are_kept_and_are_stale_until_the_file_is_as_it_was(desk, file):
+    enter(desk, two="passed", three="failed")
+    desk.close()
+    file.write_text(WRONG, encoding="utf-8")
+    assert str(StartWindow().work.score) == "was 1/4"
+    file.write_text(RIGHT, encoding="utf-8")
+    assert str(StartWindow().work.score) == "1/4"
+
+
+def test_points_belong_to_their_folder(desk, tmp_path):
+    enter(desk, two="passed")
+    desk.set_folder(tmp_path)
+    assert desk.work.score is None
+    assert "There is no file" in desk.status.text()
+
+
+def test_damaged_points_in_the_settings_are_forgotten(desk):
+    enter(desk, two="passed")
+    for key in (key for key in settings().allKeys() if key.startswith("work/")):
+        settings().setValue(key, '{"cases": 3')
+    assert StartWindow().work.score is None
+
+
+def test_the_last_failure_is_checked_first(desk):
+    enter(desk, more="failed", listens="failed", three="passed")
+    assert desk.work.in_order(["two", "three", "more", "listens"])[:3] == ["listens", "more", "two"]
+
+
+# -- programs that misbehave
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("line", ["os._exit(0)", "ctypes.string_at(0); os.abort()"])
+def test_a_program_that_ends_python_is_told_so_by_check_and_run(desk, line):
+    save(desk, doing(line))
+    assert desk.work.state(desk.work.task) == "failed"
+    view = desk.start()
+    wait(lambda: view.status is not None)
+    assert view.tone == "bad"
+
+
+@pytest.mark.slow
+def test_a_program_that_reads_its_input_finds_the_end_of_it(desk):
+    save(desk, doing("self.heard = len(sys.stdin.read())"))
+    assert desk.work.score.is_full
+
+
+def test_the_window_never_runs_the_program(app, file):
+    source = "open(__file__ + '.ran', 'w').close()\nclass All(System):\n    roles = {Teller: 2}\n"
+    file.write_text(f"from emulators.System import System\n{RIGHT}{source}", encoding="utf-8")
+    desk = StartWindow()
+    assert "All" in desk.arguments()
+    assert not [*file.parent.glob("*.ran")]
+
+
+@pytest.mark.slow
+def test_stop_ends_a_flood_and_the_processes_that_it_has_started(desk, file):
+    child = "subprocess.Popen([sys.executable, '-c', 'import time; time.sleep(99)'])"
+    flood = "[os.write(1, b'flood' * 999) for _ in iter(int, 1)]"
+    file.write_text(doing(f"{child}; {flood}"), encoding="utf-8")
+    desk.set_file(file)
+    view = desk.start()
+    wait(lambda: "floodflood" in view.output.toPlainText())
+    first = psutil.Process(view.process.pid)
+    processes = [first, *first.children(recursive=True)]
+    view.button.click()
+    wait(lambda: view.status is not None)
+    assert "Interrupted" in view.state.text()
+    assert len(processes) > 1
+    assert have_ended(processes)
+
+
+def test_a_flood_is_cut_and_its_lines_are_broken(app):
+    view = OutputView()
+    for _ in range(1_000):
+        view.add("x" * 5_000)
+    view.catch_up()
+    lines = view.toPlainText().splitlines()
+    assert "some is left out" in lines[1]
+    assert max(map(len, lines)) <= 2_000
+    assert len(lines) < 1_000
+
+
+# -- commands and texts
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["start", "stress", "explore"])
+def test_a_command_shows_its_verdict_with_why_and_offers_its_run(desk, file, name):
+    desk.devices.setValue(3)
+    file.write_text(WRONG, encoding="utf-8")
+    view = getattr(desk, name)()
+    wait(lambda: view.status is not None)
+    assert view.tone == "bad"
+    assert "self.heard += 1 // (3" in view.card.body.toPlainText().replace("\u200b", "")
+    assert not view.card.open_button.isHidden()
+
+
+@pytest.mark.slow
+def test_a_search_shows_its_progress_and_can_be_stopped(desk):
+    desk.options.setText("--budget 600 --jobs 1")
+    view = desk.stress()
+    wait(lambda: "Searching" in view.state.text())
+    view.button.click()
+    wait(lambda: view.status == 130)
+
+
+@pytest.mark.parametrize(
+    ("chosen", "is_live", "words"),
+    [
+        (None, False, "stepping --gui"),
+        (1, False, "async --gui"),
+        (1, True, "stepping --gui --live"),
+    ],
+)
+def test_step_keeps_a_chosen_network_unless_it_is_live(desk, no_process, chosen, is_live, words):
+    if chosen:
+        desk.type.setCurrentIndex(chosen)
+    assert " ".join(desk.step(is_live).arguments).endswith(f"--type {words}")
+
+
+def test_options_may_be_quoted(desk):
+    desk.options.setText(r'--record "my runs\a.jsonl"')
+    assert desk.arguments()[-1] == r"my runs\a.jsonl"
+    desk.options.setText('--record "my')
+    assert desk.start() is None
+    assert "quotation mark" in desk.banner.text
+
+
+def test_a_hint_is_shown_only_when_it_is_asked_for(desk):
+    text = desk.page.text
+    assert "Use a loop" not in text.toPlainText()
+    text.anchorClicked.emit(QUrl("fold:0"))
+    assert "Use a loop" in text.toPlainText()
+
+
+def test_a_command_in_a_task_is_a_link_that_does_it(desk, no_process):
+    text = desk.page.text
+    assert "grade" not in text.toPlainText()
+    text.anchorClicked.emit(QUrl(re.search(r'href="(command:[^"]*)', text.toHtml())[1]))
+    assert " ".join(desk.tabs.currentWidget().arguments) == (
+        "run --lecture 42 --algorithm Teller --devices 2"
+    )
+
+
+@pytest.mark.parametrize("rest", ["new folder", "--lecture 1 | head", "--lecture '1", "--no-gui"])
+def test_other_commands_stay_text(rest):
+    assert words_of(f"python3 exercise_runner.py {rest}") == []
+    assert "href" not in html_of(f"`python3 exercise_runner.py {rest}`")
+
+
+def test_the_file_opens_in_the_chosen_editor(desk, file, monkeypatch):
+    started = []
+    monkeypatch.setattr(
+        "emulators.window.start.editor._start", lambda *words: started.append(words)
+    )
+    settings().setValue("editor", "my editor")
+    desk.edit_button.click()
+    assert started == [("my editor", str(file))]
+    assert "No editor could be started" in desk.banner.text
+
+
+def test_half_of_a_small_screen_has_room_for_every_button(app, desk):
+    desk.resize(640, 660)
+    desk.options_button.click()
+    app.processEvents()
+    assert desk.lecture_box.isVisible()
+    for button in (desk.menu_button, desk.edit_button, desk.explore_button, desk.output_button):
+        assert button.width() >= button.sizeHint().width()
+        assert desk.rect().contains(button.geometry())
