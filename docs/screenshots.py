@@ -17,9 +17,10 @@ sys.path.insert(0, str(ROOT))
 os.environ["QT_QPA_PLATFORM"] = "offscreen"
 
 from PyQt6.QtCore import QCoreApplication, QEventLoop, QSize, pyqtBoundSignal
-from PyQt6.QtGui import QFont, QFontDatabase, QTextCursor
+from PyQt6.QtGui import QFont, QFontDatabase
 from PyQt6.QtWidgets import QWidget
 
+from emulators.course.catalog import using_course
 from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig
 from emulators.window.app import application, destroy_windows
@@ -35,6 +36,27 @@ FAMILY = "DejaVu Sans"
 SIZE = QSize(1280, 720)
 LARGEST = 150_000
 RUN = RunConfig(4, "SuzukiKasami", "stepping", 5, seed=3, exercises=ROOT / "tests" / "solutions")
+HASTY_GOSSIP = """from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+
+class GossipMessage(MessageStub):
+    def __init__(self, sender, destination, secrets):
+        super().__init__(sender, destination)
+        self.secrets = secrets
+
+
+class Gossip(Device):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self._secrets = {index}
+
+    def run(self):
+        following = (self.index + 1) % self.number_of_devices
+        self.medium.send(GossipMessage(self.index, following, self._secrets))
+        message = self.medium.wait_for_message()
+        self._secrets.update(message.secrets)
+"""
 
 
 def wait(signal: pyqtBoundSignal) -> None:
@@ -158,20 +180,21 @@ def why() -> None:
         write(window, "window-why")
 
 
-def start() -> None:
-    """Show the start window with one run that has been done."""
-    window = StartWindow()
-    window.lectures.setCurrentRow(0)
-    window.algorithm.setCurrentText("PingPong")
-    window.devices.setValue(12)
-    window.seed.setText("2")
-    window.show()
-    view = window.start()
-    assert view is not None
-    wait(view.ended)
-    view.output.moveCursor(QTextCursor.MoveOperation.Start)  # real times stand at the end
-    write(window, "start")
-    window.close()
+def start(folder: Path) -> None:
+    """Show the start window after a wrong program has been saved."""
+    file = folder / "exercises" / "exercise1.py"
+    file.parent.mkdir()
+    file.write_text(HASTY_GOSSIP, encoding="utf-8")
+    with using_course(folder):
+        window = StartWindow()
+        window.lectures.setCurrentRow(1)
+        window.resize(1180, 700)
+        window.show()
+        window.check()
+        while window.checker.is_running:
+            wait(window.checker.changed)
+        write(window, "start")
+        window.close()
 
 
 def main() -> None:
@@ -184,7 +207,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         os.environ[VARIABLE] = str(Path(folder) / "settings.ini")
         themes.apply_theme(made, themes.theme("light"))
-        start()
+        start(Path(folder))
         stepping()
         why()
         failure(Path(folder))

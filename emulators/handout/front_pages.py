@@ -14,6 +14,7 @@ INDEX = "docs/lectures/README.md"
 USUAL_TITLE = "Distributed systems"
 MANUAL = {
     "device": "what can a device call?",
+    "start-window": "how do I solve a lecture without a terminal?",
     "running": "which options are there? how do I repeat a run?",
     "watching": "what does a right run look like?",
     "why": "which of my lines have led to this failure?",
@@ -118,7 +119,7 @@ def _commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str
             yield f"{program} grade --lecture {number}", "would it pass?"
             yield f"pytest --lecture {number}", "the same, if you have pytest"
             break
-    yield "python3 exercise_runner_overlay.py", "the window"
+    yield "python3 exercise_runner_overlay.py", "tasks and checks in a window"
 
 
 def _index(course: Course, numbers: Sequence[int], files: Mapping[str, bytes]) -> Iterator[str]:

@@ -112,11 +112,11 @@ def _begin_at(session: Session, step: int) -> None:
 
     def on_loaded(snapshot: Snapshot) -> None:
         if snapshot.step.is_focused:
-            session.answered.connect(go, _ONCE)  # type: ignore[call-arg]
+            session.answered.connect(go, _ONCE)
         else:
             go()
 
-    session.moved.connect(on_loaded, _ONCE)  # type: ignore[call-arg]
+    session.moved.connect(on_loaded, _ONCE)
 
 
 def run_start_window() -> int:

@@ -30,7 +30,7 @@ class FileWatcher(QObject):
         self._quiet.timeout.connect(self._look)
         for sign in (self._system.fileChanged, self._system.directoryChanged):
             sign.connect(lambda path: self._quiet.start(_QUIET))
-        self._regular.timeout.connect(lambda: self._quiet.isActive() or self._look())
+        self._regular.timeout.connect(self._look_unless_waiting)
 
     def watch(self, version: ProgramVersion | None) -> None:
         """Watch the files of a version, or none."""
@@ -50,6 +50,10 @@ class FileWatcher(QObject):
         paths = {str(path) for file in files for path in (file, file.parent) if path.exists()}
         if paths:
             self._system.addPaths(paths)
+
+    def _look_unless_waiting(self) -> None:
+        if not self._quiet.isActive():
+            self._look()
 
     def _look(self) -> None:
         if (before := self._version) is None:

@@ -129,15 +129,13 @@ class RunForm(QWidget):
     @property
     def summary(self) -> str:
         """What is chosen, in a few words."""
-        devices, seed = self._devices, self.seed.text().strip()
+        seed = self.seed.text().strip()
         parts = (
-            self.algorithm.currentText(),
-            self.type.currentData(),
-            devices and f"{devices} devices",
+            *(self.algorithm.currentText(), str(self.type.currentData())),
+            *(f"{self._devices} devices" * bool(self._devices), f"seed {seed}" * bool(seed)),
+            self.options.text().strip(),
         )
-        return " · ".join(
-            filter(None, (*parts, seed and f"seed {seed}", self.options.text().strip()))
-        )
+        return " · ".join(filter(None, parts))
 
     @property
     def has_clients(self) -> bool:

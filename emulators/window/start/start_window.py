@@ -115,8 +115,8 @@ class StartWindow(Desk):
             if action and act:
                 action.setShortcut(QKeySequence(key))
                 action.triggered.connect(lambda is_checked, act=act: act())
-        colors = menu.addMenu("Co&lors")
-        for theme in map(themes.theme, themes.NAMES) if colors else ():
+        menu.addMenu(colors := QMenu("Co&lors", menu))
+        for theme in map(themes.theme, themes.NAMES):
             colors.addAction(theme.title, partial(self.set_theme, theme.name))
         self.menu_button.setMenu(menu)
 

@@ -208,7 +208,8 @@ def test_nothing_of_a_window_is_left_for_the_end_of_python(app, tmp_path):
 @pytest.mark.parametrize("number", [*current_course()])
 def test_a_run_works_with_the_defaults_of_every_task(start, number, has_solution):
     course = current_course()
-    start.set_folder((course.solution if has_solution else course.template)(number).parent)
+    if has_solution and (solution := course.solution(number)).is_file():
+        start.set_folder(solution.parent)
     start.lectures.setCurrentRow([*course].index(number))
     start.seed.setText("1")
     start.options.setText("--quiet --max-messages 100 --max-rounds 20")
