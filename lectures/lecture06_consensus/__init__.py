@@ -123,7 +123,7 @@ LECTURE = Lecture(
             workload=_workload_of_generals,
         ),
         "King": _KING._replace(laws={"messages": "at most ⌈n/4⌉(n² + n)"}),
-        "ByzantineKing": _FAULTY_KING,
+        "ByzantineKing": _FAULTY_KING._replace(devices=(5, 9)),
         "SlowKing": _FAULTY_KING,
         "AsyncKing": _without_rounds(_KING),
         "ByzantineAsyncKing": _without_rounds(_FAULTY_KING),

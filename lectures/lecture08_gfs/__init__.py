@@ -64,6 +64,7 @@ LECTURE = Lecture(
             ),
         ),
         "GfsFailoverNetwork": Algorithm(
+            devices=_ANY_DELAY.devices,
             survives=("delay", "crash"),
             assumes=_ANY_DELAY._replace(most_crashes=1, longest_delay=0.3, constants={}),
         ),

@@ -67,7 +67,7 @@ LECTURE = Lecture(
         "MapReduceNetwork": Algorithm(
             roles=("MapReduceMaster", "MapReduceWorker", "MapReduceClient"), requires=_requires
         ),
-        "BackupMapReduceNetwork": Algorithm(assumes=_SLOW_MAPPERS),
+        "BackupMapReduceNetwork": Algorithm(devices=_SMALL_JOBS.devices, assumes=_SLOW_MAPPERS),
     },
     promises=("word_counts", "termination"),
     survives=("delay",),

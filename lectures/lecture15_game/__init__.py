@@ -50,7 +50,7 @@ LECTURE = Lecture(
     "The replication game",
     algorithms={
         "ReplicationNetwork": Algorithm(roles=("Node", "Gateway", "Client"), requires=_requires),
-        "LeaderNetwork": Algorithm(assumes=_WITH_A_LEADER),
+        "LeaderNetwork": Algorithm(devices=_WITH_A_LEADER.devices, assumes=_WITH_A_LEADER),
         "Server": Algorithm(only_extended=True),
     },
     promises=("linearizable",),

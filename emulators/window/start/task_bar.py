@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from textwrap import shorten
+
 from PyQt6.QtCore import QSignalBlocker, QSize, Qt
 from PyQt6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPaintEvent, QResizeEvent
 from PyQt6.QtWidgets import QSizePolicy, QTabBar
@@ -14,11 +16,13 @@ from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, pen
 
 _GAP = 18
+_LETTERS = ((80, 80), (24, 40), (18, 30), (14, 18), (0, 60), (0, 24))
+"""Of the titles of other tasks and of the current one, from much room to little."""
 _TONES = {"passed": GOOD, "failed": BAD, "": ""}
 
 
 class TaskBar(QTabBar):
-    """Tabs for tasks. Where their titles do not fit, only the current one keeps its own."""
+    """Tabs for tasks. Where their titles do not fit, words are left out; the tooltip has all."""
 
     def __init__(self, theme: Theme) -> None:
         super().__init__()
@@ -54,18 +58,20 @@ class TaskBar(QTabBar):
         self._fit()
 
     def _fit(self) -> None:
-        whole = [f"{number} {title}" for number, title, _ in self._tabs]
-        brief = [
-            whole[index] if index == self.currentIndex() else number
-            for index, (number, _, _) in enumerate(self._tabs)
-        ]
-        fitting = (
-            texts for texts in (whole, brief) if sum(map(self._width, texts)) <= self.width()
-        )
-        for index, text in enumerate(next(fitting, [number for number, _, _ in self._tabs])):
+        choices = (self._texts(others, own) for others, own in _LETTERS)
+        fitting = (texts for texts in choices if sum(map(self._width, texts)) <= self.width())
+        for index, text in enumerate(next(fitting, self._texts(0, 0))):
             if text != self.tabText(index):
                 self.setTabText(index, text)
         self.update()
+
+    def _texts(self, others: int, own: int) -> list[str]:
+        """Return the tabs with so many letters of each title; `own` is for the current one."""
+        texts = []
+        for index, (number, title, _) in enumerate(self._tabs):
+            most = own if index == self.currentIndex() else others
+            texts.append(f"{number} {shorten(title, most, placeholder='…')}" if most else number)
+        return texts
 
     def _bold(self) -> QFont:
         font = QFont(self.font())
