@@ -6,7 +6,9 @@ export interface Tile { width: number; height: number; shapes: Shape[] }
 export type Rows = Tile[];
 export interface Card { disc: Shape[]; ink: string; front: Rows[]; back: Rows[] }
 export interface Spot { tile: Tile; x: number; y: number }
-export interface Table { is_row: boolean; legend: Tile; size: [number, number]; strips: Spot[][]; rests: Rows[][]; band: number[] }
+export interface Table {
+  is_row: boolean; legend: Tile; size: [number, number]; strips: Spot[][]; rests: Rows[][]; band: number[]; heights: number[]; radius: number;
+}
 
 export interface Link {
   source: number; destination: number; pen: Shape; head: string; reach: number; label: Tile | null; row: number;
@@ -14,9 +16,12 @@ export interface Link {
 
 export interface Saying { text: string; width: number; marks: Tile }
 export interface Pill { sayings: Saying[]; holds: boolean }
-export interface Stage { places: [number, number][]; radius: number; channels: Link[]; room: number[]; ring: number[]; token: Shape[] }
+export interface Stage {
+  places: [number, number][]; radius: number; channels: Link[]; room: number[]; ring: number[]; token: Shape[];
+  groups: number[][]; cuts: Link[]; order: number[];
+}
 
 export interface Board {
   stage: Stage; cards: Card[]; front: number[]; acting: Shape[]; messages: Link[]; together: Link[]; notes: Tile[]; links: Link[];
-  routes: Link[][]; tables: Table[]; trees: Tile[]; hints: Tile[]; score: Tile | null;
+  routes: Link[][]; tables: Table[]; trees: Tile[]; hints: Tile[]; score: Tile | null; partition: Tile | null;
 }

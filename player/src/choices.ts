@@ -3,6 +3,7 @@
 import { type Arrow, type DeviceView, NOBODY, type Part, type RequestView, type Sentence, type Step } from "./description";
 import type { Thing } from "./network";
 import { type Offer, typed } from "./offers";
+import { areApart } from "./partitions";
 import { nameOf, type Run } from "./run";
 import type { Action } from "./site_messages";
 
@@ -14,11 +15,8 @@ const named = (view: DeviceView): Part => ({ text: nameOf(view), device: view.in
 const isRunning = ({ flags }: DeviceView) => !flags.some((flag) => ["ended", "crashed", "failed"].includes(flag));
 
 /** Return the partitions that keep two devices apart at a step. */
-function splitsBetween({ network }: Step, ends: number[]): number[][][] {
-  return network.splits.filter((groups) => {
-    const sides = ends.map((end) => groups.findIndex((group) => group.includes(end)));
-    return !sides.includes(-1) && sides[0] !== sides[1];
-  });
+function splitsBetween({ network }: Step, [one, other]: number[]): number[][][] {
+  return network.splits.filter((groups) => areApart(groups, one!, other!));
 }
 
 export class Choices {

@@ -1,5 +1,6 @@
 /** The controls of the player: buttons, keys, the slider, filters, the search, links, and the page around it. */
 
+import { RATES } from "./clock";
 import { NOBODY } from "./description";
 import { find } from "./elements";
 import type { Player } from "./player";
@@ -68,8 +69,10 @@ function connectButtons(player: Player): void {
   slider.oninput = () => player.go(Number(slider.value));
   find("#marks").append(...sliderMarks(player.run));
   const speed = find<HTMLSelectElement>("#speed");
-  speed.append(...SPEEDS.map((value) => new Option(`${value} / s`, String(value), false, value === player.speed)));
-  speed.onchange = () => player.setSpeed(Number(speed.value));
+  const rates = player.clock.exists ? RATES : [];
+  speed.append(...SPEEDS.map((value) => new Option(`${value} / s`, String(value), false, value === player.speed)),
+    ...rates.map((rate) => new Option(`${rate}× time`, `${rate}×`, false, rate === player.rate)));
+  speed.onchange = () => (speed.value.endsWith("×") ? player.setSpeed(player.speed, parseFloat(speed.value)) : player.setSpeed(Number(speed.value)));
   find("#events").onclick = (click) => {
     const step = (click.target as Element).closest("tr")?.dataset.step;
     click.preventDefault();

@@ -1,6 +1,7 @@
 /** The description of a run. `emulators/picture/description.py` and `story.py` explain each field. */
 
 import type { Board, Pill } from "./board";
+import type { Partition } from "./partitions";
 
 export const NOBODY = -1;
 
@@ -35,7 +36,7 @@ export interface Arrow {
   fate: "flying" | "received" | "lost" | "nobody"; end: number | null; group: number;
 }
 
-export interface Span { kind: string; device: number | null; start: number; end: number | null; text: string }
+export interface Span { kind: string; device: number | null; start: number; end: number | null; text: string; partition: Partition; lanes: number[] }
 
 export interface RunningTimer { device: number; began: number; due: number }
 export interface RequestView { device: number; name: string; words: string; fields: string[]; values: string[]; of_client: boolean }
@@ -69,5 +70,5 @@ export interface Caption { step: number; text: string; answer: string }
 export interface Story {
   title: string; about: string; steps: Step[]; rows: EventRow[]; start: number; arrows: Arrow[];
   words: string[]; pasts: number[][]; sources: Excerpt[]; captions: Caption[];
-  spans: Span[]; times: string[]; unfolded: number[][]; others: string[]; boards: Board[]; pills: (Pill | null)[];
+  spans: Span[]; times: string[]; unfolded: number[][]; others: string[]; boards: Board[]; pills: (Pill | null)[]; partitions: Span[];
 }

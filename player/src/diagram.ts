@@ -2,12 +2,17 @@
 
 import type { Arrow, Focus, Span, Step, Story } from "./description";
 import { answerOf, type Grid, operationText, TOP } from "./diagram_grid";
-import { densities, inkOf, lanes, margins, stretch, times } from "./diagram_ground";
-import { along, around, type Box, Labels, type Point } from "./diagram_labels";
+import { densities, inkOf, lanes, margins, partition, stretch, times } from "./diagram_ground";
+import { along, around, type Box, Labels, onLine, type Point } from "./diagram_labels";
 import { type Shape, textWidth } from "./drawing";
+import { areApart, sideOf } from "./partitions";
 
 const LEAST_LABELLED = 0.85;
-const UNMARKED = ["lose", "round", "swap", "partition", "heal", "invoke", "respond"];
+const UNMARKED = ["lose", "round", "swap", "partition", "heal", "invoke", "respond", "idle", "live"];
+const OF_DEVICE = ["request", "timeout", "restart", "pause", "resume"];
+/** `DEEDS` of `emulators/picture/sentences.py`; a request has its own text. */
+const DEEDS: Record<string, string> = { timeout: "time out", corrupt: "change",
+  ...Object.fromEntries(["crash", "restart", "pause", "resume", "heal", "lose", "delay", "duplicate"].map((kind) => [kind, kind])) };
 const WRONG = { ink: "on_color", fill: "bad", outline: "bad", bold: true };
 const NO_FOCUS: Focus = { rows: [], lanes: [], guilty: [], decisive: -1, folded: "", notes: [] };
 
@@ -38,12 +43,16 @@ export class Diagram {
     for (const y of grid.lanes.map((device) => grid.y(device)!)) this.labels.obstacles.push([0, y, grid.width, y, 1.2]);
     const [lit, width] = [grid.isFitted ? focus.decisive : step.event, Math.max(0.4, grid.column)];
     if (grid.has(lit) && grid.x(lit) > grid.left) this.add("box", [grid.x(lit) - width / 2, TOP, width, grid.bottom - TOP, 0.35], "", "lit");
-    this.shapes.push(...times(grid, story), ...lanes(grid, spans, choices.device), ...isDense ? densities(grid, story) : []);
+    const partitions = story.partitions.filter((span) => grid.shows(span));
+    this.shapes.push(...times(grid, story), ...lanes(grid, spans, choices.device), ...partitions.flatMap((span) => [...partition(grid, span)]),
+      ...isDense ? densities(grid, story) : []);
     const lines = isDense ? [] : this.lines(arrows);
     for (const line of [...lines].sort((a, b) => a.weight - b.weight)) this.arrow(line);
     for (const span of this.operations) this.bar(span);
     for (const row of isDense ? [focus.decisive] : grid.rows) this.event(row);
     this.notes();
+    this.namePartitions(partitions);
+    if (!isDense) this.deeds();
     this.messageLabels(lines.filter((line) => line.weight));
     if (!isDense) {
       this.cuts();
@@ -85,7 +94,7 @@ export class Diagram {
     if (!tail || (isLevel && source !== destination && !weight)) return null;
     const [stub, y] = [tail[0] + 1.6 * Math.min(grid.column, 1.25), tail[1]];
     let tip: Point = !goal ? [stub, y + short] : fate === "received" ? goal : isLevel ? [end === null ? stub : goal[0], y - short] :
-      fate === "lost" ? [goal[0], y + 0.72 * (goal[1] - y)] : [stub, goal[1] - short * Math.sign(goal[1] - y)];
+      fate === "lost" ? [goal[0], this.lostAt(arrow, y, goal[1])] : [stub, goal[1] - short * Math.sign(goal[1] - y)];
     if (!goal && fate === "received") fate = "flying";
     if (tip[0] <= grid.left || tail[0] >= grid.width) return null;
     const rise = y === tip[1] ? short : 0;
@@ -93,6 +102,15 @@ export class Diagram {
     if (tip[0] > grid.width + 1) tip = at(tail, tip, grid.width + 1);
     return { arrow, fate, tail, tip, rise, weight, relation: !relation ? "" : ["selected", "future"].includes(relation(start)) ? "future" :
       fate === "received" && ["selected", "past"].includes(relation(end!)) ? "past" : "concurrent" };
+  }
+
+  private lostAt({ source, destination, end }: Arrow, start: number, goal: number): number {
+    const { grid } = this, row = end ?? 0;
+    const span = this.story.partitions.filter((span) => span.start <= row && row < grid.endOf(span) &&
+      [source, destination].every((device) => sideOf(span.partition.groups, device) >= 0)).at(-1);
+    const borders = span && areApart(span.partition.groups, source, destination) ? grid.borders(span.partition) : [];
+    const between = borders.filter((y) => Math.min(start, goal) < y && y < Math.max(start, goal));
+    return between.sort((a, b) => Math.abs(a - start) - Math.abs(b - start))[0] ?? start + 0.72 * (goal - start);
   }
 
   private arrow({ arrow, fate, tail, tip, rise, relation, weight }: Line): void {
@@ -155,6 +173,7 @@ export class Diagram {
       this.cross(spot, 0.25, "bad");
       this.labels.taken.push([x - 0.65, y - 0.65, 1.3, 1.3]);
     } else if (kind === "crash") this.cross(spot, 1.4 * size, ink);
+    else if (event.by_person && OF_DEVICE.includes(kind)) this.add("disc", [x, y, size + 0.15], "text", "lit", { width: 0.15 });
     else if (UNMARKED.includes(kind)) { /* an arrow, a bar or the ground shows it */ }
     else if (relation === "past" || relation === "future") this.add("polygon", [x + way, y, x - way, y - way, x - way, y + way], "", ink);
     else if (relation === "concurrent") this.add("disc", [x, y, 0.8 * size], ink, "surface", { opacity: 0.5 });
@@ -224,12 +243,33 @@ export class Diagram {
     }
   }
 
+  private namePartitions(spans: Span[]): void {
+    for (const span of spans.slice(-6).reverse()) {
+      const places = onLine(...stretch(this.grid, span), this.grid.borders(span.partition)[0] ?? this.grid.bottom);
+      this.labels.add(span.text, { ink: "bad", bold: true, isOneLine: true }, places);
+    }
+  }
+
+  private deeds(): void {
+    const { grid, story } = this, said = new Set<string>();
+    for (const row of grid.rows.filter((row) => story.rows[row]!.by_person).reverse()) {
+      const { kind, step, text } = story.rows[row]!, deed = kind === "request" ? text : DEEDS[kind];
+      const healed = story.partitions.find(({ end }) => end === row);
+      const spot = kind !== "heal" ? this.spots.get(row) :
+        healed && grid.x(row) >= grid.left && [grid.x(row), grid.borders(healed.partition)[0] ?? grid.bottom] as Point;
+      if (deed === undefined || !spot || said.has(`${step} ${deed}`)) continue;
+      said.add(`${step} ${deed}`);
+      this.labels.add(`you: ${deed}`, { ink: "text", fill: "lit", bold: true }, around([spot[0], spot[1] - 0.4, 0, 0.8], 0.1, 1.4));
+    }
+  }
+
   private captions(spans: Span[]): void {
-    for (const span of spans.filter(({ kind }) => kind === "partition" || kind === "crashed")) {
-      if (this.grid.isFitted && this.focus.guilty.includes(span.start)) continue;
-      const [left, right] = stretch(this.grid, span), text = span.device === null ? `${span.kind} ${span.text}` : span.kind;
-      const box: Box = [left, this.grid.y(span.device) ?? this.grid.bottom, Math.min(right - left, textWidth(text) + 2), 0];
-      if (right - left > 2) this.labels.add(text, { ink: "bad" }, around(box, 0.2), 3);
+    for (const span of spans.filter(({ kind }) => kind === "crashed")) {
+      const isDeed = this.story.rows[span.start]!.by_person && this.spots.has(span.start);
+      if (isDeed || (this.grid.isFitted && this.focus.guilty.includes(span.start))) continue;
+      const [left, right] = stretch(this.grid, span);
+      const box: Box = [left, this.grid.y(span.device) ?? 0, Math.min(right - left, textWidth(span.kind) + 2), 0];
+      if (right - left > 2) this.labels.add(span.kind, { ink: "bad" }, around(box, 0.2), 3);
     }
   }
 }

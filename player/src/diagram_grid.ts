@@ -3,6 +3,7 @@
 import { type Focus, NOBODY, type Span, type Step, type Story } from "./description";
 import { LINE, wrapped } from "./diagram_labels";
 import { textWidth } from "./drawing";
+import { type Partition, sideOf } from "./partitions";
 import { lastUpTo } from "./run";
 
 export const OTHERS = NOBODY, COLUMN = 1.75, AFTER = 6, TOP = 1.7;
@@ -75,6 +76,11 @@ export class Grid {
     return place < 0 ? null : (TOP + this.bottom - this.lane * this.lanes.length) / 2 + (place + 0.5) * this.lane;
   }
 
+  borders({ groups }: Partition): number[] {
+    const lanes = this.lanes.filter((lane) => sideOf(groups, lane) >= 0);
+    return lanes.slice(0, -1).filter((upper, at) => sideOf(groups, upper) !== sideOf(groups, lanes[at + 1]!)).map((upper) => this.y(upper)! + this.lane / 2);
+  }
+
   has(row: number | null): boolean {
     return row !== null && this.rows[this.placeOf(row)] === row;
   }
@@ -104,18 +110,25 @@ export function gridOf(story: Story, step: Step, viewport: Viewport, selected: n
     return views.map(({ name, label, flags }) => (isRoomy && name || label) + (flags.includes("liar") ? " (liar)" : ""));
   };
   if (focus && !viewport.is_unfolded) {
-    return new Grid(viewport, focus.lanes, named(focus.lanes), [...strip, `▸ ${focus.folded || "Unfold"}`])
+    const lanes = inGroups(story, focus.lanes, Math.min(Math.max(...focus.rows), step.rows - 1));
+    return new Grid(viewport, lanes, named(lanes), [...strip, `▸ ${focus.folded || "Unfold"}`])
       .fit(story, focus.rows.filter((row) => row < step.rows).sort((a, b) => a - b));
   }
   if (focus) strip.push("◂ Back to the failure");
+  const last = Math.trunc(viewport.first + viewport.width / viewport.column);
+  const ordered = (lanes: number[]) => inGroups(story, lanes, Math.min(last, step.rows - 1));
   if (!story.others.length) {
-    const lanes = [...step.devices.keys()];
+    const lanes = ordered([...step.devices.keys()]);
     return new Grid(viewport, lanes, named(lanes), strip).scroll(step.rows);
   }
-  const last = Math.trunc(viewport.first + viewport.width / viewport.column);
   const own = story.unfolded[Math.min(last, step.event >= 0 ? step.event : step.rows - 1) + 1]!;
-  const lanes = selected < 0 || own.includes(selected) ? own : [...own, selected];
+  const lanes = ordered(selected < 0 || own.includes(selected) ? own : [...own, selected]);
   return new Grid(viewport, [...lanes, OTHERS], [...named(lanes), story.others[lanes.length - own.length]!], strip).scroll(step.rows);
+}
+
+function inGroups({ partitions }: Story, lanes: number[], row: number): number[] {
+  const order = partitions.filter(({ start }) => start <= row).at(-1)?.lanes;
+  return order ? [...lanes].sort((a, b) => order.indexOf(a) - order.indexOf(b)) : lanes;
 }
 
 export function answerOf(story: Story, { end }: Span, count: number): string | null {

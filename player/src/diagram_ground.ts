@@ -11,7 +11,7 @@ export function inkOf(device: number | null): string {
 
 export function stretch(grid: Grid, span: Span): [number, number] {
   const [end, left] = [grid.endOf(span), Math.max(grid.left, grid.x(span.start))];
-  const right = end < grid.count ? grid.x(end) : ["ended", "crashed"].includes(span.kind) ? grid.width : grid.x(end - 1) + 2;
+  const right = end < grid.count ? grid.x(end) : ["ended", "crashed", "partition"].includes(span.kind) ? grid.width : grid.x(end - 1) + 2;
   return [left, Math.max(left, Math.min(grid.width, right))];
 }
 
@@ -40,10 +40,6 @@ export function* times(grid: Grid, story: Story): Generator<Shape> {
 }
 
 export function* lanes(grid: Grid, spans: Span[], selected: number): Generator<Shape> {
-  for (const [left, right] of spans.filter((span) => span.kind === "partition").map((span) => stretch(grid, span))) {
-    yield { kind: "box", at: [left, TOP, right - left, grid.bottom - TOP, 0], fill: "bad", opacity: 0.1 };
-    yield { kind: "line", at: [left, TOP, left, grid.bottom], ink: "bad", dash: "dashed" };
-  }
   const height = Math.min(1.2, grid.lane / 2);
   for (const device of grid.lanes) {
     const [y, ink] = [grid.y(device)!, device === selected && device !== OTHERS ? inkOf(device) : "lane"];
@@ -60,6 +56,13 @@ export function* lanes(grid: Grid, spans: Span[], selected: number): Generator<S
     }
     if (left < grid.width) yield { kind: "line", at: [left, y, grid.width, y], ink, width: device === OTHERS ? 0.45 : 0.12 };
   }
+}
+
+export function* partition(grid: Grid, span: Span): Generator<Shape> {
+  const [left, right] = stretch(grid, span), pen = { kind: "line", ink: "bad", width: 0.13, dash: "dashed" } as const;
+  for (const y of grid.borders(span.partition)) yield { ...pen, at: [left, y, right, y] };
+  for (const ends of left > grid.left ? span.partition.cuts : [])
+    if (ends.every((end) => grid.lanes.includes(end))) yield { ...pen, at: ends.flatMap((end) => [left, grid.y(end)!]) };
 }
 
 export function densities(grid: Grid, story: Story): Shape[] {

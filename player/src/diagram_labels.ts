@@ -7,7 +7,7 @@ const SHARES = [0.5, 0.35, 0.65, 0.2, 0.8, 0.1, 0.9];
 
 export type Point = [x: number, y: number];
 export type Box = [x: number, y: number, width: number, height: number];
-export interface Style { ink: string; fill?: string; outline?: string; bold?: boolean }
+export interface Style { ink: string; fill?: string; outline?: string; bold?: boolean; isOneLine?: boolean }
 type Places = (width: number, height: number) => [...Point, cost: number][];
 type Obstacle = [...Point, ...Point, cost: number, owner?: number];
 
@@ -18,10 +18,10 @@ export class Labels {
 
   constructor(private readonly area: Box) {}
 
-  add(text: string, { ink, fill = "surface", outline, bold }: Style, places: Places, most = Infinity, owner = -2): Box | null {
+  add(text: string, { ink, fill = "surface", outline, bold, isOneLine }: Style, places: Places, most = Infinity, owner = -2): Box | null {
     const [left, top, wide, high] = this.area;
     let best: [Box, string[]] | null = null;
-    for (const [lines, extra] of forms(text, wide - 1, bold)) {
+    for (const [lines, extra] of forms(text, wide - 1, bold).slice(0, isOneLine ? 1 : undefined)) {
       const [width, height] = [Math.max(...lines.map((line) => textWidth(line, bold))) + 0.6, LINE * lines.length + 0.15];
       for (const [middleX, middleY, cost] of places(width, height)) {
         const x = Math.max(left, Math.min(middleX - width / 2, left + wide - width));
@@ -82,6 +82,15 @@ export function along([x, y]: Point, [endX, endY]: Point, lane: number): Places 
 export function around([x, top, wide, high]: Box, ...gaps: number[]): Places {
   return (width, height) => gaps.flatMap((gap, number) => [top - gap - height / 2, top + high + gap + height / 2].flatMap((y) =>
     [0, -1, 1].map((side): [...Point, number] => [x + wide / 2 + side * Math.max(0, width / 2 - 0.5), y, 0.7 * number])));
+}
+
+export function onLine(left: number, right: number, y: number): Places {
+  return (width, height) => {
+    const [first, last, away] = [left + width / 2 + 1, right - width / 2 - 1, height / 2 + 0.35];
+    const xs = first < last ? [0, 0.25, 0.5, 0.75, 1].map((share) => first + share * (last - first)) : [];
+    return [...[...xs, left - width / 2 - 0.3].map((x): [...Point, number] => [x, y, x > left ? 0 : 0.5]),
+      ...(xs.length ? xs : [(left + right) / 2]).flatMap((x) => [-away, away].map((shift): [...Point, number] => [x, y + shift, 1]))];
+  };
 }
 
 function words(text: string): string[] {

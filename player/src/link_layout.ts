@@ -2,10 +2,11 @@
 
 import type { Link, Pill, Saying, Table } from "./board";
 import type { Shape } from "./drawing";
+import { areApart } from "./partitions";
 import { MOST_DISCS } from "./placing";
 import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, type Line, max, min, movedInto, overlaps, partWay, type Point, type Sheet, towards } from "./sheet";
 
-const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS] = [4, 12, 200];
+const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS, PARTS] = [4, 12, 200, 40];
 const BENDS = [0, 2.4, -2.4, 4.5, -4.5, 7, -7];
 const [GAPS, WIDEST_PILL] = [[-1, 0.3, 0.9], 16.5];
 const ABOVE = Array.from({ length: 60 }, (_, step) => -0.7 * step);
@@ -44,7 +45,8 @@ export class LinkLayout {
   private readonly controls = new Map<string, Point[]>();
 
   constructor(private readonly sheet: Sheet, private readonly centers: Point[], private readonly radius: number,
-    private readonly table: Table | undefined, private readonly pills: (row: number) => Pill, private readonly token: Shape[]) {}
+    private readonly table: Table | undefined, private readonly pills: (row: number) => Pill, private readonly token: Shape[],
+    private readonly groups: number[][]) {}
 
   draw(links: Link[], messages: Link[], flights: Flight[], chosen: number): void {
     const ways = links.map((link) => this.line(link));
@@ -66,6 +68,15 @@ export class LinkLayout {
     }
   }
 
+  /** Return a message that has made a share of its way, while Play follows simulated time. */
+  inFlight([source, destination, row]: Flight, share: number): Piece[] {
+    const [way, aside, ink] = [this.way(source, destination, BENDS), this.table ? 0 : 0.4, `device ${source}`];
+    const spot = along(way, share, aside);
+    const head = arrowHead(towards(spot, along(way, share + 0.02, aside), 0.5), spot, 1).flat();
+    return [...isBent(way) ? [{ shapes: [{ kind: "curve" as const, at: way.flat(), ink: "lane", width: 0.07 }] }] : [],
+      this.pills(row).holds ? { shapes: this.token, at: spot } : { shapes: [{ kind: "polygon", at: head, fill: ink }] }];
+  }
+
   private way(source: number, destination: number, bends: number[], used?: Point[]): Way {
     const [start, end, rim, table] = [this.centers[source]!, this.centers[destination], this.radius + 0.25, this.table];
     const [[x, y], [left, top, width, height]] = [start, this.sheet.frame];
@@ -78,7 +89,7 @@ export class LinkLayout {
     let control = partWay(start, end, 0.5);
     if (!table && bends.some(Boolean)) control = this.around([start, control, end], bends, used);
     else if (table && !table.is_row) control[0] = x - min(2 * (x - left) - 2, 3 + 0.35 * length) / (1 + 0.4 * (used?.length ?? 0));
-    else if (table && (used?.length || abs(source - destination) > 1)) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
+    else if (table && (used?.length || length > 1.5 * table.size[0])) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
     return [towards(start, control, rim), control, towards(end, control, rim)];
   }
 
@@ -162,7 +173,19 @@ export class LinkLayout {
     this.sheet.write([label], box);
   }
 
-  private messages(links: Link[]): void {
+  private upToBorder(link: Link): Link {
+    const { source, destination, head } = link;
+    if (head !== "cross" || !areApart(this.groups, source, destination)) return link;
+    const way = this.way(source, destination, BENDS, []);
+    for (let part = 2; part < PARTS; part++) {
+      const aways = this.centers.map((center) => distance(along(way, (part + 0.5) / PARTS), center));
+      if (areApart(this.groups, source, aways.indexOf(min(...aways)))) return { ...link, reach: part / PARTS };
+    }
+    return link;
+  }
+
+  private messages(given: Link[]): void {
+    const links = given.map((link) => this.upToBorder(link));
     const ways = links.map((link) => this.line(link));
     if (ways.length <= MOST_PILLS) this.lines.push(...ways.flatMap(linesOf));
     const said = new Set<Pill>();

@@ -1,13 +1,16 @@
 /** The view of the network: paints the pieces of a step, and says what a click on one means. */
 
+import type { Clock } from "./clock";
 import type { Arrow, Step } from "./description";
 import { painted, type Shape } from "./drawing";
+import type { Flight } from "./link_layout";
 import { emOf, NetworkPicture } from "./network_layout";
 import type { Run } from "./run";
 import { grown, type Piece, type Point } from "./sheet";
 
 /** The least size of letters: in a hall, and in a frame that is narrower than so many pixels. */
 const [HALL, SMALL, NARROW] = [16, 13, 1200];
+const MOST_MOVING = 200;
 
 /** Something in the picture to which one can do something. */
 export type Thing = { device: number } | { arrow: Arrow } | { link: [number, number] };
@@ -27,25 +30,35 @@ function draw(tag: string, ...inside: (Node | string)[]): SVGElement {
   return element;
 }
 
+const flightOf = ({ source, destination, start }: Arrow): Flight => [source, destination, start];
+
 export class NetworkView {
   /** Where the devices stand, in pixels. */
   centers = new Map<number, Point>();
+  /** Show the timers and the moving messages of the step as they are at a time. */
+  showAt = (_time: number): void => {};
   private shown: Step | undefined;
 
-  constructor(private readonly svg: SVGSVGElement, private readonly run: Run, private readonly clicks: Clicks) {}
+  constructor(private readonly svg: SVGSVGElement, private readonly run: Run, private readonly clock: Clock, private readonly clicks: Clicks) {}
 
-  show(step: Step, selected: number, together: boolean): void {
+  /** Show a step. While it `isMoving`, its messages are left to `showAt`. */
+  show(step: Step, selected: number, together: boolean, isMoving = false): void {
     const { boards, pills } = this.run.story;
     const { width, height } = this.svg.getBoundingClientRect();
     const em = emOf(width, height, window.innerWidth < NARROW ? SMALL : HALL);
-    const flying = this.run.inTransit(step);
-    const { pieces } = new NetworkPicture(boards[this.run.placeOf(step.number)]!, [width / em, height / em],
-      flying.map(({ source, destination, start }) => [source, destination, start]), (row) => pills[row]!, step.rows, selected, together);
-    this.centers = new Map(pieces.flatMap(({ device, at }) => (device === undefined || !at ? [] : [[device, [em * at[0], em * at[1]]]])));
+    const [flying, board] = [this.run.inTransit(step), boards[this.run.placeOf(step.number)]!];
+    const picture = new NetworkPicture(isMoving ? { ...board, messages: [], together: [] } : board, [width / em, height / em],
+      isMoving ? [] : flying.map(flightOf), (row) => pills[row]!, step.rows, selected, together);
+    this.centers = new Map(picture.centers.map(([x, y], device) => [device, [em * x, em * y]]));
     const arrows = new Map(flying.map((arrow) => [arrow.start, arrow]));
-    const moves = step !== this.shown;
+    const [moves, timed] = [step !== this.shown, draw("g")];
+    const elements = (pieces: Piece[]) => pieces.map((piece) => this.element(piece, em, arrows.get(piece.row ?? -1), moves));
     this.shown = step;
-    this.svg.replaceChildren(...pieces.map((piece) => this.element(piece, em, arrows.get(piece.row ?? -1), moves)));
+    this.showAt = (time) => timed.replaceChildren(...elements([...picture.rings(step.timers ?? [], time), ...(isMoving ? flying : [])
+      .filter(({ destination }) => picture.centers[destination]).slice(0, MOST_MOVING)
+      .flatMap((arrow) => picture.links.inFlight(flightOf(arrow), this.clock.shareOf(arrow, time)))]));
+    this.svg.replaceChildren(...elements(picture.sheet.back), timed, ...elements(picture.sheet.front));
+    this.showAt(this.clock.timeOf(step));
   }
 
   private element(piece: Piece, em: number, arrow: Arrow | undefined, moves: boolean): SVGElement {

@@ -1,13 +1,17 @@
 /** Puts the board of a step into a frame. `emulators/picture/network/layout.py` explains it. */
 
 import type { Board, Pill, Rows, Table, Tile } from "./board";
+import type { RunningTimer } from "./description";
 import type { Shape } from "./drawing";
 import { type Flight, LinkLayout } from "./link_layout";
 import { arranged, beside, linesOf, MOST_DISCS, RIM, sidesOf } from "./placing";
+import { regionsOf } from "./regions";
 import { putScore } from "./score_tile";
 import { abs, around, type Box, grown, LEADING, type Line, LINE, max, min, type Piece, type Point, Sheet } from "./sheet";
+import { ringOf } from "./timer_rings";
 
 const [FEW, WHOLE, EDGE, PANEL, WIDE_PANEL, LARGE, PILL] = [6, 3, 0.3, 3.9, 14, 39, 1.9];
+const [ABOVE_ROW, MOST_AIR, DIVIDER, HEAL] = [2.6, 4, 1.9, 3.6];
 const ZERO: Tile = { width: 2.2, height: 1.2, shapes: [{ kind: "text", at: [1.1, 0.6], ink: "muted", text: "id 0", anchor: "middle" }] };
 
 export function emOf(width: number, height: number, least: number): number {
@@ -15,9 +19,11 @@ export function emOf(width: number, height: number, least: number): number {
 }
 
 export class NetworkPicture {
-  readonly pieces: Piece[];
-  private readonly centers: Point[];
-  private readonly sheet: Sheet;
+  readonly links: LinkLayout;
+  readonly centers: Point[];
+  readonly sheet: Sheet;
+  private readonly divider: number;
+  private readonly radii = new Map<number, number>();
   private readonly front: number[];
   private radius: number;
   private panel: Box = [0, 0, 0, 0];
@@ -29,31 +35,63 @@ export class NetworkPicture {
     const sheet = (this.sheet = new Sheet(grown([0, 0, ...size], -EDGE)));
     if (board.score) putScore(sheet, board.score);
     this.trees();
-    const table = board.tables.find((table) => this.spare(table) >= 0);
-    this.notes(size[1] - EDGE - LINE, !table || table.rests.some((ways) => ways.length));
+    const table = board.tables.find((table) => this.spare(table) + (board.partition ? 0 : this.roomOfNotes) >= 0);
+    this.divider = table ? this.dividerOf(table) : 0;
+    if (table && this.spare(table) < (this.divider ? DIVIDER : 0)) sheet.frame = [sheet.frame[0], sheet.frame[1], sheet.frame[2], sheet.frame[3] + LINE];
+    else this.notes(size[1] - EDGE - LINE, !table || table.rests.some((ways) => ways.length));
     this.radius = board.stage.radius;
-    const centers = (this.centers = table ? this.inLine(table) : this.spread());
-    for (const { source, destination, pen } of board.stage.channels) {
-      if (!table || (table.is_row && abs(source - destination) === 1))
-        sheet.back.push({ shapes: [{ ...pen, kind: "line", at: [...centers[source]!, ...centers[destination]!] }], link: [source, destination] });
-    }
+    this.centers = table ? this.inLine(table) : this.spread();
+    this.ground(table);
     this.discs(selected);
     if (table) this.strips(table);
     else this.cards();
     const chosen = this.front[0] ?? -1;
-    new LinkLayout(sheet, centers, this.radius, table, pills, board.stage.token).draw([...new Set([...board.links, ...(board.routes[chosen] ?? [])])],
+    this.links = new LinkLayout(sheet, this.centers, this.radius, table, pills, board.stage.token, board.stage.groups);
+    this.links.draw([...new Set([...board.stage.cuts, ...board.links, ...(board.routes[chosen] ?? [])])],
       (together && board.together.length ? board.together : board.messages).map((link) => ({ ...link, row: rows + link.row })), flights, chosen);
-    this.pieces = [...sheet.back, ...sheet.front];
+  }
+
+  /** Return the rings of timers at a time. They lie between the back and the front of the sheet. */
+  rings(timers: RunningTimer[], time: number): Piece[] {
+    return timers.map((timer) => ({ shapes: ringOf(timer, time, this.radii.get(timer.device) ?? this.radius), at: this.centers[timer.device] }))
+      .filter(({ shapes }) => shapes.length);
   }
 
   private notes(y: number, isFolded: boolean): void {
     const { sheet, board } = this;
     let x = EDGE + 0.2;
+    if (board.partition && !this.divider) {
+      this.namePartition(board.partition, x, y + LINE / 2);
+      x += board.partition.width + 1;
+    }
     for (const note of [...board.notes, ...(isFolded ? board.hints : [])]) {
       if (x + note.width > EDGE + sheet.frame[2]) continue;
       sheet.put(note, x, y);
       x += note.width + 1;
     }
+  }
+
+  private namePartition(name: Tile, x: number, middle: number): void {
+    this.sheet.put({ ...name, shapes: [{ kind: "box", at: [-0.3, 0, name.width + 0.6, LINE, 0.3], fill: "surface" }, ...name.shapes] }, x, middle - LINE / 2);
+  }
+
+  private dividerOf(table: Table): number {
+    const { order, groups: [first] } = this.board.stage;
+    if (table.is_row || !first || this.spare(table) + this.roomOfNotes < DIVIDER) return 0;
+    return first.every((device, at) => order[at] === device) ? first.length : 0;
+  }
+
+  private ground(table: Table | undefined): void {
+    const { sheet, centers, board: { stage: { groups, channels, order } } } = this;
+    if (groups.length) sheet.back.unshift({ shapes: regionsOf(groups, centers, sheet.frame) });
+    for (const { source, destination, pen } of channels) {
+      if (!table || (table.is_row && abs(order.indexOf(source) - order.indexOf(destination)) === 1))
+        sheet.back.push({ shapes: [{ ...pen, kind: "line", at: [...centers[source]!, ...centers[destination]!] }], link: [source, destination] });
+    }
+  }
+
+  private get roomOfNotes(): number {
+    return this.board.trees.length ? 0 : LINE;
   }
 
   private trees(): void {
@@ -68,15 +106,16 @@ export class NetworkPicture {
     sheet.frame = [left, top, width, height - 0.1];
   }
 
-  private spare({ size: [wide, high], strips, legend, is_row }: Table): number {
+  private spare({ size: [wide, high], strips, legend, is_row, heights }: Table): number {
     const [[, , width, height], disc] = [this.sheet.frame, 2 * this.board.stage.radius];
-    if (is_row) return legend.width + strips.length * wide <= width ? height - 1.45 * high : -1;
-    return wide + disc + 3 <= width ? height - LINE - strips.length * max(high + 0.15, disc + 0.1) : -1;
+    if (is_row) return legend.width + strips.length * wide <= width ? height - ABOVE_ROW - disc - high : -Infinity;
+    return wide + disc + 3 <= width ? height - LINE - sum(heights) : -Infinity;
   }
 
   private inLine(table: Table): Point[] {
-    const [{ sheet, radius }, { strips, legend, band }] = [this, table];
-    const [[left, , width], [wide, high], count, spare] = [sheet.frame, table.size, strips.length, this.spare(table)];
+    const [{ sheet, radius, board: { partition, stage: { order } } }, { strips, legend, band, heights }] = [this, table];
+    const [[left, , width], [wide, high], count, gap] = [sheet.frame, table.size, strips.length, this.divider ? DIVIDER : 0];
+    const spare = this.spare(table) - gap;
     let [, top, , height] = sheet.frame;
     if (spare >= PANEL + 2 * PILL) {
       height -= PANEL;
@@ -86,14 +125,26 @@ export class NetworkPicture {
       const x = left + (width - legend.width - count * wide) / 2;
       const y = top + min(0.42 * height, height - high - radius - 0.5);
       sheet.put(legend, x, y + radius + 0.5);
-      return strips.map((_, at) => [x + legend.width + (at + 0.5) * wide, y]);
+      return strips.map((_, index) => [x + legend.width + (order.indexOf(index) + 0.5) * wide, y]);
     }
     if (spare >= PILL) [top, height] = [top + PILL, height - PILL];
-    const pitch = min(7, (height - LINE) / count);
-    const [x, y] = [left + min(width - wide, 12), top + (height - LINE - count * pitch) / 2];
-    if (band.length) sheet.back.push({ shapes: [{ kind: "box", at: [x + band[0]!, y, band[1]!, LINE + count * pitch, 0.3], fill: "bad", opacity: 0.13 }] });
+    const air = min(MOST_AIR, (height - LINE - gap - sum(heights)) / count), whole = LINE + gap + sum(heights) + count * air;
+    const [x, centers] = [left + min(width - wide, 12), [] as Point[]];
+    let y = top + (height - whole) / 2;
+    if (band.length) sheet.back.push({ shapes: [{ kind: "box", at: [x + band[0]!, y, band[1]!, whole, 0.3], fill: "bad", opacity: 0.13 }] });
     sheet.put(legend, x, y);
-    return strips.map((_, at) => [x - radius - 0.6, y + LINE + (at + 0.5) * pitch]);
+    y += LINE;
+    order.forEach((index, rank) => {
+      if (gap && rank === this.divider && partition) {
+        this.namePartition(partition, min(x, left + width - partition.width - HEAL - 0.8), y + gap / 2);
+        y += gap;
+      }
+      const pitch = heights[index]! + air;
+      this.radii.set(index, min(radius, max(table.radius, pitch / 2 - RIM)));
+      centers[index] = [x - radius - 0.6, y + pitch / 2];
+      y += pitch;
+    });
+    return centers;
   }
 
   private spread(): Point[] {
@@ -115,23 +166,24 @@ export class NetworkPicture {
   }
 
   private discs(selected: number): void {
-    const { sheet, radius, board: { cards, stage } } = this;
+    const { sheet, board: { cards, stage } } = this, isWhole = this.radius === stage.radius;
     cards.forEach(({ ink }, device) => {
-      const at = this.centers[device]!;
+      const [at, radius] = [this.centers[device]!, this.radii.get(device) ?? this.radius];
       const box = around(at, 2 * radius, 2 * radius);
-      sheet.front.push({ shapes: radius === stage.radius ? this.disc(device) : [{ kind: "disc", at: [0, 0, radius], fill: ink }], at, box, device });
+      sheet.front.push({ shapes: isWhole ? scaled(this.disc(device), radius / stage.radius) : [{ kind: "disc", at: [0, 0, radius], fill: ink }], at, box, device });
       if (cards.length <= MOST_DISCS) sheet.taken.push(grown(box, RIM));
-      if (device === selected || (radius !== stage.radius && this.front.includes(device)))
+      if (device === selected || (!isWhole && this.front.includes(device)))
         sheet.front.push({ shapes: [{ kind: "disc", at: [0, 0, radius + 0.45], ink: "text" }], at });
     });
   }
 
-  private strips({ size: [wide, high], strips, rests, is_row }: Table): void {
+  private strips({ size: [wide, high], strips, rests, is_row, heights }: Table): void {
     const away = this.radius + 0.5;
     this.centers.forEach(([x, y], index) => {
       const [left, top] = is_row ? [x - wide / 2, y + away] : [x + away + 0.1, y - high / 2];
       for (const spot of strips[index]!) this.sheet.front.push({ shapes: spot.tile.shapes, at: [left + spot.x, top + spot.y], owner: index });
-      this.sheet.taken.push([left, top, wide, high]);
+      const own = is_row ? high : min(high, heights[index]!);
+      this.sheet.taken.push([left, top + (high - own) / 2, wide, own]);
     });
     this.enlarge(this.front.filter((index) => rests[index]!.length), (index) => rests[index]!);
   }
@@ -190,6 +242,12 @@ export class NetworkPicture {
       [top, height] = [top + high + 0.4, height - high - 0.4];
     }
   }
+}
+
+const sum = (numbers: number[]) => numbers.reduce((all, number) => all + number, 0);
+
+function scaled(shapes: Shape[], share: number): Shape[] {
+  return share === 1 ? shapes : shapes.map((shape) => ({ ...shape, at: shape.at.map((at) => share * at), size: 1 }));
 }
 
 function flow(rows: Rows, width: number): [[Tile, number, number][], number] {

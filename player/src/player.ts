@@ -1,5 +1,6 @@
 /** The player: one place in a story, the ways to move it, and what the page shows there. */
 
+import { Clock } from "./clock";
 import { type Caption, type DeviceView, type Light, NOBODY, type Step, type Story } from "./description";
 import { showCode, showEvents, showState } from "./details";
 import { find } from "./elements";
@@ -16,6 +17,9 @@ const SMALL = "(min-width: 600px) and ((max-width: 899px) or (max-height: 559px)
 /** There all cards stand below each other, so that none takes the room of another. */
 const PHONE = "(max-width: 599px)";
 
+/** Milliseconds between two pictures in simulated time. */
+const FRAME = 30;
+
 export class Player implements Clicks, WhyClicks {
   readonly run: Run;
   readonly spacetime: SpaceTimeView;
@@ -29,7 +33,12 @@ export class Player implements Clicks, WhyClicks {
   causes = false;
   /** Steps a second. */
   speed = 1;
+  readonly clock: Clock;
+  /** Virtual seconds a second, if Play follows simulated time; else 0. */
+  rate: number;
   protected timer = 0;
+  /** The simulated time that Play has reached, while it follows that. */
+  private time: number | null = null;
   protected isAnswered = false;
   private lights: Light[] | null = null;
   /** Whether state and code are unfolded, where somebody has said so: at a failure, and elsewhere. */
@@ -38,7 +47,9 @@ export class Player implements Clicks, WhyClicks {
   /** `ofFailure` says why the run fails, if the page carries that. */
   constructor(readonly story: Story, ofFailure: Why | null) {
     this.run = new Run(story);
-    this.network = new NetworkView(find("#network svg"), this.run, this);
+    this.clock = new Clock(this.run);
+    this.rate = this.clock.usualRate;
+    this.network = new NetworkView(find("#network svg"), this.run, this.clock, this);
     this.spacetime = new SpaceTimeView(find("#spacetime svg"), this.run, (number) => this.goToStep(number));
     this.why = new WhyCard(this.run, this, ofFailure);
     find("#show-why").hidden = !ofFailure;
@@ -127,15 +138,36 @@ export class Player implements Clicks, WhyClicks {
   play(on = !this.timer): void {
     if (on && this.isAtEnd) this.go(0);
     clearInterval(this.timer);
-    this.timer = on ? window.setInterval(() => {
-      this.move(1);
-      if (this.isAtEnd || this.caption) this.play(false);
-    }, 1000 / this.speed) : 0;
+    const wasMoving = this.time !== null;
+    this.time = on && this.rate && this.clock.exists ? this.clock.timeOf(this.step) : null;
+    this.timer = !on ? 0 : this.time === null ? window.setInterval(() => this.playStep(), 1000 / this.speed) : this.followTime();
+    if (wasMoving || this.time !== null) this.show();
     this.showPlaying(on);
   }
 
-  setSpeed(speed: number): void {
-    this.speed = speed;
+  private playStep(): void {
+    this.move(1);
+    if (this.isAtEnd || this.caption) this.play(false);
+  }
+
+  /** Let simulated time pass; return the timer for that. Time stands still under a pressed button, so that a click finds its target. */
+  private followTime(): number {
+    let [before, place] = [performance.now(), this.at];
+    return window.setInterval(() => {
+      const seconds = Math.min(performance.now() - before, 4 * FRAME) / 1000;
+      before = performance.now();
+      if (document.querySelector("#network:active")) return;
+      if (this.at === this.last) return this.playStep();
+      const from = place === this.at ? this.time! : this.clock.timeOf(this.step); // somebody may have moved meanwhile
+      [this.time, place] = this.clock.after(from, this.at, seconds, this.rate);
+      if (place !== this.at) this.go(place);
+      this.network.showAt(this.time);
+    }, FRAME);
+  }
+
+  /** Set so many steps a second, or with a `rate`, so many virtual seconds. */
+  setSpeed(speed: number, rate = 0): void {
+    [this.speed, this.rate] = [speed, rate];
     if (this.timer) this.play(true);
   }
 
@@ -204,7 +236,7 @@ export class Player implements Clicks, WhyClicks {
       showState(find("#state"), device, this.askAboutValue);
       if (!find("#code").hidden) showCode(find("#code"), device.place, this.story.sources);
     }
-    this.network.show(step, selected, together);
+    this.network.show(step, selected, together, this.time !== null);
     this.spacetime.show(step, selected, this.causes, together);
   }
 

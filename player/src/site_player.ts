@@ -28,7 +28,7 @@ const FEW_MESSAGES = 8;
 const SCALES = [1, 0.9, 0.8, 0.7, 0.6];
 
 /** What a student has opened. It outlasts an action, after which the run is another page. */
-interface View { picture: string; hasList: boolean; hasState: boolean; selected: number; listed: number; spot: Spot | null; filter: StepFilter; speed: number }
+interface View { picture: string; hasList: boolean; hasState: boolean; selected: number; listed: number; spot: Spot | null; filter: StepFilter; speed: number; rate: number }
 
 /** A move that has led beyond a page, and that the next one completes. */
 interface Onward { direction: 1 | -1; narrowed: Partial<StepFilter>; plays: boolean }
@@ -53,7 +53,7 @@ function furnish(): void {
 
 export class SitePlayer extends Player implements Hands {
   private readonly view: View & { onward?: Onward } =
-    { picture: "network", hasList: false, hasState: false, selected: NOBODY, listed: NOBODY, spot: null, filter: EVERY_STEP, speed: this.speed };
+    { picture: "network", hasList: false, hasState: false, selected: NOBODY, listed: NOBODY, spot: null, filter: EVERY_STEP, speed: this.speed, rate: this.rate };
   private readonly marks: LineMarks;
   private readonly tour: Tour = new Tour(this, () => this.showPlaying());
   private readonly menu: Menu;
@@ -76,7 +76,7 @@ export class SitePlayer extends Player implements Hands {
     Object.assign(this.view, JSON.parse(opening.view || "{}"));
     this.view.hasList &&= opening.canAct;
     this.why.isOpen = ofFailure !== null && !isEmpty(ofFailure) && !opening.view; // it takes the place of the diagram
-    [this.selected, this.list.device, this.filter, this.speed] = [this.view.selected, this.view.listed, this.view.filter, this.view.speed];
+    ({ selected: this.selected, listed: this.list.device, filter: this.filter, speed: this.speed, rate: this.rate } = this.view);
     if (story.arrows.length <= FEW_MESSAGES) this.spacetime.unfoldFailures();
     find("h1").title = document.title;
     find("#act").hidden = find("#deeds").hidden = !opening.canAct || !this.last;
@@ -290,7 +290,8 @@ export class SitePlayer extends Player implements Hands {
     if (this.isBusy) return;
     this.play(false);
     const { filter, speed, list } = this;
-    const view = { ...this.view, selected: this.view.hasState ? this.selected : NOBODY, listed: list.device, spot: list.spot, filter, speed, onward };
+    const rate = this.rate === this.clock.usualRate && speed === 1 ? undefined : this.rate; // what nobody has chosen may suit the next run less
+    const view = { ...this.view, selected: this.view.hasState ? this.selected : NOBODY, listed: list.device, spot: list.spot, filter, speed, rate, onward };
     this.menu.close();
     tell({ kind: "act", step, action, view: JSON.stringify(view) });
   }

@@ -5,13 +5,14 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
 import type { Board, Pill } from "../src/board";
+import type { RunningTimer } from "../src/description";
 import type { Flight } from "../src/link_layout";
 import { NetworkPicture } from "../src/network_layout";
 import { type Packed, unpacked } from "../src/packing";
 import type { Piece, Point } from "../src/sheet";
 import { folder, python, skip } from "./browser";
 
-interface Case { given: Packed; size: Point; flights: Flight[]; pieces: Piece[] }
+interface Case { given: Packed; size: Point; flights: Flight[]; timers?: RunningTimer[]; time?: number; pieces: Piece[] }
 
 const looks = ({ shapes, device, row }: Piece) => [device ?? -1, row ?? -1, ...shapes.map(({ kind, ink, fill, text, bold, width, opacity }) =>
   [kind, ink || "", fill || "", text || "", !!bold, width ?? 0.1, opacity ?? 1].join())].join(" ");
@@ -19,9 +20,10 @@ const numbers = ({ shapes, at, start }: Piece) => [...(at ?? [0, 0]), ...(start 
 
 test("the page lays the network out as the window does", { skip }, () => {
   python("-m", "tests.framework.picture.networks", `${folder}/networks.json`);
-  for (const { given, size, flights, pieces: wanted } of JSON.parse(readFileSync(`${folder}/networks.json`, "utf8")) as Case[]) {
+  for (const { given, size, flights, timers = [], time = 0, pieces: wanted } of JSON.parse(readFileSync(`${folder}/networks.json`, "utf8")) as Case[]) {
     const [board, pills] = unpacked<[Board, Pill[]]>(given);
-    const { pieces } = new NetworkPicture(board, size, flights, (row) => pills[row]!, pills.length, 2, false);
+    const picture = new NetworkPicture(board, size, flights, (row) => pills[row]!, pills.length, 2, false);
+    const pieces = [...picture.sheet.back, ...picture.rings(timers, time), ...picture.sheet.front];
     assert.deepEqual(pieces.map(looks), wanted.map(looks));
     for (const [place, piece] of wanted.entries()) {
       const found = numbers(pieces[place]!);

@@ -1,0 +1,14 @@
+/** Rings of running timers. The twin of `emulators/picture/network/timer_rings.py`, which explains them. */
+
+import type { RunningTimer } from "./description";
+import type { Shape } from "./drawing";
+
+const [AWAY, WIDTH, PARTS] = [0.26, 0.2, 48];
+
+export function ringOf({ began, due }: RunningTimer, time: number, radius: number): Shape[] {
+  const left = Math.min(1, (due - time) / Math.max(1, due - began));
+  if (left <= 0) return [];
+  const [parts, reach] = [Math.ceil(PARTS * left), radius + AWAY];
+  const turns = Array.from({ length: parts + 1 }, (_, part) => 2 * Math.PI * left * part / parts);
+  return [{ kind: "line", at: turns.flatMap((turn) => [reach * Math.sin(turn), -reach * Math.cos(turn)]), ink: "muted", width: WIDTH, opacity: 0.75 }];
+}
