@@ -4,7 +4,7 @@ import type { Link, Pill, Saying, Table } from "./board";
 import type { Shape } from "./drawing";
 import { areApart } from "./partitions";
 import { MOST_DISCS } from "./placing";
-import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, type Line, max, min, movedInto, overlaps, partWay, type Point, type Sheet, towards } from "./sheet";
+import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, type Line, max, min, movedInto, overlaps, partWay, type Piece, type Point, type Sheet, towards } from "./sheet";
 
 const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS, PARTS] = [4, 12, 200, 40];
 const BENDS = [0, 2.4, -2.4, 4.5, -4.5, 7, -7];
