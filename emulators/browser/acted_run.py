@@ -35,9 +35,9 @@ from emulators.trace.events import Trace, is_step
 from emulators.why.answer import Why
 from emulators.why.questions import explain
 
-AHEAD = 250
+AHEAD = 150
 """Steps of a live run that its page has after the one at hand."""
-BEHIND, BEHIND_IF_LIVE = 2_000, 500
+BEHIND, BEHIND_IF_LIVE = 2_000, 150
 """Steps that a page has before the one at hand. A live run gets a new page much more often."""
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping, Sequence
+from functools import cache
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -12,6 +13,9 @@ from emulators.inspection.source import lines_of
 from emulators.picture.causes import pasts
 from emulators.picture.description import EventRow, Step
 from emulators.picture.failure.findings import Findings, judged
+from emulators.picture.failure.lights import Label
+from emulators.picture.failure.lights import lines_of as lines_of_lights
+from emulators.picture.failure.wording import headed_by_failure, is_headline
 from emulators.picture.history import Arrow, EventIndex, Span
 from emulators.picture.network.board import Board, Boards
 from emulators.picture.network.links import Pill, pill_of
@@ -45,7 +49,8 @@ class Story(Struct, frozen=True):
     `words` has each of the `rows` as a sentence, and `pasts` its causal past, if the run is small
     enough for that. `spans`, `times`, `unfolded`, `others` and `partitions` are those of its
     `EventIndex`; the text of a partition is its name.
-    One that is `illustrated` has `boards` for its steps, and `pills` for its rows.
+    One that is `illustrated` has `boards` for its steps, and `pills` for its rows; `labels`
+    for the lights of each step, and the step of its failure `headed` by that.
     """
 
     title: str
@@ -65,6 +70,8 @@ class Story(Struct, frozen=True):
     boards: tuple[Board, ...] = ()
     pills: tuple[Pill | None, ...] = ()
     partitions: tuple[Span, ...] = ()
+    labels: tuple[list[list[Label]], ...] = ()
+    headed: Step | None = None
 
 
 def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
@@ -110,8 +117,11 @@ def illustrated(story: Story) -> Story:
     starts = [arrow.start for arrow in arrows]
     ends = sorted(arrow.end for arrow in arrows if arrow.end is not None)
     boards, rows, count = Boards(), story.rows, len(story.steps[-1].devices)
+    labels_of, failing = cache(lines_of_lights), next(filter(is_headline, story.steps), None)
     return replace(
         story,
+        labels=tuple(labels_of(step.lights, step.is_end) for step in story.steps),
+        headed=failing and headed_by_failure(failing, rows),
         boards=tuple(
             boards.of(step, rows, bisect_left(starts, step.rows) - bisect_left(ends, step.rows))
             for step in story.steps

@@ -1,6 +1,6 @@
 /** The simulated time of a story, which Play can follow. No DOM here. */
 
-import type { Arrow, Step } from "./description";
+import type { Step } from "./description";
 import { lastUpTo, type Run } from "./run";
 
 const TICKS_PER_SECOND = 1_000_000;
@@ -9,8 +9,6 @@ export const RATES = [0.02, 0.05, 0.1, 0.2, 0.5, 1, 2];
 const LEAST_USUAL = 0.1;
 /** Seconds that it takes at most to the next step if only timers run, or if nothing moves. */
 const [ONLY_TIMERS, NOTHING] = [8, 1];
-/** The share of its way that a message has made when it is lost, or when the story ends before it arrives. */
-const UNFINISHED = 0.6;
 
 export class Clock {
   /** Whether the run has a time that can be followed: one in rounds has none. */
@@ -42,12 +40,5 @@ export class Clock {
     const flies = this.run.inTransit(step).some(({ end, fate }) => fate === "received" && end! < (steps[place + 1]?.rows ?? 0));
     const later = time + seconds * Math.max(rate * TICKS_PER_SECOND, gap / (flies || step.timers?.length ? ONLY_TIMERS : NOTHING));
     return [later, Math.max(place, lastUpTo(steps, later, (other) => this.timeOf(other)))];
-  }
-
-  /** Return which share of its way a message has made at a time. */
-  shareOf({ start, end, fate }: Arrow, time: number): number {
-    const { rows } = this.run.story;
-    const [sent, arrives] = [rows[start]!.time, rows[end ?? rows.length - 1]!.time];
-    return Math.max(0, Math.min(1, (time - sent) / Math.max(1, arrives - sent))) * (fate === "received" ? 1 : UNFINISHED);
   }
 }

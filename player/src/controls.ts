@@ -16,7 +16,7 @@ export function connect(player: Player): void {
   connectFilters(player);
   connectSearch(player);
   connectKeys(player);
-  addEventListener("resize", () => player.show());
+  addEventListener("resize", () => { player.showLights(); player.show(); });
 }
 
 /** Open a player at the step of a link, or else where its story begins, and let it follow later links. */

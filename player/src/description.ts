@@ -41,7 +41,8 @@ export interface Span { kind: string; device: number | null; start: number; end:
 export interface RunningTimer { device: number; began: number; due: number }
 export interface RequestView { device: number; name: string; words: string; fields: string[]; values: string[]; of_client: boolean }
 
-export interface Light { name: string; title: string; holds: boolean | null; text: string; step: number }
+export interface Light { name: string; title: string; holds: boolean | null; text: string; step: number; outcome?: string }
+export interface Label { text: string; tone: string; step: number }
 
 export interface Focus {
   rows: number[]; lanes: number[]; guilty: number[]; decisive: number; folded: string; notes: [number, string][];
@@ -49,7 +50,7 @@ export interface Focus {
 
 export interface Failure {
   title: string; sentence: Sentence; step: number; devices: number[]; focus: Focus | null; waits: [number, number][];
-  heading: string;
+  heading: string; beyond?: string;
 }
 
 export interface Broadcast { sentence: Sentence; rows: number[] }
@@ -71,4 +72,5 @@ export interface Story {
   title: string; about: string; steps: Step[]; rows: EventRow[]; start: number; arrows: Arrow[];
   words: string[]; pasts: number[][]; sources: Excerpt[]; captions: Caption[];
   spans: Span[]; times: string[]; unfolded: number[][]; others: string[]; boards: Board[]; pills: (Pill | null)[]; partitions: Span[];
+  labels: Label[][][]; headed: Step | null;
 }

@@ -259,7 +259,7 @@ export class Diagram {
         healed && grid.x(row) >= grid.left && [grid.x(row), grid.borders(healed.partition)[0] ?? grid.bottom] as Point;
       if (deed === undefined || !spot || said.has(`${step} ${deed}`)) continue;
       said.add(`${step} ${deed}`);
-      this.labels.add(`you: ${deed}`, { ink: "text", fill: "lit", bold: true }, around([spot[0], spot[1] - 0.4, 0, 0.8], 0.1, 1.4));
+      this.labels.add(`you: ${deed}`, { ink: "text", fill: "lit", bold: true, isOneLine: true }, around([spot[0], spot[1] - 0.4, 0, 0.8], 0.1, 1.4));
     }
   }
 

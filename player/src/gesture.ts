@@ -2,22 +2,23 @@
 
 import { painted, textWidth } from "./drawing";
 import { partitionOf } from "./offers";
+import { regionsOf } from "./regions";
 import { distance, type Point } from "./sheet";
-import { groupsOf, isLoop } from "./stroke";
+import { Stroke } from "./stroke";
 
-/** Pixels: a pointer that moves less has clicked, and a shorter stroke is a slip of the hand. */
-const [CLICK, SLIP] = [10, 45];
+/** A pointer that moves fewer pixels has clicked. */
+const CLICK = 10;
 const EM = 15;
 
 export interface Cutting {
   /** Return where the devices stand, in pixels. The picture stands still from now on. */
-  begin(): Map<number, Point>;
+  begin(): Point[];
   end(groups: number[][]): void;
 }
 
 export class Gesture {
   private stroke: Point[] = [];
-  private centers: Map<number, Point> | null = null;
+  private centers: Point[] | null = null;
   private readonly preview = document.createElementNS("http://www.w3.org/2000/svg", "g");
 
   constructor(private readonly svg: SVGSVGElement, private readonly cutting: Cutting) {
@@ -37,8 +38,7 @@ export class Gesture {
   }
 
   private get groups(): number[][] {
-    const { stroke, centers } = this;
-    return centers && stroke.some((point) => distance(stroke[0]!, point) > SLIP) ? groupsOf(stroke, centers) : [];
+    return this.centers ? new Stroke(this.stroke).groups(this.centers) : [];
   }
 
   private pointOf({ clientX, clientY }: PointerEvent): Point {
@@ -55,14 +55,16 @@ export class Gesture {
     this.show(this.centers);
   }
 
-  /** Show the stroke, the smaller group, and the action that letting go would be. */
-  private show(centers: Map<number, Point>): void {
+  /** Show the stroke, the regions of its groups, and the action that letting go would be. */
+  private show(centers: Point[]): void {
     const { stroke, groups } = this;
-    const inEm = (points: Point[]) => points.flat().map((pixels) => pixels / EM);
+    const inEm = (points: Point[]) => points.map(([x, y]): Point => [x / EM, y / EM]);
     const text = groups.length ? partitionOf(groups) : "Draw between the devices";
+    const regions = regionsOf(groups, inEm(centers), [0, 0, this.svg.clientWidth / EM, this.svg.clientHeight / EM]);
     this.preview.replaceChildren(
-      ...(groups[0] ?? []).map((device) => painted({ kind: "disc", at: [...inEm([centers.get(device)!]), 1.7], fill: "bad", opacity: 0.2 }, EM)),
-      painted({ kind: "line", at: inEm(isLoop(stroke) ? stroke : [stroke[0]!, stroke.at(-1)!]), ink: "bad", width: 0.16, dash: "dashed" }, EM),
+      ...regions.filter(({ kind }) => kind === "polygon").map((ground) => painted({ ...ground, opacity: 0.16 }, EM)),
+      painted({ kind: "line", at: inEm(new Stroke(stroke).completed).flat(), ink: "bad", dash: "dashed", opacity: 0.6 }, EM),
+      painted({ kind: "line", at: inEm(stroke).flat(), ink: "bad", width: 0.22 }, EM),
       painted({ kind: "box", at: [0.3, 0.3, textWidth(text, true) + 0.8, 1.6, 0.3], fill: "surface", ink: "bad" }, EM),
       painted({ kind: "text", at: [0.7, 1.1], ink: "bad", text, bold: true }, EM));
     this.svg.append(this.preview);

@@ -1,25 +1,32 @@
-/** The words above the pictures: lights, the sentences of a step, its failure and its caption. */
+/** The words above the pictures: the sentences of a step, its failure and its caption. */
 
-import type { Caption, Light, Step } from "./description";
-import { button, coloured, find, make } from "./elements";
+import type { Caption, Failure, Step } from "./description";
+import { coloured, find, make } from "./elements";
 
 /** The sizes that a long line tries, before it takes more room. The style sheet has the least. */
 const SCALES = [1, 0.85, 0.78, 0.7, 0.6, 0.5];
 
-/** Show the sentences of a step; `together`, those of its whole broadcast. */
+/** Show the sentences of a step; `together`, those of its whole broadcast. A failure has its strip after its own step. */
 export function showHeadline(step: Step, together: boolean): void {
-  const { above, broadcast, failure } = step;
+  const { above, broadcast } = step, failure = step.failure?.step === step.number ? null : step.failure;
   find("#above").replaceChildren(...coloured(above));
   find("#before").hidden = !above.length;
   find("#above").className = step.is_rule ? "soft" : "";
   find("#sentence").replaceChildren(...coloured(together && broadcast ? broadcast.sentence : step.sentence));
   find("#sentence").className = step.tone;
-  find("#headline").className = step.is_end ? "end" : "";
+  find("#headline").className = step.is_end || step.tone === "bad" ? "end" : "";
   find("#detail").textContent = step.detail;
   find("#failure").hidden = !failure;
-  find("#failure").replaceChildren(...failure ? [make("b", "bad", `✗ ${failure.heading || failure.title}:`), " ", ...coloured(failure.sentence)] : []);
+  find("#failure").replaceChildren(...failure ? [make("b", "bad", headingOf(step, failure)), ...coloured(failure.sentence),
+    ...failure.beyond && !step.detail.includes(failure.beyond) ? [" ", make("small", "soft", failure.beyond)] : []] : []);
   fit(find("#before"));
   fit(find("#headline"));
+}
+
+/** The twin of `heading_of` in `emulators/picture/failure/wording.py`. */
+function headingOf({ lights }: Step, { title, heading }: Failure): string {
+  const violated = lights.filter(({ holds }) => holds === false);
+  return title === "error" || (violated.length === 1 && violated[0]!.title === title) ? "✗ " : `✗ ${heading || title}: `;
 }
 
 /** Keep a line at its usual height, so that the pictures below it stand still. */
@@ -29,13 +36,6 @@ function fit(line: HTMLElement): void {
     line.style.setProperty("--scale", String(scale));
     if (line.offsetHeight <= usual + 1) return;
   }
-}
-
-/** Return a light as an item of a list. One that is violated leads to the step of that. */
-export function lightItem({ title, holds, step, text }: Light, isEnd: boolean, go: (step: number) => void): HTMLElement {
-  const content = holds === false ? button("bad", `✗ ${title}`, () => go(step)) :
-    make("span", holds ? "good" : isEnd ? "open" : "soft", `${holds ? "✓" : "○"} ${title}`);
-  return Object.assign(make("li", "", content), { title: text });
 }
 
 /** Show the caption of a step, if it has one; a question has its answer once it `isAnswered`. Without one, say what the keys do. */

@@ -4,7 +4,7 @@ import type { Link, Pill, Saying, Table } from "./board";
 import type { Shape } from "./drawing";
 import { areApart } from "./partitions";
 import { MOST_DISCS } from "./placing";
-import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, type Line, max, min, movedInto, overlaps, partWay, type Piece, type Point, type Sheet, towards } from "./sheet";
+import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, type Line, max, min, movedInto, overlaps, partWay, type Point, type Sheet, towards } from "./sheet";
 
 const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS, PARTS] = [4, 12, 200, 40];
 const BENDS = [0, 2.4, -2.4, 4.5, -4.5, 7, -7];
@@ -13,11 +13,11 @@ const ABOVE = Array.from({ length: 60 }, (_, step) => -0.7 * step);
 const FAR = ABOVE.flatMap((shift) => [shift, -shift]);
 const CLOSE = FAR.slice(0, 18);
 export type Flight = [source: number, destination: number, row: number];
-type Way = [start: Point, control: Point, end: Point];
+export type Way = [start: Point, control: Point, end: Point];
 
 const isBent = ([start, control, end]: Way) => distance(control, partWay(start, end, 0.5)) > 0.1;
 
-function along([start, control, end]: Way, share: number, aside = 0): Point {
+export function along([start, control, end]: Way, share: number, aside = 0): Point {
   const [near, far] = [partWay(start, control, share), partWay(control, end, share)];
   const [x, y] = partWay(near, far, share);
   const scale = aside / (distance(near, far) || 1);
@@ -28,7 +28,7 @@ const linesOf = (way: Way) => [0, 1, 2, 3].map((part): Line => [along(way, part 
 const sizeOf = ({ text, width, marks }: Saying): Point =>
   [max(width, marks.width) + 0.7, (text ? 1.55 : 0.25) + (marks.shapes.length ? marks.height + 0.25 : 0.05)];
 
-function arrowHead([x, y]: Point, tail: Point, size: number): Way {
+export function arrowHead([x, y]: Point, tail: Point, size: number): Way {
   const angle = Math.atan2(y - tail[1], x - tail[0]) + Math.PI;
   const corner = (turn: number): Point => [x + size * Math.cos(angle + turn), y + size * Math.sin(angle + turn)];
   return [[x, y], corner(-0.42), corner(0.42)];
@@ -68,13 +68,9 @@ export class LinkLayout {
     }
   }
 
-  /** Return a message that has made a share of its way, while Play follows simulated time. */
-  inFlight([source, destination, row]: Flight, share: number): Piece[] {
-    const [way, aside, ink] = [this.way(source, destination, BENDS), this.table ? 0 : 0.4, `device ${source}`];
-    const spot = along(way, share, aside);
-    const head = arrowHead(towards(spot, along(way, share + 0.02, aside), 0.5), spot, 1).flat();
-    return [...isBent(way) ? [{ shapes: [{ kind: "curve" as const, at: way.flat(), ink: "lane", width: 0.07 }] }] : [],
-      this.pills(row).holds ? { shapes: this.token, at: spot } : { shapes: [{ kind: "polygon", at: head, fill: ink }] }];
+  course(source: number, destination: number): [way: Way, reach: number] {
+    const lost: Link = { source, destination, pen: { kind: "curve", at: [] }, head: "cross", reach: 0.6, label: null, row: -1 };
+    return [this.way(source, destination, BENDS), this.upToBorder(lost).reach];
   }
 
   private way(source: number, destination: number, bends: number[], used?: Point[]): Way {

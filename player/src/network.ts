@@ -7,10 +7,10 @@ import type { Flight } from "./link_layout";
 import { emOf, NetworkPicture } from "./network_layout";
 import type { Run } from "./run";
 import { grown, type Piece, type Point } from "./sheet";
+import { trafficOf } from "./traffic";
 
 /** The least size of letters: in a hall, and in a frame that is narrower than so many pixels. */
 const [HALL, SMALL, NARROW] = [16, 13, 1200];
-const MOST_MOVING = 200;
 
 /** Something in the picture to which one can do something. */
 export type Thing = { device: number } | { arrow: Arrow } | { link: [number, number] };
@@ -34,7 +34,7 @@ const flightOf = ({ source, destination, start }: Arrow): Flight => [source, des
 
 export class NetworkView {
   /** Where the devices stand, in pixels. */
-  centers = new Map<number, Point>();
+  centers: Point[] = [];
   /** Show the timers and the moving messages of the step as they are at a time. */
   showAt = (_time: number): void => {};
   private shown: Step | undefined;
@@ -49,15 +49,14 @@ export class NetworkView {
     const [flying, board] = [this.run.inTransit(step), boards[this.run.placeOf(step.number)]!];
     const picture = new NetworkPicture(isMoving ? { ...board, messages: [], together: [] } : board, [width / em, height / em],
       isMoving ? [] : flying.map(flightOf), (row) => pills[row]!, step.rows, selected, together);
-    this.centers = new Map(picture.centers.map(([x, y], device) => [device, [em * x, em * y]]));
+    this.centers = picture.centers.map(([x, y]) => [em * x, em * y]);
     const arrows = new Map(flying.map((arrow) => [arrow.start, arrow]));
     const [moves, timed] = [step !== this.shown, draw("g")];
     const elements = (pieces: Piece[]) => pieces.map((piece) => this.element(piece, em, arrows.get(piece.row ?? -1), moves));
     this.shown = step;
-    this.showAt = (time) => timed.replaceChildren(...elements([...picture.rings(step.timers ?? [], time), ...(isMoving ? flying : [])
-      .filter(({ destination }) => picture.centers[destination]).slice(0, MOST_MOVING)
-      .flatMap((arrow) => picture.links.inFlight(flightOf(arrow), this.clock.shareOf(arrow, time)))]));
-    this.svg.replaceChildren(...elements(picture.sheet.back), timed, ...elements(picture.sheet.front));
+    const traffic = trafficOf(picture, board.stage.token, this.run.story, isMoving ? flying : []);
+    this.showAt = (time) => timed.replaceChildren(...elements([...picture.rings(step.timers ?? [], time), ...traffic(time)]));
+    this.svg.replaceChildren(...elements(picture.sheet.back), ...elements(picture.sheet.front), timed);
     this.showAt(this.clock.timeOf(step));
   }
 

@@ -51,7 +51,7 @@ export class NetworkPicture {
       (together && board.together.length ? board.together : board.messages).map((link) => ({ ...link, row: rows + link.row })), flights, chosen);
   }
 
-  /** Return the rings of timers at a time. They lie between the back and the front of the sheet. */
+  /** Return the rings of timers at a time. */
   rings(timers: RunningTimer[], time: number): Piece[] {
     return timers.map((timer) => ({ shapes: ringOf(timer, time, this.radii.get(timer.device) ?? this.radius), at: this.centers[timer.device] }))
       .filter(({ shapes }) => shapes.length);

@@ -4,7 +4,9 @@ import { Clock } from "./clock";
 import { type Caption, type DeviceView, type Light, NOBODY, type Step, type Story } from "./description";
 import { showCode, showEvents, showState } from "./details";
 import { find } from "./elements";
-import { lightItem, showCaption, showHeadline } from "./headline";
+import { showCaption, showHeadline } from "./headline";
+import { showLights } from "./lights";
+import { Menu } from "./menu";
 import { type Clicks, NetworkView, type Target } from "./network";
 import { Run } from "./run";
 import { SpaceTimeView } from "./spacetime";
@@ -24,6 +26,7 @@ export class Player implements Clicks, WhyClicks {
   readonly run: Run;
   readonly spacetime: SpaceTimeView;
   protected readonly network: NetworkView;
+  protected readonly menu = new Menu();
   readonly why: WhyCard;
   readonly hasState: boolean;
   /** The place of the step at hand among those of the story. */
@@ -93,6 +96,7 @@ export class Player implements Clicks, WhyClicks {
 
   go(place: number): void {
     const before = this.at;
+    this.menu.close();
     this.at = Math.max(0, Math.min(this.last, place));
     this.isAnswered &&= this.at === before;
     this.show();
@@ -240,13 +244,18 @@ export class Player implements Clicks, WhyClicks {
     this.spacetime.show(step, selected, this.causes, together);
   }
 
-  protected showLights(): void {
-    const { lights, is_end } = this.step;
-    find("#lights").replaceChildren(...lights.map((light) => lightItem(light, is_end, (number) => this.goToStep(number))));
+  showLights(): void {
+    showLights(this.step, this.story.labels[this.at]!, this.menu, (number) => this.goToStep(number));
+  }
+
+  /** The step at hand as it is worded: where the run fails, that is the headline. */
+  protected get worded(): Step {
+    const { step, story: { headed } } = this;
+    return headed?.number === step.number ? headed : step;
   }
 
   protected showWords(): void {
-    showHeadline(this.step, this.filter.broadcasts);
+    showHeadline(this.worded, this.filter.broadcasts);
     if (this.story.captions.length) showCaption(this.caption, this.isAnswered, this.at === this.last);
   }
 

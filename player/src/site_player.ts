@@ -3,14 +3,12 @@
 import { ChoiceList, type Hands, offersOf, type Spot, titleOf } from "./choice_list";
 import { Choices } from "./choices";
 import { DeedBar } from "./deed_bar";
-import { type DeviceView, NOBODY, type RequestView, type Story } from "./description";
+import { type DeviceView, NOBODY, type RequestView, type Step, type Story } from "./description";
 import { button, find, make } from "./elements";
-import { showFoldedLights } from "./folded_lights";
 import { partitionForm, requestForm } from "./forms";
 import { Gesture } from "./gesture";
 import { Inquiry } from "./inquiry";
 import { LineMarks } from "./line_mark";
-import { Menu } from "./menu";
 import type { Target } from "./network";
 import { partitionOf, type Playing, typed } from "./offers";
 import { Player } from "./player";
@@ -39,13 +37,11 @@ const tell = (message: FromPlayer) => parent.postMessage(message, "*");
 function furnish(): void {
   const parts = find<HTMLTemplateElement>("template#site").content;
   document.documentElement.classList.add("site");
-  find("header").append(parts.querySelector("#all-lights")!);
   find("#network").after(parts.querySelector("#views")!, parts.querySelector("#deeds")!, parts.querySelector("#choices")!);
   find("#views").append(find("#unfold"), find("#show-why"));
   find("#why-bar").append(parts.querySelector("#ask")!);
   find("main").append(find("#events"));
   find("#tools").prepend(find("#change"));
-  document.body.append(parts);
   find("#back").replaceChildren("◀", make("span", "wide", " Back"));
   Object.assign(find("#unfold"), { textContent: "State", title: "Show or hide the state of a device (F7)" });
   for (const selector of ["#code", "#theme"]) find(selector).hidden = true;
@@ -56,7 +52,6 @@ export class SitePlayer extends Player implements Hands {
     { picture: "network", hasList: false, hasState: false, selected: NOBODY, listed: NOBODY, spot: null, filter: EVERY_STEP, speed: this.speed, rate: this.rate };
   private readonly marks: LineMarks;
   private readonly tour: Tour = new Tour(this, () => this.showPlaying());
-  private readonly menu: Menu;
   private readonly list: ChoiceList;
   private readonly bar: DeedBar;
   private readonly inquiry: Inquiry;
@@ -68,7 +63,6 @@ export class SitePlayer extends Player implements Hands {
     super(story, ofFailure);
     furnish();
     this.marks = new LineMarks(this.run, opening.ofVerdict);
-    this.menu = new Menu();
     this.list = new ChoiceList(this);
     this.bar = new DeedBar(playing.deeds, (action) => this.act(action), (place) =>
       this.openForm(place, "Which devices are cut off from the others?", partitionForm(this.step.devices, (action) => this.act(action))));
@@ -159,11 +153,6 @@ export class SitePlayer extends Player implements Hands {
   }
 
   // -- moving
-
-  override go(place: number): void {
-    this.menu.close();
-    super.go(place);
-  }
 
   protected override get isAtEnd(): boolean {
     return super.isAtEnd && !this.playing.has_later;
@@ -350,8 +339,13 @@ export class SitePlayer extends Player implements Hands {
     for (const offer of document.querySelectorAll(".offer")) offer.setAttribute("aria-disabled", String(this.isBusy));
   }
 
-  protected override showLights(): void {
-    showFoldedLights(this.step, this.menu, (number) => this.goToStep(number));
+  /** While the site's verdict says the failure, its step says what has led to it. */
+  protected override get worded(): Step {
+    const [{ step }, headed] = [this, super.worded];
+    if (headed === step || document.body.classList.contains("failing")) return headed;
+    if (step.is_end || headed.above === step.sentence) return step;
+    const sentence = headed.above.length ? headed.above : [{ text: "The run goes wrong here", device: NOBODY, is_message: false }];
+    return { ...step, sentence, above: [], broadcast: null };
   }
 
   /** Between two captions the one before stays. The words shrink to fit their room, so the pictures stand still. */
@@ -378,7 +372,7 @@ export class SitePlayer extends Player implements Hands {
   /** Let a click on the name of the step's message ask about it. The words may name other messages, too. */
   private offerMessage(name: HTMLElement, serial: number): void {
     const { text, source } = this.story.rows[this.step.event]!;
-    const parts = name.closest("#above") ? this.step.above : this.step.sentence;
+    const parts = name.closest("#above") ? this.worded.above : this.worded.sentence;
     const part = parts[[...name.parentElement!.children].indexOf(name)];
     if (part?.text !== text || part.device !== source) return;
     name.classList.add("arrived");

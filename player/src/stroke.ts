@@ -1,31 +1,42 @@
-/** A stroke in the picture of the network, which divides the devices into two groups. No DOM here. */
+/** A stroke across the network, and the groups that it separates. `emulators/picture/network/stroke.py` explains it. */
 
-import { distance, type Point } from "./sheet";
+import { distance, type Line, type Point, towards } from "./sheet";
 
-/** A stroke is a loop if it strays from the line between its ends by more than this share of that line. */
-const BENT = 0.3;
+/** In pixels. */
+const [SHORTEST, FAR] = [45, 5000];
+const [LOOP, TAIL] = [0.4, 0.35];
 
-/** Return how far a point is to the left of a line, times the length of the line. */
-const leftOf = ([x, y]: Point, [u, v]: Point, [s, t]: Point) => (u - x) * (t - y) - (v - y) * (s - x);
+const linesOf = (points: Point[]) => points.slice(1).map((end, at): Line => [points[at]!, end]);
+const isLeft = (point: Point, start: Point, end: Point) => (end[0] - start[0]) * (point[1] - start[1]) < (end[1] - start[1]) * (point[0] - start[0]);
 
-export function isLoop(stroke: Point[]): boolean {
-  const [start, end] = [stroke[0]!, stroke.at(-1)!];
-  const [middle, length]: [Point, number] = [[(start[0] + end[0]) / 2, (start[1] + end[1]) / 2], distance(start, end)];
-  return stroke.some((point) => Math.abs(leftOf(start, end, point)) > BENT * length ** 2 || distance(point, middle) > length);
+function crossing(start: Point, end: Point, [one, other]: Line): number {
+  return isLeft(start, one, other) === isLeft(end, one, other) ? 0 : Number(isLeft(one, start, end)) - Number(isLeft(other, start, end));
 }
 
-function isWithin(loop: Point[], point: Point): boolean {
-  const crossings = loop.map((from, at) => {
-    const to = loop[(at + 1) % loop.length]!;
-    return from[1] > point[1] === to[1] > point[1] || leftOf(from, to, point) > 0 !== to[1] > from[1] ? 0 : Math.sign(to[1] - from[1]);
-  });
-  return crossings.reduce((sum, sign) => sum + sign, 0) !== 0;
-}
+export class Stroke {
+  private readonly length: number;
+  private readonly isLoop: boolean;
 
-/** Return the devices on the two sides of a line, or within and outside a loop; nothing if all are on one side. The smaller group is first. */
-export function groupsOf(stroke: Point[], centers: Map<number, Point>): number[][] {
-  const isOnSide = isLoop(stroke) ? (point: Point) => isWithin(stroke, point) : (point: Point) => leftOf(stroke[0]!, stroke.at(-1)!, point) > 0;
-  const devices = [...centers.keys()].sort((a, b) => a - b);
-  const groups = [true, false].map((side) => devices.filter((device) => isOnSide(centers.get(device)!) === side));
-  return groups.every((group) => group.length) ? groups.sort((a, b) => a.length - b.length || a[0]! - b[0]!) : [];
+  constructor(readonly points: Point[]) {
+    this.length = linesOf(points).reduce((sum, line) => sum + distance(...line), 0);
+    this.isLoop = distance(points[0]!, points.at(-1)!) < LOOP * this.length;
+  }
+
+  get completed(): Point[] {
+    const { points } = this;
+    if (this.length < SHORTEST) return [];
+    return this.isLoop ? [...points, points[0]!] : [this.beyond(points), ...points, this.beyond([...points].reverse())];
+  }
+
+  private beyond(points: Point[]): Point {
+    return towards(points.find((point) => distance(points[0]!, point) >= TAIL * this.length) ?? points.at(-1)!, points[0]!, FAR);
+  }
+
+  groups(centers: Point[]): number[][] {
+    const lines = linesOf(this.completed);
+    const crossings = (start: Point, end: Point) => lines.reduce((sum, line) => sum + crossing(start, end, line), 0);
+    const sides = centers.map((center) => (this.isLoop ? crossings(center, [FAR, center[1]]) : crossings(center, centers[0]!) % 2) !== 0);
+    const groups = [false, true].map((side) => [...centers.keys()].filter((device) => sides[device] === side));
+    return groups.every((group) => group.length) ? groups.sort((a, b) => a.length - b.length || a[0]! - b[0]!) : [];
+  }
 }

@@ -20,7 +20,8 @@ const sentence = async () => (await page.textContent("#sentence"))!;
 test("a page opens at its failure", { skip }, async () => {
   await open(deadlock);
   assert.match(await count(), /^step (\d+) of \1$/);
-  assert.match((await page.textContent("#failure"))!, /^✗ deadlock: .* wait for the other/);
+  assert.match((await page.textContent("#sentence"))!, /^✗ .* wait for the other/);
+  assert.ok(await page.isHidden("#failure"));
 });
 
 test("Space, B, Home and End move through the run", { skip }, async () => {
@@ -32,7 +33,7 @@ test("Space, B, Home and End move through the run", { skip }, async () => {
   await press("b");
   assert.equal(await sentence(), first);
   await press("End");
-  assert.ok(await page.isVisible("#failure"));
+  assert.match(await sentence(), /^✗ /);
 });
 
 test("Space is the next step also after a click on a button", { skip }, async () => {

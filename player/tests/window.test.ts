@@ -43,7 +43,7 @@ for (const [name, { steps, stops }] of Object.entries(told)) {
 
 test("a violation gives the diagram the room of state and code, until they are asked for", { skip }, async () => {
   await open(`${folder}/violation.html`);
-  assert.ok(await page.isVisible("#failure"));
+  assert.match((await page.textContent("#sentence"))!, /^✗ /);
   assert.ok(await page.isHidden("#state"));
   await page.click("#unfold");
   assert.ok(await page.isVisible("#state"));

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from itertools import groupby
+
 from msgspec.structs import replace
 
 from emulators.check.judgement import BAD
-from emulators.picture.description import ERROR, NOBODY, Failure, Part, Sentence, Step
-from emulators.picture.sentences import plain
+from emulators.picture.description import ERROR, NOBODY, EventRow, Failure, Part, Sentence, Step
+from emulators.picture.sentences import names_of, plain, sentence_of
+from emulators.picture.telling.headline import BETWEEN
 
 
 def heading_of(step: Step, failure: Failure) -> str:
@@ -28,10 +32,11 @@ def raiser_of(step: Step) -> int:
     return next((index for index in devices if step.devices[index].place), NOBODY)
 
 
-def headed_by_failure(step: Step) -> Step:
+def headed_by_failure(step: Step, rows: Sequence[EventRow] = ()) -> Step:
     """Return a step with its failure as the headline, if it happens there.
 
     The line above it then has what else the step has said, and the note on a person's actions.
+    What the acting device logs in `rows` is left out where the failure repeats what it does.
     """
     failure = step.failure
     if failure is None or not is_headline(step):
@@ -44,6 +49,8 @@ def headed_by_failure(step: Step) -> Step:
         above = (Part(_capitalized("; ".join(notes))),) if any(notes) else ()
     elif not is_repeated:
         above = step.sentence
+    else:
+        above = _without_logs(above, step, rows)
     return replace(
         step,
         sentence=(Part(heading_of(step, failure)), *failure.sentence),
@@ -53,6 +60,15 @@ def headed_by_failure(step: Step) -> Step:
         broadcast=None,
         tone=BAD,
     )
+
+
+def _without_logs(line: Sentence, step: Step, rows: Sequence[EventRow]) -> Sentence:
+    own = (
+        row for row in rows if (row.step, row.kind, row.device) == (step.number, "log", step.actor)
+    )
+    logs = {sentence_of(row, names_of(step.devices)) for row in own}
+    notes = (tuple(parts) for is_gap, parts in groupby(line, BETWEEN.__eq__) if not is_gap)
+    return tuple(part for note in notes if note not in logs for part in (BETWEEN, *note))[1:]
 
 
 def _capitalized(text: str) -> str:

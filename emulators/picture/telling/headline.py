@@ -14,7 +14,7 @@ from emulators.picture.sentences import Names, filled, named, sentence_of, with_
 from emulators.picture.telling.reasons import NO_ANSWER
 
 _MOST_TOLD = 3
-_BETWEEN = Part("   ·   ")
+BETWEEN = Part("   ·   ")
 _ASKS = "{device} asks {to} to let it enter: {message}"
 _HANDLES = "while it handles {message} from {from}"
 _RESUMES = "it takes {message} from {from} out of its queue"
@@ -102,7 +102,7 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
         _resumed(draft.resumed, names),
         _afterwards(draft),
     )
-    return sentence, tuple(part for told in notes if told for part in (_BETWEEN, *told))[1:]
+    return sentence, tuple(part for told in notes if told for part in (BETWEEN, *told))[1:]
 
 
 def _lost_by_person(events: Sequence[EventRow]) -> list[EventRow]:

@@ -15,6 +15,8 @@ from emulators.network.scenario import Network
 from emulators.page.html_page import page
 from emulators.page.repeated_run import run_again
 from emulators.picture import description, story
+from emulators.picture.failure.lights import lines_of
+from emulators.picture.failure.wording import headed_by_failure, heading_of, is_headline
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.packing import unpacked
 from emulators.picture.step_filter import StepFilter
@@ -57,17 +59,15 @@ def words(sentence):
     return "".join(part.text for part in sentence)
 
 
-def _seen(step, last):
-    failure, signs = step.failure, {True: "✓", False: "✗", None: "○"}
+def _seen(step, rows, last):
+    failure, step = None if is_headline(step) else step.failure, headed_by_failure(step, rows)
     return {
         "count": f"step {min(step.number, last)} of {last}",
         "above": words(step.above),
         "sentence": words(step.sentence),
         "detail": step.detail,
-        "failure": f"✗ {failure.heading or failure.title}: {words(failure.sentence)}"
-        if failure
-        else "",
-        "lights": [f"{signs[light.holds]} {light.title}" for light in step.lights],
+        "failure": heading_of(step, failure) + words(failure.sentence) if failure else "",
+        "lights": [label.text for label in lines_of(step.lights, step.is_end)[0]],
     }
 
 
@@ -83,7 +83,7 @@ def write(folder):
     for name, config in RUNS.items():
         (folder / f"{name}.html").write_text(page_of(config), encoding="utf-8")
         steps, rows = in_window(config)
-        seen = [_seen(step, steps[-2].number) for step in steps]
+        seen = [_seen(step, rows, steps[-2].number) for step in steps]
         told[name] = {"steps": seen, "stops": [*_stops(steps, rows)]}
     (folder / "window.json").write_text(json.dumps(told), encoding="utf-8")
 
