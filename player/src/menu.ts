@@ -29,7 +29,7 @@ export class Menu {
     };
   }
 
-  /** Open below a place, or above it if there is no room. */
+  /** Open below a place, or else above it, or else beside it. */
   open(place: DOMRect, title: (Node | string)[], items: HTMLElement[], closed = () => {}): void {
     const { box } = this;
     if (box.hidden) this.opener = document.activeElement;
@@ -41,7 +41,9 @@ export class Menu {
     const within = (start: number, size: number, room: number) => `${Math.max(GAP, Math.min(start, room - size - GAP))}px`;
     const { offsetWidth: width, offsetHeight: height } = box;
     const isBelow = place.bottom + height + 2 * GAP <= innerHeight;
-    box.style.left = within(place.left, width, innerWidth);
+    const isBeside = !isBelow && place.top < height + 2 * GAP;
+    const beside = place.right + width + 2 * GAP <= innerWidth ? place.right + GAP : place.left - width - GAP;
+    box.style.left = within(isBeside ? beside : place.left, width, innerWidth);
     box.style.top = within(isBelow ? place.bottom + GAP : place.top - height - GAP, height, innerHeight);
     const field = box.querySelector("input");
     (field ?? box).focus();

@@ -77,6 +77,7 @@ export class SitePlayer extends Player implements Hands {
     find("#show-why").hidden &&= !opening.canAct;
     find("#ask").hidden = !opening.canAct;
     this.sayFailure(!opening.saysFailure);
+    document.body.classList.toggle("tabled", story.boards.some((board) => board.tables.length));
     document.body.classList.toggle("scored", story.steps.some((step) => step.score));
     document.body.classList.toggle("captioned", story.captions.length > 0);
   }

@@ -195,6 +195,42 @@ describe("with a program that gets stuck", () => {
     await settled();
   });
 
+  const told = async (hasText: string) => {
+    await student.page.locator("#verdict", { hasText }).waitFor();
+    await settled();
+  };
+
+  test("a loop around a device is a partition, one click heals it, and Ctrl+Z takes that back", async () => {
+    await runTo(1);
+    const [{ x, y, width, height }, { mouse }] = [(await part("g.device").boundingBox())!, student.page];
+    await mouse.move(x + 1.5 * width, y + height / 2);
+    await mouse.down();
+    for (let turn = 0; turn < 6; turn += 0.5) await mouse.move(x + width * (0.5 + Math.cos(turn)), y + height * (0.5 + 0.8 * Math.sin(turn)));
+    await mouse.up();
+    await told("You chose “partition 0 | 1 2”");
+    await part("#heal").click();
+    await told("You chose “heal”");
+    await part("#next").press("Control+z");
+    await told("You took back “heal”");
+  });
+
+  test("keys choose the sides of a partition", async () => {
+    await runTo(1);
+    await part("#partition").press("Enter");
+    assert.deepEqual(await faultsOfAccess(), []);
+    for (const key of ["ArrowDown", "Space", "Enter"]) await student.page.keyboard.press(key);
+    await told("You chose “partition 1 | 0 2”");
+  });
+
+  test("a live run waits at its last step, until it is ended", async () => {
+    await student.begin(`${RUN} --live`);
+    await told("The run is live");
+    await part("#next").press("End");
+    assert.match(await part("#sentence").textContent() ?? "", /until you act/);
+    await part("#live", "End run").click();
+    await told("You ended the live run");
+  });
+
   test("Ctrl+Enter in the player checks the program", async () => {
     await part("#next").press("Control+Enter");
     await student.page.waitForSelector("#stop");

@@ -150,3 +150,22 @@ def test_a_wrong_value_in_the_form_gets_one_sentence():
         "bad",
         "argument --devices: a network needs at least 2 devices, not 1 | ",
     )
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("command", "afterwards"),
+    [
+        (f"explore {PING_PONG} --losses 1", "explore.Counterexample.trace"),
+        (f"stress {PING_PONG} --faults loss --seed 1 --max-time 12", "stress.shrink_find"),
+    ],
+)
+def test_what_a_search_has_found_is_told_before_stop_can_lose_it(monkeypatch, command, afterwards):
+    def stop(*arguments, **options):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(f"emulators.commands.{afterwards}", stop)
+    news = []
+    answer(json.dumps({"kind": "command", "words": command.split()}), news.append)
+    last = json.loads(news[-1])
+    assert (last["kind"], last["verdict"]["tone"]) == ("judged", "bad")

@@ -1,0 +1,18 @@
+/** A stroke across the network divides its devices. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import type { Point } from "../src/sheet";
+import { Stroke } from "../src/stroke";
+
+const COLUMN: Point[] = [[100, 0], [100, 60], [100, 120], [100, 180], [100, 240]];
+const groupsOf = (...points: Point[]) => new Stroke(points).groups(COLUMN);
+
+test("a line goes on beyond its ends", () => assert.deepEqual(groupsOf([200, 150], [260, 150]), [[3, 4], [0, 1, 2]]));
+
+test("a loop cuts off what is in it, also if it is not closed", () =>
+  assert.deepEqual(groupsOf([70, 30], [130, 30], [130, 150], [70, 150], [70, 60]), [[1, 2], [0, 3, 4]]));
+
+test("a slip of the hand, and a line beside all devices, divide nothing", () =>
+  assert.deepEqual([groupsOf([90, 30], [110, 30]), groupsOf([200, 0], [200, 200])], [[], []]));
