@@ -265,9 +265,9 @@ export class Player implements Clicks, WhyClicks {
   }
 
   protected showPosition(): void {
-    const { number, is_end } = this.story.steps[this.last]!;
+    const { number, is_end, is_live } = this.story.steps[this.last]!;
     const steps = number - Number(is_end);
-    const count = `step ${Math.min(this.step.number, steps)}${is_end ? ` of ${steps}` : ""}`;
+    const count = `step ${Math.min(this.step.number, steps)}${is_live && !is_end && !this.story.captions.length ? "" : ` of ${steps}`}`;
     find("#count").textContent = count;
     find("#count").style.minWidth = `${7 + 2 * String(steps).length}ch`;
     find<HTMLInputElement>("#position").value = String(this.at);

@@ -7,7 +7,7 @@ const [MOST_SITES, EDGE] = [64, -1];
 type Corner = [Point, neighbor: number];
 
 export function regionsOf(groups: number[][], centers: Point[], frame: Box): Shape[] {
-  const sides = new Map(groups.flatMap((group) => group.map((device) => [device, group[0]!] as const)));
+  const sides = new Map(groups.flatMap((group, at) => group.map((device) => [device, at] as const)));
   const [grounds, borders]: [Shape[], Shape[]] = [[], []];
   for (const device of centers.length <= MOST_SITES ? [...sides.keys()].sort((a, b) => a - b) : []) {
     const [cell, own] = [cellOf(device, centers, frame), sides.get(device)];
