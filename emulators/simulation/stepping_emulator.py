@@ -259,6 +259,8 @@ class SteppingEmulator(Simulation):
             else:
                 doer = self.person if action.kind in _OF_PERSON else self._interventions
                 getattr(doer, action.kind)(action)
+            if action.kind == "end":
+                self._interventions.relent()
         finally:
             self.is_acting = False
         if (live_run := self._live_run) is not None:

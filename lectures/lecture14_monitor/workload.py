@@ -12,6 +12,7 @@ _LARGEST_ITEM = 2**31 - 1
 def _enter(device: Any) -> None:
     """Add one to the counter. Any other state is only locked, and stays as it is."""
     task = device.add_one if peek.is_a(device.state, "Counter") else lambda state: None
+    device.ask_to_work()  # so that the run knows who waits for ever
     device.execute(lambda state: True, task)
 
 
@@ -38,10 +39,15 @@ def _lacks_program(device: Any) -> str:
     return reason * (owner.__name__ == "MonitorDevice")
 
 
+def _run_program(device: Any) -> None:
+    device.ask_to_work()
+    device.program()
+
+
 def _in_program(parity: int) -> ClientRequest:
     """Return the request to run the program, which has one entry, of the even or odd devices."""
     return ClientRequest(
-        lambda device: device.program(),
+        _run_program,
         to=lambda device: device.index % 2 == parity,
         refuses=_lacks_program,
     )

@@ -161,25 +161,25 @@ class AllAnswered(Calls):
         super().__init__()
         self._sent: dict[int, list[Event]] = {}
         self._is_live = False
-        self._obstacles = 0  # partitions that last, and devices that stand still
+        self._partitions = 0
 
     def on_live(self, event: Event) -> None:
         """Note that a person decides when the run ends."""
         self._is_live = True
 
     def on_partition(self, event: Event) -> None:
-        """Count the partitions and the pauses that are not over."""
-        self._obstacles += 1 if event.kind in ("partition", "pause") else -1
+        """Count the partitions that last."""
+        self._partitions += 1 if event.kind == "partition" else -1
 
-    on_heal = on_pause = on_resume = on_partition
+    on_heal = on_partition
 
     @property
     def _is_cut_off(self) -> bool:
-        return self._is_live and self._obstacles > 0 and bool(self.open)
+        return self._is_live and self._partitions > 0 and bool(self.open)
 
     def not_judged(self) -> str:
         """Return that the person has not let messages arrive again, where that is so."""
-        return "the run ends in a partition or a pause" * self._is_cut_off or super().not_judged()
+        return "the run ends in a partition" * self._is_cut_off or super().not_judged()
 
     def on_invoke(self, event: Event) -> None:
         """Begin to collect what the client sends."""

@@ -228,6 +228,15 @@ class Interventions:
             raise UsageError(f"you have not paused device {port.index}")
         network.resume(port.index)
 
+    def relent(self) -> None:
+        """End the rules, the holds and the pauses, under which no promise could be kept."""
+        self._rules = []
+        for serial in [*self._held]:
+            self._let_go(serial)
+        if (network := self._run.fault_injector) is not None:
+            for index in sorted(network.halted):
+                network.resume(index)
+
     def cue(self, action: Action) -> None:
         """Let a device call a public method of its class, as a task of its own."""
         run, port, name = self._run, self._run.port_at(action.subject), action.method

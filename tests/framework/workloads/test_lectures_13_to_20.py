@@ -4,6 +4,7 @@ import pytest
 
 from emulators.base.usage_error import UsageError
 from emulators.check.judgement import BAD
+from emulators.grading.mutants import mutants
 from emulators.runs.default_checks import with_promises
 from emulators.runs.run import RunConfig
 from emulators.stdlib.loader import PROJECT
@@ -64,6 +65,9 @@ def test_a_bad_value_is_refused(algorithm, script, reason):
     [
         (BANK, "wait; request 0 snapshot; request 2 snapshot; request 1 transfer"),
         (CALLS, "isolate 1; request 1 put; " + "timeout 1; wait 0.01; " * 4),
+        (CALLS, "hold all; request 1 put; wait 1"),
+        (CALLS, "lose all; request 1 put; wait 1"),
+        ((20, "SharedSet", 2), "pause 1; request 0 add; wait 1"),
         (COMMIT, "request 0 begin; timeout 1"),
         (RAFT, "wait 2; " + "timeout 0; timeout 1; timeout 2; wait 0.15; " * 3),
         (
@@ -117,35 +121,49 @@ def test_a_live_bank_drops_its_script():
 
 
 @pytest.mark.parametrize(
-    ("algorithm", "right", "wrong", "script", "violated"),
+    ("algorithm", "mistake", "script", "reason"),
     [
         (
             BANK,
-            "self.records[message.snapshot].open.discard(message.source)",
-            "pass",
+            "first_channel_stays_open",
             "wait; request 0 snapshot",
-            "node 0 never completes its record of snapshot 1",
+            "never completes its record",
+        ),
+        ((14, "MonitorDevice", 3), "idle_holder_serves_nobody", "request 1 enter", "Deadlock"),
+        (
+            GAME,
+            "reads_the_own_copy",
+            "isolate 6; request 1 write; wait; heal; request 0 route 6; request 2 read",
+            "reads None after device 1 has written",
         ),
         (
             CALLS,
-            "if name not in self.results:",
-            "if True:",
-            "request 1 append x a; wait; request 1 append x a; wait; repeat 1",
+            "new_number_for_a_copy",
+            "request 1 append x a; wait; request 1 append x a; timeout 1",
             "executes append x a twice",
         ),
         (
+            (18, "Recovery", 4),
+            "log_is_not_stable",
+            "request 3 submit; wait 3; restart 1; wait 1",
+            "forgotten index 1",
+        ),
+        (
+            COMMIT,
+            "a_no_counts_as_a_vote",
+            "request 2 close; request 0 begin",
+            "device 1 commits, but",
+        ),
+        (
             SET,
-            "self.added |= other.added",
-            "self.added = set(other.added)",
-            "request 0 add tea; request 1 add jam",
-            "device 0 lacks tea, which nobody has removed",
+            "removed_for_ever",
+            "request 0 add; wait; request 0 remove; request 1 add",
+            "lacks tea",
         ),
     ],
 )
-def test_requests_catch_a_wrong_program(algorithm, right, wrong, script, violated, tmp_path):
-    name = f"exercise{algorithm[0]}.py"
-    source = (SOLUTIONS / name).read_text(encoding="utf-8")
-    (tmp_path / name).write_text(source.replace(right, wrong), encoding="utf-8")
-    verdict = verdict_after(algorithm, script, tmp_path)
+def test_requests_catch_a_wrong_program(algorithm, mistake, script, reason, tmp_path):
+    (mutant,) = (mutant for mutant in mutants(algorithm[0]) if mutant.name == mistake)
+    verdict = verdict_after(algorithm, script, mutant.write(tmp_path))
     assert verdict.tone == BAD
-    assert violated in str(verdict)
+    assert reason in str(verdict)
