@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 import time
 from collections import deque
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from PyQt6.QtCore import QTimer
-from PyQt6.QtGui import QColor, QFontDatabase, QTextCharFormat, QTextCursor
+from PyQt6.QtGui import QColor, QFontDatabase, QResizeEvent, QTextCharFormat, QTextCursor
 
 from emulators.window.widgets.basic import OutputText
 
@@ -35,6 +37,20 @@ class OutputView(OutputText):
         self._timer.setSingleShot(True)
         self._timer.timeout.connect(self.catch_up)
 
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Keep the end in view, if it is."""
+        with self._following():
+            super().resizeEvent(event)
+
+    @contextmanager
+    def _following(self) -> Iterator[None]:
+        bar = self.verticalScrollBar()
+        assert bar is not None
+        follows = bar.value() >= bar.maximum() - 2
+        yield
+        if follows:
+            bar.setValue(bar.maximum())
+
     def add(self, text: str, color: str = "") -> None:
         """Append a text soon."""
         self._waiting.append((text, color))
@@ -47,8 +63,14 @@ class OutputView(OutputText):
 
     def catch_up(self) -> None:
         """Show all that waits."""
-        began, bar = time.monotonic(), self.verticalScrollBar()
-        follows = bar is None or bar.value() >= bar.maximum() - 2
+        began = time.monotonic()
+        with self._following():
+            self._insert()
+        self._waiting.clear()
+        self._size, self._has_gap = 0, False
+        self._timer.setInterval(30 + round(1000 * _REST * (time.monotonic() - began)))
+
+    def _insert(self) -> None:
         cursor = QTextCursor(self.document())
         cursor.movePosition(QTextCursor.MoveOperation.End)
         cursor.beginEditBlock()
@@ -61,11 +83,6 @@ class OutputView(OutputText):
             is_full = cursor.positionInBlock() > _LONGEST
             cursor.insertText("\n" * is_full + _TOO_LONG.sub(_broken, text), shape)
         cursor.endEditBlock()
-        self._waiting.clear()
-        self._size, self._has_gap = 0, False
-        if follows and bar is not None:
-            bar.setValue(bar.maximum())
-        self._timer.setInterval(30 + round(1000 * _REST * (time.monotonic() - began)))
 
 
 def _broken(line: re.Match[str]) -> str:

@@ -51,18 +51,23 @@ class RunView(QWidget):
         self._typed, self._options, self.arguments = arguments, options, [*shown] or arguments
         self.theme = theme
         self.origin: Origin | None = None
-        self.has_window = False
+        self.has_window = self._is_folded = False
         self.step: int | None = None
         self.status: int | None = None
         self.verdict: Verdict | None = None
         self._explanation: Explanation | None = None
         self._doing, self._has_returned = "Starting …", False
-        self.card, self.output, self._bar = ResultCard(theme), OutputView(), ProgressBar()
+        self.card, self.output, self._bar = (
+            ResultCard(theme, folds=True),
+            OutputView(),
+            ProgressBar(),
+        )
         self.state = self.card.title
         self.button = button("Stop", "End this (Esc)", self.stop)
         self.card.top.addWidget(self._bar)
         self.card.top.addWidget(self.button)
         self.card.run_asked.connect(self.run_asked)
+        self.card.pressed.connect(self._fold)
         self._lay_out()
         self.process = JobProcess(self)
         self.process.told.connect(self._on_news)
@@ -125,7 +130,15 @@ class RunView(QWidget):
         self._bar.setVisible(not (is_over or self.has_window))
         self.button.setVisible(not is_over)
         origin = self.origin._replace(folder=self.process.folder) if self.origin else None
-        self.card.show_finding(self._finding()._replace(origin=origin), theme)
+        finding = self._finding()._replace(origin=origin)
+        if self._is_folded or finding.why.lines:
+            finding = finding._replace(aside="▸ show why" if self._is_folded else "▾ hide why")
+        self.card.show_finding(finding, theme, not self._is_folded)
+
+    def _fold(self) -> None:
+        """Leave the room of the chain to the output, or take it back."""
+        self._is_folded = not self._is_folded and bool(self.card.finding.why.lines)
+        self.dress(self.theme)
 
     def _finding(self) -> Finding:
         status, verdict = self.status, self.verdict

@@ -445,10 +445,10 @@ class StartWindow(Desk):
             self._show_scores()
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Start a run when Enter is pressed outside the texts and results."""
+        """Start a run when Enter is pressed anywhere but in the tab of a run."""
         if event is None or event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
             super().keyPressEvent(event)
-        elif not event.isAutoRepeat() and not self.pages.isAncestorOf(self.focusWidget()):
+        elif not event.isAutoRepeat() and not self.tabs.isAncestorOf(self.focusWidget()):
             self.start_button.click()
 
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802

@@ -45,7 +45,7 @@ def style_sheet(theme: Theme) -> str:
     }}
     Button:hover, Button:checked {{ background: {hover} }}
     Button:checked {{ border-color: {theme.text} }}
-    Button#main {{ background: {theme.text}; color: {theme.surface}; font-weight: bold }}
+    Button#main:enabled {{ background: {theme.text}; color: {theme.surface}; font-weight: bold }}
     Button:focus {{ border: 3px solid {theme.inside}; padding: 4px 10px }}
     Button:disabled {{ color: {faint}; border-color: {theme.line}; background: transparent }}
     Button::menu-indicator {{ width: 0; image: none }}
