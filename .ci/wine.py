@@ -22,7 +22,10 @@ DRIVE = CACHE / "prefix" / "drive_c"
 PYTHON = DRIVE / "Python" / "python.exe"
 VERSION = "3.12"
 
-WHEELS = ("pip", "greenlet", "msgspec", "psutil", "tqdm", "colorama", "PyQt6==6.7.*")
+WHEELS = (
+    *("pip", "greenlet", "msgspec", "psutil", "tqdm", "colorama"),
+    *("markdown-it-py", "mdit-py-plugins", "PyQt6==6.7.*"),
+)
 """A later Qt needs a library that Wine 8 lacks."""
 WHEELS_OF_TESTS = ("-rrequirements.txt", "-rtests/requirements.txt", "ansicon", "jinxed", "tzdata")
 """pip judges markers by the system on which it runs, so what only Windows needs is named."""

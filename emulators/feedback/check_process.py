@@ -7,6 +7,7 @@ empty line once the order is in its job. No program runs in a process that has r
 from __future__ import annotations
 
 import contextlib
+import faulthandler
 import gc
 import sys
 from collections.abc import Callable
@@ -44,6 +45,7 @@ _LAZY = (
 def main() -> int:
     """Prepare for lectures until the order comes; then check what that asks for."""
     ensure()
+    faulthandler.enable()  # the window looks there for the line at which Python has crashed
     job = Job.of_this_process()
     load_psutil()
     for name in _LAZY:
@@ -72,6 +74,8 @@ def check(job: Job, lecture: int, program: str, cases: list[str], others: list[s
             _Checklist(job, lecture, Path(program)).work(cases, others)
     except UsageError as error:
         job.tell(Concluded(Verdict(sentence(str(error)), OPEN, OF_COURSE)))
+    except KeyboardInterrupt:
+        job.tell(Concluded(Verdict("The program has raised KeyboardInterrupt.", BAD)))
     except Exception as error:
         failure = fault(error)
         job.tell(Concluded(Verdict(failure.headline, BAD, failure.hint)))
@@ -97,9 +101,10 @@ class _Checklist(Checklist):
         super().__init__(Submission(lecture, program, evidence_of=_unrecorded))
 
     def work(self, cases: list[str], others: list[str]) -> None:
-        """Check some cases, and if all pass, the others."""
+        """Check some cases, and if all pass, the others; none if the program does not load."""
         if self.load_error:
             self._job.tell(Concluded(self.load_error))
+            return
         for names in (cases, others):
             asked = [self.cases[name] for name in names if name in self.cases]
             results = self.check(asked, self._job.tell, self._job.folder)

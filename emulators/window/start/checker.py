@@ -2,25 +2,29 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
+from pathlib import Path
 
 from PyQt6.QtCore import QObject, QTimer
 
 from emulators.check.judgement import BAD
+from emulators.course.catalog import current_course
 from emulators.feedback.job import Concluded, Explanation, News, PassedAhead
 from emulators.feedback.program_version import ProgramVersion
-from emulators.feedback.results import CaseNews, CaseResult, Verdict
+from emulators.feedback.results import CaseNews, CaseResult, Place, Verdict
 from emulators.start.bootstrap import calling_main
 from emulators.stdlib.loader import PROJECT
-from emulators.window.start.job_process import JobProcess, sudden_end
+from emulators.window.start.job_process import WHAT_ENDS_PYTHON, JobProcess, sudden_end
 from emulators.window.start.work import Origin, Work
 from emulators.window.widgets.basic import signal
 
 _PAUSE = 400
 """Milliseconds before a spare process is started, which would slow down the first verdict."""
-_MOST_ERRORS = 1_000
+_MOST_ERRORS = 50_000
 """Characters that are kept of the errors that a process prints."""
-_SUDDEN = "Look for os._exit, a library in C, or a call that takes very long or all the memory."
+_LONGEST = 200
+_FRAME = re.compile(r'File "(.+)", line (\d+)')
 
 
 class Checker(QObject):
@@ -147,11 +151,19 @@ class Checker(QObject):
         work = self.work
         assert work is not None
         if self.waiting and work.problem is None:
-            work.problem = Verdict(sudden_end(status), BAD, f"{_SUDDEN}\n{self._errors}".strip())
+            work.problem = self._sudden_end(status)
         if self.testing and work.problem:
             lost = CaseResult("could not run", happened=work.problem.text)
             work.enter(self.testing, lost, self._origin, not self._has_failed)
         self.stop()
+
+    def _sudden_end(self, status: int) -> Verdict:
+        """Return the verdict on a process that is gone, with its last line in the program."""
+        places = (Place(file, int(line)) for file, line in _FRAME.findall(self._errors))
+        folder, own = current_course().folder, self._origin.version.contents
+        place = next((one for one in places if Path(folder, one.file) in own), None)
+        last = "" if place else "".join(self._errors.strip().splitlines()[-1:])
+        return Verdict(sudden_end(status), BAD, f"{WHAT_ENDS_PYTHON}\n{last[:_LONGEST]}", place)
 
 
 def _discard(process: JobProcess | None) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from PyQt6.QtCore import QSignalBlocker, Qt
+from PyQt6.QtCore import QSignalBlocker, Qt, QTimer
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import (
     QComboBox,
@@ -32,6 +32,9 @@ from emulators.window.widgets.theme import Theme, as_tooltip, settings
 _SIDE, _NARROW = 270, 1000
 """Pixels of the list of lectures, and of a window in which a drop-down list takes its place."""
 _OPTIONS = 440
+"""Pixels of the button for the options, at most."""
+_OPENING = 2_000
+"""Milliseconds."""
 
 
 class Desk(QWidget):
@@ -64,6 +67,10 @@ class Desk(QWidget):
         )
         self.tabs.changed.connect(self._count_runs)
         self.tabs.said.connect(self.say)
+        self._opening = QTimer(self)
+        self._opening.setSingleShot(True)
+        self._opening.timeout.connect(self.unsetCursor)
+        self.tabs.opening.connect(self._show_opening)
         self._count_runs()
         self.lectures.setFocus()
 
@@ -230,6 +237,11 @@ class Desk(QWidget):
         self.live_button.setVisible(self.form.has_clients)
         toggle.setText(f"{text.replace('&', '&&')} {'▾' if toggle.isChecked() else '▴'}")
         toggle.setToolTip(as_tooltip(f"Options of a run: {summary}"))
+
+    def _show_opening(self) -> None:
+        """Show that a click was heard, since another window takes a moment to appear."""
+        self.setCursor(Qt.CursorShape.BusyCursor)
+        self._opening.start(_OPENING)
 
     def _count_runs(self) -> None:
         running = sum(view.status is None for view in self.tabs.views)

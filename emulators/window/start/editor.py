@@ -11,8 +11,13 @@ from PyQt6.QtGui import QDesktopServices
 
 from emulators.window.widgets.theme import settings
 
-KEY = "editor"
+_KEY = "editor"
 """In the settings: the program that the user has chosen."""
+
+
+def choose(program: str) -> None:
+    """Use a program as the editor from now on; for an empty text, that of the system."""
+    settings().setValue(_KEY, program)
 
 
 def open_in_editor(file: Path) -> bool:
@@ -20,7 +25,7 @@ def open_in_editor(file: Path) -> bool:
 
     On Windows and macOS, to merely open a Python file may run it.
     """
-    if chosen := str(settings().value(KEY, "")):
+    if chosen := str(settings().value(_KEY, "")):
         words = ["open", "-a", chosen] if chosen.endswith(".app") else [chosen]
         return _start(*words, str(file))
     if sys.platform == "darwin":

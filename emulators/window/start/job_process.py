@@ -18,6 +18,7 @@ from emulators.start.file_locations import JOB_VARIABLE
 from emulators.window.widgets.basic import signal
 
 INTERRUPTED = 130
+WHAT_ENDS_PYTHON = "Look for a library in C, or a call that takes very long or all the memory."
 _LOOK = 15
 """Milliseconds between two looks for news."""
 _PATIENCE = 1500

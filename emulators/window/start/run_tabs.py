@@ -26,10 +26,14 @@ _EARLIER = "You have edited your program since. The window shows the run of the 
 
 
 class RunTabs(QTabWidget):
-    """A tab for each command. What the user should know at once is `said`, as bad news or not."""
+    """A tab for each command. What the user should know at once is `said`, as bad news or not.
+
+    It is `opening` a window for a command that has one.
+    """
 
     said = signal(str, bool)
     changed = signal()
+    opening = signal()
 
     def __init__(self, theme: Theme) -> None:
         super().__init__()
@@ -93,7 +97,9 @@ class RunTabs(QTabWidget):
         for old in [one for one in self.views if one.status is not None][:-_MOST_ENDED]:
             self.close_tab(self.indexOf(old))
         index = self.addTab(view, f"{title.replace('&', '&&')} …")
-        if not view.has_window:
+        if view.has_window:
+            self.opening.emit()
+        else:
             self.setCurrentIndex(index)
         view.start()
         self.changed.emit()

@@ -13,7 +13,7 @@ from emulators.check.judgement import BAD, OPEN
 from emulators.feedback.job import Concluded, Explanation, Finished, News
 from emulators.feedback.results import ProgressNews, Verdict
 from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
-from emulators.window.start.job_process import INTERRUPTED, JobProcess, sudden_end
+from emulators.window.start.job_process import INTERRUPTED, WHAT_ENDS_PYTHON, JobProcess, sudden_end
 from emulators.window.start.output_view import OutputView
 from emulators.window.start.result_card import Finding, ResultCard
 from emulators.window.start.style import ProgressBar, button
@@ -158,7 +158,7 @@ class RunView(QWidget):
             return Finding(_IN_WINDOW if self.has_window else self._doing)
         if status in (0, 1) and (self.has_window or self._has_returned):
             return Finding(STATUS[status], BAD * status)
-        return Finding(sudden_end(status), BAD, hint="The output may say why.")
+        return Finding(sudden_end(status), BAD, hint=WHAT_ENDS_PYTHON)
 
     def _on_news(self, news: News) -> None:
         if isinstance(news, ProgressNews):

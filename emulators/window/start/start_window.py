@@ -96,25 +96,18 @@ class StartWindow(Desk):
 
     def _fill_menu(self) -> None:
         menu, ask = QMenu(self), self._ask
-        for title, key, act in (
-            ("Open a &recording…", "Ctrl+O", self._ask_recording),
-            ("&Watch a saved run…", "", partial(ask, "Watch a saved run", _RUNS, self.watch_file)),
-            ("", "", None),
-            ("Work in another &file…", "", partial(ask, "Work in a file", "*.py", self.set_file)),
-            ("Work in another f&older…", "", partial(ask, "Work in a folder", "", self.set_folder)),
-            ("Work in the &course's folder", "", partial(self.set_folder, self.course.exercises)),
-            ("", "", None),
-            (
-                "Choose your &editor…",
-                "",
-                partial(ask, "The program of your editor", "*", _use_editor),
-            ),
-            ("Use the &system's editor", "", partial(_use_editor, "")),
-        ):
-            action = menu.addAction(title) if act else menu.addSeparator()
-            if action and act:
-                action.setShortcut(QKeySequence(key))
-                action.triggered.connect(lambda is_checked, act=act: act())
+        menu.addAction("Open a &recording…", QKeySequence("Ctrl+O"), self._ask_recording)
+        menu.addAction("&Watch a saved run…", partial(ask, "Watch a run", _RUNS, self.watch_file))
+        menu.addSeparator()
+        menu.addAction("Work in another &file…", partial(ask, "Work in", "*.py", self.set_file))
+        menu.addAction("Work in another fol&der…", partial(ask, "Work in", "", self.set_folder))
+        menu.addAction("Work in the &exercises", partial(self.set_folder, self.course.exercises))
+        files = (self.course.solution(lecture.number) for lecture in self.lectures.lectures)
+        for folder in [file.parent for file in files if file.is_file()][-1:]:  # not in a handout
+            menu.addAction("Work in the s&olutions", partial(self.set_folder, folder))
+        menu.addSeparator()
+        menu.addAction("&Choose your editor…", partial(ask, "Your editor", "*", editor.choose))
+        menu.addAction("Use the &system's editor", partial(editor.choose, ""))
         menu.addMenu(colors := QMenu("Co&lors", menu))
         for theme in map(themes.theme, themes.NAMES):
             colors.addAction(theme.title, partial(self.set_theme, theme.name))
@@ -459,7 +452,3 @@ class StartWindow(Desk):
         for view in self.tabs.views:
             view.end_now()
         super().closeEvent(event)
-
-
-def _use_editor(program: str) -> None:
-    settings().setValue(editor.KEY, program)

@@ -24,6 +24,7 @@ _WIDE = 1250
 _TONES = {"passed": GOOD, "failed": BAD, "could not run": BAD, "to do": OPEN}
 _URGENT = ("failed", "could not run", "to do")
 _ASIDES = {"to do": "not written yet", "blocked": "waits for another check"}
+_UNKNOWN, _HOW = "not checked yet", "Save your file, or press Check."
 _UNCHECKED = "No check looks at this task: run your program, and judge for yourself."
 
 
@@ -141,41 +142,40 @@ class TaskPage(QScrollArea):
         self._chosen, self._follows = "" if self.cards[name].is_unfolded else name, True
         self.show_work(self._work, self._theme)
 
-    def _is_awaited(self, work: Work, name: str) -> bool:
-        checker = self._checker
-        return checker.work is work and name in (checker.testing, *checker.waiting)
-
     def _urgent(self, work: Work) -> str:
         """Return the case to look at first: the last failure, or else what is still to do."""
-        known = [name for name in work.in_order(self.cards) if not self._is_awaited(work, name)]
-        known.sort(key=work.is_stale)
-        results = {name: result.state for name in known if (result := work.result(name))}
-        urgent = (name for state in _URGENT for name in results if results[name] == state)
-        return "" if work.problem else next(urgent, "")
+        names = (name for name in work.in_order(self.cards) if name not in self._checker.ahead)
+        states = {name: result.state for name in names if (result := work.result(name))}
+        urgent = [name for name in states if states[name] in _URGENT and not work.problem]
+        urgent.sort(key=lambda name: (work.is_stale(name), _URGENT.index(states[name])))
+        return next(iter(urgent), "")
 
     def _finding(self, work: Work, name: str) -> Finding:
+        """Return what a case shows. A failure stays to be read until its new result has come."""
         case, task, result = work.outline.cases[name], work.outline.task_of(name), work.result(name)
         of_task = f"Task {task.label}: " if task and task is not work.task else ""
-        title, checker = of_task + plain(case.sentence), self._checker
-        if self._is_awaited(work, name):
-            doing = "checking …" if name == checker.testing else "waits"
-            return Finding(title, "", "passes so far" if name in checker.ahead else doing)
+        title, doing = of_task + plain(case.sentence), self._doing(work, name)
         if result is None:
-            return Finding(title, "", "not checked yet", remark="Save your file, or press Check.")
-        points = f"{result.points:g}/{case.points:g}{' bonus' * case.bonus}" if case.points else ""
-        aside = points if result.state in ("passed", "failed") else result.state
-        is_stale = work.is_stale(name)
+            return Finding(title, "", doing or _UNKNOWN, remark=_HOW * (not doing))
+        tone, aside = _TONES.get(result.state, ""), _ASIDES.get(result.state, result.state)
+        if doing or work.is_stale(name):
+            was_tested = result.state in ("passed", "failed")
+            tone, aside = "", doing or (f"{aside} before your edit" if was_tested else _UNKNOWN)
+        elif case.points and result.state in ("passed", "failed"):
+            aside = f"{result.points:g}/{case.points:g}{' bonus' * case.bonus}"
         return Finding(
-            title,
-            "" if is_stale and result.state == "passed" else _TONES.get(result.state, ""),
-            f"{result.state} before your edit" if is_stale else _ASIDES.get(aside, aside),
-            result.happened,
-            result.hint,
-            self._remark(work, name, result),
-            result.place,
-            work.explanations.get(name),
-            work.origins.get(name),
+            *(title, tone, aside, result.happened, result.hint, self._remark(work, name, result)),
+            *(result.place, work.explanations.get(name), work.origins.get(name)),
         )
+
+    def _doing(self, work: Work, name: str) -> str:
+        """Return what the present check does with a case, or an empty text."""
+        checker = self._checker
+        if checker.work is not work or name not in (checker.testing, *checker.waiting):
+            return ""
+        if name in checker.ahead:
+            return "passes so far"
+        return "checking …" if name == checker.testing else "waits"
 
     def _remark(self, work: Work, name: str, result: CaseResult) -> str:
         tried = "; ".join(filter(None, (result.runs, result.looked_at)))
@@ -190,7 +190,7 @@ class TaskPage(QScrollArea):
 
     def _summarize(self, work: Work) -> None:
         names, problem = names_of(work.task), work.problem
-        is_known = not any(self._is_awaited(work, name) or work.is_stale(name) for name in names)
+        is_known = not any(self._doing(work, name) or work.is_stale(name) for name in names)
         has_passed = is_known and work.state(work.task) == "passed"
         self.summary.setVisible(bool(problem or has_passed))
         self.next_button.setVisible(has_passed and work.task is not work.outline.tasks[-1])

@@ -33,7 +33,7 @@ def results(news):
     return {one.name: one.result for one in news if isinstance(one, CaseNews) and one.result}
 
 
-@pytest.mark.parametrize("source", [RIGHT, WRONG, "x = (", ""])
+@pytest.mark.parametrize("source", [RIGHT, WRONG, RIGHT.replace("Listener", "Hearer"), ""])
 def test_the_points_are_those_of_grade(file, source):
     points = {name: one.points for name, one in results(news_of(file, source, ALL)).items()}
     graded = grade(lecture=42, jobs=1, record=file.parents[1] / "grading")
@@ -64,8 +64,9 @@ def test_other_tasks_are_checked_only_if_this_one_passes(file, source, count):
     assert len(results(news_of(file, source, ALL[:2], ALL[2:]))) == count
 
 
-def test_a_file_that_does_not_load_is_told_first_with_its_line(file):
-    assert news_of(file, "\nx = (", ALL)[0].verdict.place.line == 2
+def test_a_file_that_does_not_load_gets_its_line_and_no_results(file):
+    (news,) = news_of(file, "\nx = (", ALL)
+    assert news.verdict.place.line == 2
 
 
 def test_news_arrive_whole_and_once_whatever_their_text(tmp_path):

@@ -64,7 +64,7 @@ def enter(desk, **states):
 
 
 def doing(line):
-    return "import ctypes, os, subprocess, sys\n" + RIGHT.replace("self.heard = 0", line)
+    return "import faulthandler, os, subprocess, sys\n" + RIGHT.replace("self.heard = 0", line)
 
 
 def descendants():
@@ -154,10 +154,11 @@ def test_saving_during_a_check_begins_it_anew(desk, file):
 
 
 @pytest.mark.slow
-def test_a_failed_run_opens_with_its_own_program_after_an_edit(desk, file, no_process):
+def test_a_failed_run_opens_with_its_own_program_after_an_edit(desk, no_process):
     desk.choose_task(1)
     save(desk, WRONG)
-    file.write_text(RIGHT, encoding="utf-8")
+    save(desk, "x = (")
+    desk.page.cards["three"].pressed.emit()
     desk.page.cards["three"].open_button.click()
     view = desk.tabs.currentWidget()
     status, printed, complaints = command(*(word for word in view.arguments if word != "--gui"))
@@ -215,10 +216,12 @@ def test_the_last_failure_is_checked_first(desk):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("line", ["os._exit(0)", "ctypes.string_at(0); os.abort()"])
+@pytest.mark.parametrize("line", ["os._exit(0)", "faulthandler._sigsegv()"])
 def test_a_program_that_ends_python_is_told_so_by_check_and_run(desk, line):
     save(desk, doing(line))
     assert desk.work.state(desk.work.task) == "failed"
+    shown = (card.body.toPlainText() for card in (desk.page.summary, desk.page.cards["two"]))
+    assert line in "".join(shown).replace("\u200b", "")
     view = desk.start()
     wait(lambda: view.status is not None)
     assert view.tone == "bad"
