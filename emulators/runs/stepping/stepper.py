@@ -249,10 +249,30 @@ class Stepper:
             self.remark = BEGUN_AGAIN * bool(self.position)
             self._fork(0, [Action(0, kind)])
             return self.branch.actions[0]
+        if kind != "end" and self._is_before_effect():
+            return self._act_instead(kind, subject, **details)
         try:
             return self._act(kind, subject, **details)
         except NeedsLiveRun:
             return self._act_live(kind, subject, **details)
+
+    def _is_before_effect(self) -> bool:
+        """Return whether the run has gone back to just before a request or a timeout shows."""
+        if self.branch.steps <= self.position or not self.emulator.awaits_effect:
+            return False
+        last = self._actions_so_far()[-1]
+        return last.step == self.position and last.kind in ("request", "timeout")
+
+    def _act_instead(self, kind: str, subject: int, **details: Any) -> Action:
+        """Act in place of the last action. If that is refused, all is as it was."""
+        branch, position, children = self.branch, self.position, [*self.branch.children]
+        self.undo()
+        try:
+            return self.act(kind, subject, **details)
+        except UsageError:
+            branch.children = children
+            self.travel(branch, position)
+            raise
 
     def _act_live(self, kind: str, subject: int, **details: Any) -> Action:
         """Make the run live, and act. If that is refused, all is as it was."""

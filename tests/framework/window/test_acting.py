@@ -82,6 +82,18 @@ def test_a_form_keeps_its_error_until_the_value_is_right(counter):
     assert counter.session.snapshot.last_action == "ask device 1: increment 7"
 
 
+def test_a_request_is_left_out_if_one_steps_back_and_acts_differently(counter):
+    go_to(counter, 5)
+    choose(counter, 1, "Increment by 1")
+    counter.session.request("go_to", 5)
+    counter.session.request("act", "crash", 9)
+    settled(counter.session)
+    assert counter.session.snapshot.last_action == "ask device 1: increment 1"
+    choose(counter, 2, "Decrement by 1")
+    go_to(counter, 20)
+    assert [event.device for event in counter.session.events if event.kind == "request"] == [2]
+
+
 def test_a_remark_on_the_model_moves_nothing(counter):
     go_to(counter, 5)
     before = counter.network.mapTo(counter, QPoint()), counter.network.size()
