@@ -56,11 +56,15 @@ def _requests(step: Step, view: DeviceView) -> Iterator[Offer]:
 
 
 def _sides(step: Step, index: int) -> Iterator[Offer]:
-    groups = groups_of(step.network.splits)
+    groups, labels = groups_of(step.network.splits), [view.label for view in step.devices]
+    if len({*labels}) < len(labels):
+        labels = [str(view.index) for view in step.devices]
     if [index] not in groups or sum(map(len, groups)) < len(step.devices):
         yield Offer("Isolate", f"isolate {index}")
     for group in groups:
         if index not in group:
-            yield Offer(f"Move to {' '.join(map(str, group))}", f"move {index} to {group[0]}")
+            yield Offer(
+                f"Move to {' '.join(labels[at] for at in group)}", f"move {index} to {group[0]}"
+            )
     if step.network.splits:
         yield Offer("Heal the network", "heal")
