@@ -18,8 +18,9 @@ from emulators.check.judgement import BAD
 from emulators.cli.commands import run_summary
 from emulators.cli.stepping import step_bookmarks
 from emulators.cli.stepping.keyboard import Keys, terminal_stream
-from emulators.cli.stepping.step_commands import Walk, say
+from emulators.cli.stepping.step_commands import say
 from emulators.cli.stepping.step_input import PAUSE, ByKeys, by_lines
+from emulators.cli.stepping.step_walk import Walk
 from emulators.cli.terminal.presenter import conclude
 from emulators.commands.run_result import RunResult
 from emulators.page.saved_run import save_run

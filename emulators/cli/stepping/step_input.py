@@ -11,7 +11,8 @@ from typing import Protocol, TextIO
 
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import ARGUMENT_CHARACTERS
-from emulators.cli.stepping.step_commands import Walk, completed, do, print_keys, say
+from emulators.cli.stepping.step_commands import completed, do, print_keys, say
+from emulators.cli.stepping.step_walk import Walk
 from emulators.start.status_line import hidden
 from emulators.window.presenter_remote import DuplicateKeys
 

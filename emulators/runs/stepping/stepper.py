@@ -8,7 +8,8 @@ who goes back and acts differently opens a new one, and no branch is lost.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -48,6 +49,9 @@ class Branch:
         if self.seed != self.parent.seed:
             return f"seed {self.seed}"
         own = [action for action in self.actions if action.step >= self.at]
+        missing = next(iter(self.parent.actions[len(self.actions) :]), None)
+        if not own and missing is not None and self.at == missing.step:
+            return f"without: {describe_action(missing)}"
         if not own:
             return "went on" if self.at else "began anew"
         return describe_action(own[0])
@@ -222,16 +226,27 @@ class Stepper:
     def do(self, line: str) -> Action:
         """Carry out an action as it is typed in the terminal, such as ``cut 0 1 | 2``.
 
-        At the end of the run, that is done at the step before.
+        At the end of the run, that is done at the step before, and a run that was live is so again.
         """
-        action, end = parse_action(line), self.position if self.ended else 0
-        if end:
-            self.back()
-        try:
+        action = parse_action(line)
+        if not self.ended:
             return self.act(action.kind, action.subject, **action.details)
+        with self._all_or_nothing():
+            self.back()
+            if self._has_been_live() and not self.is_live and action.kind != "live":
+                self.act("live")
+            return self.act(action.kind, action.subject, **action.details)
+
+    @contextmanager
+    def _all_or_nothing(self) -> Iterator[None]:
+        """Context manager: if one of some actions is refused, all is as it was before them."""
+        branch, position = self.branch, self.position
+        actions, children = [*branch.actions], [*branch.children]
+        try:
+            yield
         except UsageError:
-            with without_output():
-                self.go_to(end or self.position)
+            branch.actions, branch.children, self.remark = actions, children, ""
+            self.travel(branch, position)
             raise
 
     def act(self, kind: str, subject: int = 0, **details: Any) -> Action:
@@ -250,43 +265,25 @@ class Stepper:
             self._fork(0, [Action(0, kind)])
             return self.branch.actions[0]
         if kind != "end" and self._is_before_effect():
-            return self._act_instead(kind, subject, **details)
+            with self._all_or_nothing():
+                position = self.position
+                self.undo()
+                with without_output():
+                    self.go_to(position)
+                return self.act(kind, subject, **details)
         try:
             return self._act(kind, subject, **details)
         except NeedsLiveRun:
-            return self._act_live(kind, subject, **details)
+            with self._all_or_nothing():
+                self.act("live")
+                self.remark = self.remark or "The automatic clients are switched off"
+                return self._act(kind, subject, **details)
 
     def _is_before_effect(self) -> bool:
-        """Return whether the run has gone back to just before a request or a timeout shows."""
+        """Return whether the run has gone back to before its last request or timeout has shown."""
         if self.branch.steps <= self.position or not self.emulator.awaits_effect:
             return False
-        last = self._actions_so_far()[-1]
-        return last.step == self.position and last.kind in ("request", "timeout")
-
-    def _act_instead(self, kind: str, subject: int, **details: Any) -> Action:
-        """Act in place of the last action. If that is refused, all is as it was."""
-        branch, position, children = self.branch, self.position, [*self.branch.children]
-        self.undo()
-        try:
-            return self.act(kind, subject, **details)
-        except UsageError:
-            branch.children = children
-            self.travel(branch, position)
-            raise
-
-    def _act_live(self, kind: str, subject: int, **details: Any) -> Action:
-        """Make the run live, and act. If that is refused, all is as it was."""
-        branch, position = self.branch, self.position
-        actions, children = [*branch.actions], [*branch.children]
-        self.act("live")
-        try:
-            action = self._act(kind, subject, **details)
-        except UsageError:
-            branch.actions, branch.children, self.remark = actions, children, ""
-            self.travel(branch, position)
-            raise
-        self.remark = self.remark or "The automatic clients are switched off"
-        return action
+        return self._actions_so_far()[-1].kind in ("request", "timeout")
 
     def _must_begin_again(self) -> bool:
         """Return whether the run cannot become live where it stands."""

@@ -26,7 +26,7 @@ from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import program_of
 from emulators.runs.results import print_results
 from emulators.runs.run import Result, RunConfig, in_steps, open_recording
-from emulators.runs.stepping.action_syntax import describe_action, parse_action
+from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
 from emulators.runs.stepping.stepper import Branch, Stepper
@@ -390,11 +390,8 @@ class Walk:
         self.rebuild_if_closed()
         stepper = self.stepper
         position, events = stepper.position, len(stepper.trace)
-        was_live = stepper.ended and not stepper.is_live and _has_live(stepper.branch)
         try:
             with self.output.capture():
-                if was_live and parse_action(line).kind != "live":  # so that it has time to show
-                    stepper.do("live")
                 action = stepper.do(line)
         finally:
             if stepper.position < position:
@@ -525,10 +522,6 @@ class Walk:
         elif failure is not None:
             self.go_to(failure.step)
         self._report_end()
-
-
-def _has_live(branch: Branch) -> bool:
-    return any(action.kind == "live" for action in branch.actions)
 
 
 def export_run(data: dict[str, Any], path: Path) -> str:

@@ -269,3 +269,16 @@ def test_a_mistake_in_a_declaration_is_named(workload, error):
 
 def test_the_flag_is_for_a_run_in_steps():
     assert "--live begins a new run in steps" in refusal(*PING, "--type", "async", "--live")
+
+
+def test_a_request_is_left_out_by_who_steps_back_from_it_and_acts_differently():
+    _, walked = after(RAFT, "live", "timeout 1", "request 1 submit")
+    walked.back()
+    walked.do("crash 0")
+    assert [action.kind for action in walked.branch.actions] == ["live", "timeout", "crash"]
+
+
+def test_a_run_that_was_live_is_so_again_after_an_action_at_its_end():
+    _, walked = after(TOKEN, "live", "request 2 enter", "end", 999, "request 1 enter", 999)
+    assert walked.is_waiting
+    assert [device for device, _ in kinds(walked, "enter")] == [2, 1]
