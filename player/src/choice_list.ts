@@ -9,6 +9,7 @@ import { nameOf } from "./run";
 import type { Action } from "./site_messages";
 
 const HEADINGS = ["Messages on their way", "Devices", "Links"];
+const DEVICES = HEADINGS.indexOf("Devices");
 const EXAMPLES = ["lose from 0 to 1", "hold all for 0.5", "release", "crash 2 for 1", "partition 0 | 1 | 2", "change 5 term 3"];
 /** So many rows has a part of the list, until somebody asks for more. */
 const ROWS = 30;
@@ -38,6 +39,9 @@ export function offersOf({ name, offers }: Choice, hands: Hands): HTMLElement[] 
     return make("div", "request", offer, other);
   });
 }
+
+/** The list would have it once for each device. */
+const withoutHeal = (choice: Choice): Choice => ({ ...choice, offers: choice.offers.filter(([, { kind }]) => kind !== "heal") });
 
 export function titleOf({ name, remark }: Choice): (HTMLElement | string)[] {
   return [...coloured(name), ...remark ? [" ", make("span", "soft", `(${remark})`)] : []];
@@ -96,7 +100,7 @@ export class ChoiceList {
     this.filter.value = String(this.device);
     this.parts.replaceChildren(...step.is_end ? [this.ending()] : choices.things(this.device).map((things, part) => {
       const rows = things.slice(0, this.most[part]).map((thing) => choices.of(thing))
-        .map((choice) => make("li", "", make("span", "", ...titleOf(choice)), ...offersOf(choice, this.player)));
+        .map((choice) => make("li", "", make("span", "", ...titleOf(choice)), ...offersOf(part === DEVICES ? withoutHeal(choice) : choice, this.player)));
       const more = button("", `Show more (${things.length - rows.length} are left)`, () => {
         this.most[part]! += ROWS;
         this.player.show();

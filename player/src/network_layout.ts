@@ -7,11 +7,11 @@ import { type Flight, LinkLayout } from "./link_layout";
 import { arranged, beside, linesOf, MOST_DISCS, RIM, sidesOf } from "./placing";
 import { regionsOf } from "./regions";
 import { putScore } from "./score_tile";
-import { abs, around, type Box, grown, LEADING, type Line, LINE, max, min, type Piece, type Point, Sheet } from "./sheet";
+import { abs, around, type Box, centerOf, distance, grown, LEADING, type Line, LINE, max, min, movedInto, type Piece, type Point, Sheet } from "./sheet";
 import { ringOf } from "./timer_rings";
 
 const [FEW, WHOLE, EDGE, PANEL, WIDE_PANEL, LARGE, PILL] = [6, 3, 0.3, 3.9, 14, 39, 1.9];
-const [ABOVE_ROW, MOST_AIR, DIVIDER, HEAL] = [2.6, 4, 1.9, 3.6];
+const [ABOVE_ROW, MOST_AIR, DIVIDER, HEAL, NEARER] = [2.6, 4, 1.9, 3.6, 0.5];
 const ZERO: Tile = { width: 2.2, height: 1.2, shapes: [{ kind: "text", at: [1.1, 0.6], ink: "muted", text: "id 0", anchor: "middle" }] };
 
 export function emOf(width: number, height: number, least: number): number {
@@ -212,17 +212,18 @@ export class NetworkPicture {
 
   private card(index: number, ways: Rows[], atHome: Rows[], sides: Point[], lines: Line[]): void {
     const center = this.centers[index]!;
-    const put = (rows: Rows, side: Point, avoided: Line[] = []) => {
+    const put = (rows: Rows, side: Point, avoided: Line[] = [], rivals: Point[] = []) => {
       const height = rows.reduce((sum, row) => sum + (row.height + LEADING), 0) - LEADING;
       const box = beside(center, this.radius, side, [max(...rows.map((row) => row.width)), height], this.sheet.frame);
-      if (!this.sheet.isFree(box, avoided)) return false;
+      if (rivals.some((other) => gapBetween(other, box) <= gapBetween(center, box) + NEARER) || !this.sheet.isFree(box, avoided)) return false;
       const share = (center[0] - box[0]) / (box[2] || 1);
       this.sheet.write(rows, box, share < 0.4 ? 0 : share > 0.6 ? 1 : 0.5, index);
       return true;
     };
-    const whole = (first: Rows[], avoided: Line[]) =>
-      sides.some((side, at) => (at ? ways.slice(0, WHOLE) : first).some((rows) => put(rows, side, avoided)));
-    if (whole(atHome.slice(0, WHOLE), lines) || whole(atHome, [])) return;
+    const whole = (rivals: Point[]) => ([[atHome.slice(0, WHOLE), lines], [atHome, []]] as [Rows[], Line[]][]).some(([first, avoided]) =>
+      sides.some((side, at) => (at ? ways.slice(0, WHOLE) : first).some((rows) => put(rows, side, avoided, rivals))));
+    const others = this.centers.filter((other) => other !== center);
+    if ((others.length < FEW && whole(others)) || whole([])) return;
     ways.slice(WHOLE).some((rows) => sides.some((side) => put(rows, side)));
   }
 
@@ -245,6 +246,8 @@ export class NetworkPicture {
 }
 
 const sum = (numbers: number[]) => numbers.reduce((all, number) => all + number, 0);
+
+const gapBetween = (point: Point, box: Box) => distance(point, centerOf(movedInto([...point, 0, 0], box)));
 
 function scaled(shapes: Shape[], share: number): Shape[] {
   return share === 1 ? shapes : shapes.map((shape) => ({ ...shape, at: shape.at.map((at) => share * at), size: 1 }));

@@ -345,8 +345,9 @@ export class SitePlayer extends Player implements Hands {
     const [{ step }, headed] = [this, super.worded];
     if (headed === step || document.body.classList.contains("failing")) return headed;
     if (step.is_end || headed.above === step.sentence) return step;
-    const sentence = headed.above.length ? headed.above : [{ text: "The run goes wrong here", device: NOBODY, is_message: false }];
-    return { ...step, sentence, above: [], broadcast: null };
+    const gap = headed.above.findIndex(({ text }) => text.trim() === "·"), first = gap < 0 ? headed.above : headed.above.slice(0, gap);
+    const sentence = first.length ? first : [{ text: "The run goes wrong here", device: NOBODY, is_message: false }];
+    return { ...step, sentence, above: headed.above.slice(first.length + 1), is_rule: false, broadcast: null };
   }
 
   /** Between two captions the one before stays. The words shrink to fit their room, so the pictures stand still. */

@@ -16,7 +16,8 @@ export function sliderMarks(run: Run): HTMLElement[] {
     made.style.left = `${(100 * run.placeOf(step)) / Math.max(1, steps.length - 1)}%`;
     return made;
   };
-  const remarkable = captions.length ? [] : rows.filter(({ kind, by_person }) => by_person || REMARKABLE.has(kind));
+  const isOfPartition = (kind: string, step: number) => kind === "lose" && steps[run.placeOf(step)]!.network.splits.length > 0;
+  const remarkable = captions.length ? [] : rows.filter(({ kind, step, by_person }) => by_person || (REMARKABLE.has(kind) && !isOfPartition(kind, step)));
   const harmful = remarkable.filter(({ kind }) => HARMFUL.includes(kind));
   const events = remarkable.length - harmful.length > MOST_HARMLESS ? harmful : remarkable;
   const every = Math.ceil(events.length / MOST);

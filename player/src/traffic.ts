@@ -5,7 +5,7 @@ import { wrapped } from "./diagram_labels";
 import { textWidth } from "./drawing";
 import { along, arrowHead } from "./link_layout";
 import type { NetworkPicture } from "./network_layout";
-import { type Box, movedInto, overlaps, type Piece, type Point, towards } from "./sheet";
+import { type Box, movedInto, overlaps, type Piece, type Point, type Sheet, towards } from "./sheet";
 
 const [MOST, MOST_WAYS, MOST_LABELS, FIRST, LAST, WIDEST_LABEL] = [300, 24, 4, 0.03, 0.97, 8];
 
@@ -23,15 +23,15 @@ export function trafficOf(picture: NetworkPicture, token: Piece["shapes"], { row
       return [{ shapes: journeys.length > MOST_WAYS ? [] : [{ kind: "curve", at: way.flat(), ink, width: 0.09, opacity: 0.3 }] },
         pills[start]?.holds ? { shapes: token, at: spot } : { shapes: [{ kind: "polygon", at: head, ink: "surface", fill: ink, width: 0.06 }] }];
     });
-    return [...labelsOf(spots, picture.sheet.whole), ...pieces];
+    return [...labelsOf(spots, picture.sheet), ...pieces];
   };
 }
 
-function labelsOf(spots: Map<string, [Point, string]>, frame: Box): Piece[] {
+function labelsOf(spots: Map<string, [Point, string]>, sheet: Sheet): Piece[] {
   const taken: Box[] = [];
   return [...spots].slice(0, MOST_LABELS).flatMap(([text, [[x, y], ink]]): Piece[] => {
-    const width = textWidth(text) + 0.5, box = movedInto([x - width - 0.7, y - 0.7, width, 1.4], frame);
-    if (!text || taken.some((other) => overlaps(box, other))) return [];
+    const width = textWidth(text) + 0.5, box = movedInto([x - width - 0.7, y - 0.7, width, 1.4], sheet.frame);
+    if (!text || !sheet.isFree(box) || taken.some((other) => overlaps(box, other))) return [];
     taken.push(box);
     return [{ shapes: [{ kind: "box", at: [...box, 0.4], ink, fill: "surface", width: 0.07, opacity: 0.9 },
       { kind: "text", at: [box[0] + width / 2, box[1] + 0.7], ink, text, anchor: "middle" }] }];

@@ -44,6 +44,8 @@ _ABOVE_ROW = 2.6
 """The least height above a row of devices, for arcs and a message."""
 _MOST_AIR = 4.0
 """The most room between two devices of a column."""
+_NEARER = 0.5
+"""How much nearer a card is to its own device than to any other."""
 _NO_TABLE = 100
 """What is `folded` if a table has no room at all."""
 _DIVIDER = 1.9
@@ -386,21 +388,27 @@ class NetworkPicture:
     ) -> Rows | None:
         """Put a card where it covers no line; or else on its own side, on any side, or folded.
 
-        Return the way in which it is shown.
+        Return the way in which it is shown. Among few devices, a place that is about as near to
+        another one comes last before folding.
         """
         center = self.centers[index]
+        whole = [
+            *itertools.product(at_home[:WHOLE], sides[:1], [lines]),
+            *((rows, side, lines) for side in sides[1:] for rows in ways[:WHOLE]),
+            *itertools.product(at_home, sides[:1], [()]),
+            *((rows, side, ()) for side in sides[1:] for rows in ways[:WHOLE]),
+        ]
+        others = [other for other in self.centers if other is not center]
         tries = itertools.chain(
-            itertools.product(at_home[:WHOLE], sides[:1], [lines]),
-            ((rows, side, lines) for side in sides[1:] for rows in ways[:WHOLE]),
-            itertools.product(at_home, sides[:1], [()]),
-            ((rows, side, ()) for side in sides[1:] for rows in ways[:WHOLE]),
-            itertools.product(ways[WHOLE:], sides, [()]),
+            itertools.product(whole if len(others) < FEW else (), [others]),
+            itertools.product((*whole, *itertools.product(ways[WHOLE:], sides, [()])), [()]),
         )
-        for rows, side, avoided in tries:
+        for (rows, side, avoided), rivals in tries:
             height = sum(row.height + LEADING for row in rows) - LEADING
             size = max(row.width for row in rows), height
             box = beside(center, self._radius, side, size, self._sheet.frame)
-            if self._sheet.is_free(box, avoided):
+            is_clear = all(_gap(other, box) > _gap(center, box) + _NEARER for other in rivals)
+            if is_clear and self._sheet.is_free(box, avoided):
                 share = (center.x - box.x) / (box.width or 1)
                 align = 0 if share < 0.4 else 1 if share > 0.6 else 0.5
                 self._sheet.write(rows, box, align, index)
@@ -431,6 +439,10 @@ class NetworkPicture:
                 sheet.put(row, left + indent + x, top + drop + y, index)
             sheet.taken.append(Box(left, top, width, high))
             top, height = top + high + 0.4, height - high - 0.4
+
+
+def _gap(point: Point, box: Box) -> float:
+    return math.dist(point, Box(*point, 0, 0).moved_into(box).center)
 
 
 def _scaled(shapes: Sequence[Shape], share: float) -> Sequence[Shape]:
