@@ -5,7 +5,12 @@ import json
 import pytest
 
 from emulators.browser import answer
+from emulators.picture.description import Part, Step
+from emulators.picture.packing import unpacked
+from emulators.picture.sentences import plain
+from emulators.picture.story import Story
 from tests.framework.browser.page import PING_PONG, ask, data_of, do, lines_of, said, story
+from tests.framework.commands import ROOT
 
 LARGEST = "--lecture 42 --algorithm Largest"
 WRONG = "max(self.largest, self.medium", "min(self.largest, self.medium"
@@ -169,3 +174,15 @@ def test_what_a_search_has_found_is_told_before_stop_can_lose_it(monkeypatch, co
     answer(json.dumps({"kind": "command", "words": command.split()}), news.append)
     last = json.loads(news[-1])
     assert (last["kind"], last["verdict"]["tone"]) == ("judged", "bad")
+
+
+def test_the_step_of_a_failure_does_not_repeat_it_with_what_its_device_logs(tmp_path):
+    solution = (ROOT / "tests/solutions/exercise19.py").read_text("utf-8")
+    hasty = solution.replace("len(self.yes_votes) < len(self.participants)", "not self.yes_votes")
+    (tmp_path / "exercise19.py").write_text(hasty, "utf-8")
+    options = "--lecture 19 --algorithm TwoPhaseCommit --type async --devices 4 --seed 1"
+    told = data_of(do(f"--exercises '{tmp_path}' {options}"))["story"]
+    headed = unpacked(told, [Story, Step, Part]).headed
+    assert "commits, but" in plain(headed.sentence)
+    assert "gets Decision" in plain(headed.above)
+    assert "committed" not in plain(headed.above)

@@ -257,3 +257,15 @@ def test_a_point_on_a_mark_tells_its_device_and_its_name(arrangement):
         (text,) = shapes(picture, kind="text", text=f"{letter}{at}")
         assert picture.mark_at(box_of(text).center) == (at, name)
     assert picture.mark_at(picture.centers[0]) is None
+
+
+@pytest.mark.parametrize("size", [(24.5, 27.5), (28.0, 20.0)])
+def test_the_marks_of_a_device_are_nearer_to_it_than_to_its_neighbor(size):
+    plain = {"values": {"balance": 100}}
+    step = step_of([{"role": "coordinator"}, plain, plain, {**plain, "role": "committed for good"}])
+    places = ((0.5, 0.0), (0.0, 1.0), (0.5, 1.0), (1.0, 1.0))
+    step = replace(step, actor=3, network=replace(step.network, places=places))
+    picture = picture_of(step, size=size)
+    for area, owner, _ in picture.mark_areas():
+        gaps = [math.dist(at, Box(*at, 0, 0).moved_into(area).center) for at in picture.centers]
+        assert sorted(gaps)[1] > gaps[owner] + 0.5
