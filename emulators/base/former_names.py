@@ -273,6 +273,7 @@ MOVED = {
     "cli.commands.watch": "compat.command_functions",
     "cli.options.parser": "compat.lecture_commands",
     "cli.options.suggestions": "commands.hints",
+    "cli.stepping.step_commands": "cli.stepping.step_walk",
     "commands.configuration": "compat.lecture_commands",
     "course.declaration": "network.fault_kinds",
     "course.property_registry": "check.factories",

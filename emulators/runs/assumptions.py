@@ -58,6 +58,12 @@ def _of_messages(model: Model, run: Simulation, trace: Trace) -> Iterator[str]:
             yield "no message is held back for another"
         elif bound is not None and _longest_delay(trace) > ticks(bound):
             yield f"no message takes longer than {bound:g} s"
+    # To a device that times out early, all messages are late by as much; and its clock jumps.
+    if bound is not None and (ahead := max(port.ahead for port in run.ports.values())):
+        if config.declared.needs_clocks or not bound:
+            yield "no device times out early"
+        elif ahead > ticks(bound):
+            yield f"no device times out more than {bound:g} s early"
 
 
 def _longest_delay(trace: Trace) -> int:
@@ -111,7 +117,7 @@ def _of_faults(model: Model, kinds: set[str], run: Simulation, trace: Trace) -> 
 
 def _hits_others(action: Action, victims: set[int], devices: int) -> bool:
     """Return whether an action crashes or cuts off a device that is none of the `victims`."""
-    if action.fault != "partition":
+    if action.fault != "partition" or action.kind == "move":
         return action.fault in ("crash", "restart") and action.subject not in victims
     ends = [[end] for end in divmod(action.subject, LINK)]
     sides = sides_of(action.groups or ends, range(devices))

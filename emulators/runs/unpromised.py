@@ -53,9 +53,8 @@ def beyond_model(config: RunConfig, action: Action) -> str:
 
 
 def _needs_timely_messages(declared: Algorithm) -> bool:
-    """Return whether an algorithm counts on bounds for delays and clocks."""
-    is_bounded = declared.assumes is not None and declared.assumes.longest_delay is not None
-    return declared.in_rounds or is_bounded or "delay" not in (declared.survives or ())
+    """Return whether no message may be late; any other bound is among `broken_assumptions`."""
+    return declared.in_rounds or "delay" not in (declared.survives or ())
 
 
 def _faults(config: RunConfig, counted: Statistics) -> Iterator[str]:

@@ -144,11 +144,12 @@ def beyond_by_hand(result: Result, judgements: Sequence[Judgement], step: int) -
     actions = tuple(action for action in result.config.actions if action.step <= step)
     if not actions:
         return ""
-    config, too_late = (
-        replace(result.config, actions=actions),
-        _too_late(result, _violated(judgements)),
-    )
-    return unpromised(config, result.statistics, result.emulator.liars, too_late)
+    from emulators.runs.assumptions import broken_assumptions
+
+    config = replace(result.config, actions=actions)
+    too_late = _too_late(result, _violated(judgements))
+    beyond = unpromised(config, result.statistics, result.emulator.liars, too_late)
+    return beyond or broken_assumptions(config, result.emulator, has_failed=True)
 
 
 def _too_late(result: Result, violated: Sequence[Judgement]) -> set[str]:

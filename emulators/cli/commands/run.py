@@ -151,10 +151,10 @@ _VIRTUAL = {
 
 def _in_steps(request: RunRequest, options: argparse.Namespace) -> RunRequest:
     """Return the request of a live run, which is always one in steps."""
-    if options.replay or options.check_determinism or options.type not in (None, "stepping"):
-        raise UsageError("--live begins a new run in steps: use it with --type stepping, or alone")
+    if options.replay or options.check_determinism or options.type in REAL:
+        raise UsageError("--live begins a new simulated run, in steps")
     options.type = "stepping"
-    return replace(request, type="stepping")
+    return request if request.type else replace(request, type="stepping")
 
 
 def _check_together(options: argparse.Namespace) -> None:

@@ -36,7 +36,7 @@ def _config(request: RunRequest, options: argparse.Namespace) -> RunConfig:
     prepare_data(config)
     check(config)
     if options.live:
-        config = replace(config, actions=(Action(0, "live"),), operation_steps=True)
+        config = replace(config.in_steps(), actions=(Action(0, "live"),), operation_steps=True)
     return replace(config, seed=draw_seed() if config.seed is None else config.seed)
 
 

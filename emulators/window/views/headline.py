@@ -44,7 +44,9 @@ class Headline(QWidget):
         self._session = session
         self._step = _LOADING
         self.blocks: list[TextBlock] = []
-        session.moved.connect(lambda snapshot: self._show(headed_by_failure(snapshot.step)))
+        session.moved.connect(
+            lambda snapshot: self._show(headed_by_failure(snapshot.step, session.events))
+        )
         session.failed.connect(self._on_failed)
         session.theme_changed.connect(lambda theme: self._lay_out())
 

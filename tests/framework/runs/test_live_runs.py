@@ -268,7 +268,7 @@ def test_a_mistake_in_a_declaration_is_named(workload, error):
 
 
 def test_the_flag_is_for_a_run_in_steps():
-    assert "--live begins a new run in steps" in refusal(*PING, "--type", "async", "--live")
+    assert "--live begins a new simulated run" in refusal(*PING, "--type", "process", "--live")
 
 
 def test_a_request_is_left_out_by_who_steps_back_from_it_and_acts_differently():

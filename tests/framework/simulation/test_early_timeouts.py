@@ -111,11 +111,11 @@ def test_a_device_that_polls_for_ever_is_said_to_do_nothing():
     ]
 
 
-def verdict_after_timeout(lecture, algorithm, timing, devices):
+def verdict_after_timeout(lecture, algorithm, timing, devices, device=0):
     config = RunConfig(lecture, algorithm, timing, devices, 1, SOLUTIONS, checks=("all",))
     config, walked = in_steps(config)
     walked.go_to(2)
-    config = replace(config, actions=(walked.do("timeout 0"),))
+    config = replace(config, actions=(walked.do(f"timeout {device}"),))
     walked.finish()
     return str(verdict_of(result_so_far(config, walked.emulator)))
 
@@ -130,3 +130,7 @@ def test_it_is_inside_the_model_of_raft():
     verdict = verdict_after_timeout(18, "Election", "async", 3)
     assert verdict.startswith("Finished: ")
     assert "not meant" not in verdict
+
+
+def test_it_breaks_an_assumption_of_an_algorithm_that_compares_clocks():
+    assert "no device times out early" in verdict_after_timeout(3, "Cristian", "async", 3, 1)
