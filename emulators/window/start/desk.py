@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from PyQt6.QtCore import QSignalBlocker, Qt, QTimer
+from PyQt6.QtCore import QEvent, QObject, QSignalBlocker, Qt, QTimer
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import (
     QComboBox,
@@ -24,7 +24,7 @@ from emulators.window.start.style import ProgressBar, ShortLabel, button, label,
 from emulators.window.start.task_bar import TaskBar
 from emulators.window.start.task_page import TaskPage
 from emulators.window.start.text_view import CourseText
-from emulators.window.start.work import Work, names_of
+from emulators.window.start.work import Score, Work, names_of
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.basic import Banner
 from emulators.window.widgets.theme import Theme, as_tooltip, settings
@@ -45,6 +45,7 @@ class Desk(QWidget):
         self.theme = theme = themes.theme(str(settings().value("theme", themes.NAMES[0])))
         self.course = current_course()
         self.setWindowTitle("Exercises")
+        self._score: Score | None = None
         self.checker = Checker(self)
         self.banner = Banner(self)
         self.lectures = LectureList(self.course.usable(), theme)
@@ -59,7 +60,9 @@ class Desk(QWidget):
         self.seed, self.options, self.quiet = form.seed, form.options, form.quiet
         self._lay_out()
         form.hide()
+        self.options_button.installEventFilter(self)
         form.changed.connect(self._summarize_options)
+        form.changed.connect(lambda: self.live_button.setVisible(form.has_clients))
         self.options_button.toggled.connect(form.setVisible)
         self.options_button.toggled.connect(self._summarize_options)
         self.output_button.clicked.connect(
@@ -184,7 +187,8 @@ class Desk(QWidget):
             self.lecture_box.setCurrentIndex(self.lectures.currentRow())
         self.tasks.show_work(work, self.theme)
         self.page.show_work(work, self.theme)
-        self.points.setText(in_words(score) if score else "")
+        self._score = score
+        self._show_points()
         self.status.say(self._status(work))
         self._bar.show_share(1 - len(checker.waiting) / max(1, checker.total))
         for part in (self._bar, self.stop_button):
@@ -194,6 +198,10 @@ class Desk(QWidget):
         self.check_button.setEnabled(bool(work.task.cases))
         self.check_all_button.setEnabled(bool(work.outline.cases))
         self.watch_button.setVisible(self.course.has_captioned_run(lecture.number))
+
+    def _show_points(self) -> None:
+        words = str if self.width() < _NARROW else in_words
+        self.points.setText(words(self._score) if self._score else "")
 
     def _status(self, work: Work) -> str:
         checker, names = self.checker, names_of(work.task)
@@ -215,9 +223,9 @@ class Desk(QWidget):
         """Show the points of the lecture in a row."""
         lecture, score = work.lecture, work.score
         self.lectures.show_score(row, score)
-        self.lecture_box.setItemText(
-            row, f"{lecture.number}  {lecture.title}" + f"  ·  {score}" * bool(score)
-        )
+        is_listed = score is not None and row != self.lectures.currentRow()  # else it stands beside
+        text = f"{lecture.number}  {lecture.title}" + f"  ·  {score}" * is_listed
+        self.lecture_box.setItemText(row, text)
 
     def focus_lectures(self) -> None:
         """Give the keyboard to the list of lectures."""
@@ -234,7 +242,6 @@ class Desk(QWidget):
         text = f"Options: {summary}"
         text = toggle.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, room)
         text = text if len(text) > len("Options: abc…") else "Options"
-        self.live_button.setVisible(self.form.has_clients)
         toggle.setText(f"{text.replace('&', '&&')} {'▾' if toggle.isChecked() else '▴'}")
         toggle.setToolTip(as_tooltip(f"Options of a run: {summary}"))
 
@@ -254,14 +261,18 @@ class Desk(QWidget):
         """Fold the list of lectures where the window is narrow."""
         is_narrow = self.width() < _NARROW
         has_focus = self.focusWidget() in (self.lectures, self.lecture_box)
-        for part in (self._side, self.title, self.points):
+        for part in (self._side, self.title):
             part.setVisible(not is_narrow)
         self.lecture_box.setVisible(is_narrow)
         if has_focus:
             self.focus_lectures()
-        if (layout := self.layout()) is not None:
-            layout.activate()
-        self._summarize_options()
+        self._show_points()
+
+    def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
+        """Say as much of the options as their button has room for."""
+        if event is not None and event.type() == QEvent.Type.Resize:
+            self._summarize_options()
+        return False
 
 
 def _row(*parts: QWidget, stretching: int = 1) -> QHBoxLayout:

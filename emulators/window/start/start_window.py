@@ -195,16 +195,15 @@ class StartWindow(Desk):
     def _refresh(self) -> None:
         if self.work is not None:
             self.show_work(self.work)
-        for row, lecture in enumerate(self.lectures.lectures):
-            if (work := self._work_on(lecture)) in (self.work, self.checker.work):
-                self.show_score(row, work)
+        for row, work in enumerate(map(self._work_on, self.lectures.lectures)):
+            self.show_score(row, work)
 
     def _show_scores(self) -> None:
         """Show the points of all lectures, whose files may have been edited meanwhile."""
-        for row, work in enumerate(map(self._work_on, self.lectures.lectures)):
+        for work in map(self._work_on, self.lectures.lectures):
             if work is not self.work and work.score is not None:
                 work.look_again()
-            self.show_score(row, work)
+        self._refresh()
 
     # -- checks
 

@@ -9,6 +9,7 @@ import pytest
 from PyQt6.QtCore import QUrl
 from PyQt6.QtTest import QTest
 
+from benchmarks.start_window import first_verdict
 from emulators.course.catalog import using_course
 from emulators.feedback.program_version import ProgramVersion
 from emulators.feedback.results import CaseResult
@@ -179,6 +180,12 @@ def test_a_failed_run_opens_at_the_step_that_is_asked_for(app, file, tmp_path):
     when_shown(app, MainWindow, look)
     run_stepping(RunConfig(42, "Teller"), recording, 2)
     assert reached == [2]
+
+
+@pytest.mark.slow
+def test_the_time_from_saving_to_a_verdict_is_measured(desk):
+    assert first_verdict(desk) > 0
+    assert desk.work.result("two").state == "passed"
 
 
 # -- points
