@@ -72,7 +72,7 @@ class Desk(QWidget):
         self.tabs.said.connect(self.say)
         self._opening = QTimer(self)
         self._opening.setSingleShot(True)
-        self._opening.timeout.connect(self.unsetCursor)
+        self._opening.timeout.connect(self._end_opening)
         self.tabs.opening.connect(self._show_opening)
         self._count_runs()
         self.lectures.setFocus()
@@ -249,6 +249,9 @@ class Desk(QWidget):
         """Show that a click was heard, since another window takes a moment to appear."""
         self.setCursor(Qt.CursorShape.BusyCursor)
         self._opening.start(_OPENING)
+
+    def _end_opening(self) -> None:
+        self.unsetCursor()
 
     def _count_runs(self) -> None:
         running = sum(view.status is None for view in self.tabs.views)
