@@ -16,6 +16,7 @@ from types import ModuleType
 
 from msgspec import structs
 
+from emulators.base.usage_error import UsageError
 from emulators.picture.description import NOBODY, EventRow, Step
 from emulators.picture.failure.findings import Findings, findings_of, judged
 from emulators.picture.step_filter import StepFilter
@@ -34,6 +35,11 @@ _BEFORE = 24
 """Steps before the one asked for that are described too, for who goes back from there."""
 _MOST_KEPT = 5000
 _UNREPEATABLE = "shown before the device acts: the run could not be repeated"
+_MOST_UNCHANGED = 500
+
+
+class NoChange(UsageError):
+    """Raised if the next change is sought in a live run that only keeps itself busy."""
 
 
 class Lookahead:
@@ -113,13 +119,20 @@ class Lookahead:
     def next_stop(
         self, config: RunConfig, stepper: Stepper, steps: range, stops: StepFilter
     ) -> int | None:
-        """Return the first of some steps at which a story stops, or None."""
+        """Return the first of some steps at which a story stops, or None.
+
+        Raises `NoChange` where a live run could go on for ever without one.
+        """
         if self._follower is not None:  # nobody knows what comes
             return steps[0] if steps else None
         for number in steps:
             step = self.step(config, stepper, number)
             if stops.stops_at(step, self.rows[step.event] if step.event >= 0 else None):
                 return step.number
+            if stops.changes and step.is_live and number >= stepper.position + _MOST_UNCHANGED:
+                raise NoChange(
+                    f"Nothing changes in the next {_MOST_UNCHANGED} steps unless you act"
+                )
         return None
 
     def select(self, config: RunConfig, index: int) -> None:

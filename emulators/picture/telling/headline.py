@@ -77,6 +77,8 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
             event for event in events if (event.kind, event.device) != ("invoke", main.device)
         ]
     outcome = outcome_of(draft) if is_step_row(main) and main.kind != "invoke" else ()
+    if main.kind == "lose" and not main.by_person and (outcome := outcome_of(draft)):
+        events = [event for event in events if event.kind != "send"]  # its loss names the message
     others = [event for event in events if (outcome or event is not main) and event not in batch]
     others = sorted(others, key=lambda event: is_step_row(event) or event.kind in _FAULTS)[
         -_MOST_TOLD:

@@ -247,7 +247,9 @@ def has_changed(
 def _without_changes(view: DeviceView) -> DeviceView:
     marks = view.marks
     if any(mark.changed for mark in marks):
-        marks = tuple(replace(mark, changed=False, new=()) for mark in marks)
+        marks = tuple(
+            replace(mark, changed=False, new=(), newly_final=0, replaced="") for mark in marks
+        )
     elif not view.changed:
         return view
     return replace(view, marks=marks, changed=(), changes=())

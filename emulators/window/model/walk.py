@@ -17,7 +17,7 @@ from emulators.page.repeated_run import run_again
 from emulators.page.run_data import data_of
 from emulators.page.saved_run import save_run, story_of_branch
 from emulators.picture.description import Step
-from emulators.picture.lookahead import result_so_far
+from emulators.picture.lookahead import NoChange, result_so_far
 from emulators.picture.sentences import names_of
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.default_checks import with_promises
@@ -285,11 +285,16 @@ class Walk:
     def _has_found(self, goal: Goal, wanted: int) -> bool:
         """Search for a slice of time; `goal.stop` becomes the last of some stops."""
         until = time.perf_counter() + SLICE
-        for found in goal.search or ():
-            if found is not None:
-                goal.search, goal.stop, wanted = None, found, wanted - 1
-            if not wanted or time.perf_counter() >= until:
-                break
+        try:
+            for found in goal.search or ():
+                if found is not None:
+                    goal.search, goal.stop, wanted = None, found, wanted - 1
+                if not wanted or time.perf_counter() >= until:
+                    break
+        except NoChange as nothing:
+            self.goal = None
+            self.report("noted", str(nothing))
+            return False
         return goal.search is None
 
     def _arrive(self, goal: Goal) -> None:

@@ -11,9 +11,10 @@ from emulators.api.lectures import ClientRequest, Workload
 from emulators.api.scripts import RunConfig, UsageError, in_steps, run
 from emulators.course.declaration import Algorithm
 from emulators.course.workloads import workload_of
-from emulators.picture.lookahead import Lookahead, result_so_far
+from emulators.picture.lookahead import Lookahead, NoChange, result_so_far
 from emulators.picture.offers import offers, with_values
 from emulators.picture.sentences import plain
+from emulators.picture.step_filter import StepFilter
 from emulators.runs.stepping.run_in_steps import open_recording, save_recording
 from emulators.runs.verdict import verdict_of
 from emulators.stdlib.loader import PROJECT
@@ -282,3 +283,22 @@ def test_a_run_that_was_live_is_so_again_after_an_action_at_its_end():
     _, walked = after(TOKEN, "live", "request 2 enter", "end", 999, "request 1 enter", 999)
     assert walked.is_waiting
     assert [device for device, _ in kinds(walked, "enter")] == [2, 1]
+
+
+def next_change(config, walked):
+    steps = range(walked.position + 1, 10_000)
+    number = Lookahead().next_stop(config, walked, steps, StepFilter(changes=True))
+    walked.go_to(number)
+    return plain(Lookahead().step(config, walked, number).sentence)
+
+
+def test_a_change_of_a_mark_is_the_headline_although_its_message_is_lost():
+    assert "stands for election" in next_change(*after(RAFT, "live", "partition 0 | 1 | 2 | 3 | 4"))
+
+
+def test_the_step_after_a_commit_is_no_change_and_the_search_for_one_ends():
+    config, walked = after(replace(RAFT, devices=4), "live", "timeout 1", 12, "request 1 submit")
+    told = [next_change(config, walked) for _ in range(5)]
+    assert [sentence.split()[2] for sentence in told].count("commits") == 3
+    with pytest.raises(NoChange, match="unless you act"):
+        next_change(config, walked)
