@@ -94,7 +94,10 @@ class Unresponsive(BaseException):
     It extends BaseException, so that no ``except Exception`` in that code catches it.
     """
 
-    hint = "let the loop end, or call self.medium.wait_for_next_round() in it"
+    hint = (
+        "let the loop end, or wait inside it: self.medium.wait_for_message() receives a message, "
+        "and self.medium.wait_for_next_round() lets time pass"
+    )
 
     def __str__(self) -> str:
         return "endless loop: it never sends, receives or waits"

@@ -17,11 +17,12 @@ class Host:
     """A terminal, which takes every command as it is.
 
     `scratch` and `is_confined` are those of a `Listener`. The window of a recording opens at
-    `step`, if there is one.
+    `step`, if there is one, and says so if its program `is_outdated`.
     """
 
     scratch: Path | None = None
     is_confined = False
+    is_outdated = False
     step: int | None = None
 
     def objection(self, words: str) -> UsageError | None:

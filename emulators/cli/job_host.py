@@ -17,7 +17,7 @@ class JobHost(Host):
     def __init__(self) -> None:
         self._job = Job.of_this_process()
         order = self._job.begin()
-        self.options, self.step = order.options, order.step
+        self.options, self.step, self.is_outdated = order.options, order.step, order.is_outdated
         self.scratch = self._job.folder / "run.jsonl"
         atexit.register(self._job.tell, Finished())
 

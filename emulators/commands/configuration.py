@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -50,8 +51,15 @@ def _is_one_file(given: dict[str, Any]) -> bool:
     return "exercises" in given and bool(given["exercises"].is_file())
 
 
-def config_for(request: ProgramRequest, recorded: Recorded | None = None) -> RunConfig:
-    """Return the configuration of the run that a request asks for. Raises `UsageError`."""
+def config_for(
+    request: ProgramRequest,
+    recorded: Recorded | None = None,
+    timing: Callable[[RunConfig], str] = usual_type,
+) -> RunConfig:
+    """Return the configuration of the run that a request asks for. Raises `UsageError`.
+
+    `timing` returns the type of a run for which none is chosen.
+    """
     chosen, usual = request.run_options(), options_of(RunOptions)
     given: dict[str, Any] = {
         name: value
@@ -65,7 +73,7 @@ def config_for(request: ProgramRequest, recorded: Recorded | None = None) -> Run
         given = _with_script(Path(request.script), given)
     checks, called = tuple(request.checks), request.command
     if recorded is None:
-        given = _completed(given, called)
+        given = _completed(given, called, timing)
     network = _network(request, given, recorded)
     if network is not None:
         given["network"] = network
@@ -79,12 +87,14 @@ def config_for(request: ProgramRequest, recorded: Recorded | None = None) -> Run
     return config if "devices" in given else replace(config, devices=usual_devices(config))
 
 
-def _completed(given: dict[str, Any], called: str) -> dict[str, Any]:
+def _completed(
+    given: dict[str, Any], called: str, timing: Callable[[RunConfig], str]
+) -> dict[str, Any]:
     """Return the settings of a new run with its lecture and its timing. Raises `UsageError`."""
     given = {"lecture": NO_LECTURE, **given} if _is_one_file(given) else given
     _check_complete(given, called)
     folder = given.get("exercises", default_exercises())
-    usual = usual_type(RunConfig(given["lecture"], given["algorithm"], exercises=folder))
+    usual = timing(RunConfig(given["lecture"], given["algorithm"], exercises=folder))
     if given.get("type") == "stepping":
         return {**given, "synchronous": usual == "sync"}
     return {"type": usual, **given}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -36,6 +37,7 @@ from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.program import check
+from emulators.runs.signal_handlers import handling
 from emulators.simulation.memory import install_psutil
 from emulators.simulation.timing.untimed import Bounds
 from emulators.start.progress import Progress
@@ -193,7 +195,8 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
     listener = listener or Listener()
     install_psutil()
     seconds = request.budget if request.schedule is None else None
-    with request.in_course(), budget.limited(seconds):
+    as_ctrl_c = handling({"SIGTERM": signal.default_int_handler})
+    with request.in_course(), budget.limited(seconds), as_ctrl_c:
         question = _question(request, request.record or listener.scratch)
         config = question.config
         needed = " (--type async: without)" if request.type is None else ""
@@ -226,7 +229,8 @@ def _searched(
     with Progress("Searching", unit="states", budget=seconds) as progress:
 
         def count(states: int, depth: int, frontier: int) -> None:
-            progress.n, progress.details = states, lambda: f"depth {depth:,}, frontier {frontier:,}"
+            progress.n = states
+            progress.details = lambda: f"{frontier:,} of them still to follow, {depth:,} moves deep"
 
         return whole_answer(question, count, None if schedule is None else parse_schedule(schedule))
 

@@ -34,7 +34,7 @@ def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
     result = CaseResult("failed", 0, happened, hint, looked_at=verdict.looked_at, place=place)
     if evidence := verdict.evidence:
         result.runs = _runs_that_fail(*evidence.share) if evidence.share else ""
-        result.looked_at = verdict.looked_at or evidence.run
+        result.looked_at = evidence.run or verdict.looked_at
     return result
 
 

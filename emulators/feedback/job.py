@@ -30,12 +30,14 @@ _LOOK = 0.2
 class Order(Struct):
     """What the process `owner` asks for.
 
-    `options` are as `Request.plain` has them. The window of a recording opens at `step`.
+    `options` are as `Request.plain` has them. The window of a recording opens at `step`, and
+    says so if its program `is_outdated`.
     """
 
     owner: int
     options: dict[str, Any] = {}
     step: int | None = None
+    is_outdated: bool = False
 
 
 class Explanation(Struct, tag_field="kind", tag="explanation"):
@@ -77,9 +79,11 @@ class Job:
 
     # -- for the window
 
-    def ask(self, options: dict[str, Any], step: int | None = None) -> None:
+    def ask(
+        self, options: dict[str, Any], step: int | None = None, is_outdated: bool = False
+    ) -> None:
         """Write the order."""
-        self._order.write_bytes(msgspec.json.encode(Order(os.getpid(), options, step)))
+        self._order.write_bytes(msgspec.json.encode(Order(os.getpid(), options, step, is_outdated)))
 
     def news(self) -> list[News]:
         """Return what has been told since the last call."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import re
 from typing import NamedTuple
 
 from emulators.base.usage_error import UsageError
@@ -15,6 +16,9 @@ from emulators.feedback.wording import sentence
 from emulators.grading.suites import Case, left_out_of, suite
 from emulators.handout.site_tasks import SiteCase, SiteTask, tasks_of, whole_text
 from emulators.inspection.source import syntax_tree
+
+_RUN = re.compile(r"(?:exercise_runner\.py|exercise-runner)(?: run)? (--[^\n`<#]*)")
+_OPTION = re.compile(r"--([\w-]+)[ =](\w+)")
 
 
 class Outline(NamedTuple):
@@ -35,6 +39,29 @@ class Outline(NamedTuple):
     def task_of(self, name: str) -> SiteTask | None:
         """Return the task that has a case."""
         return next((task for task in self.tasks for case in task.cases if case.name == name), None)
+
+    def timing(self, lecture: int, task: SiteTask, algorithm: str) -> str:
+        """Return ``sync`` or ``async`` as the texts run an algorithm, or "" if they do not say.
+
+        The commands of the task come first, then those of the lecture. For an algorithm without
+        any, it is the timing that all commands of the lecture agree on.
+        """
+        of_lecture = [run for run in _runs(self.text, lecture) if "type" in run]
+        for run in (*_runs(task.text, lecture), *of_lecture):
+            if run.get("algorithm") == algorithm:
+                return run.get("type", "")
+        kinds = {run["type"] for run in of_lecture}
+        return kinds.pop() if len(kinds) == 1 else ""
+
+
+def _runs(text: str, lecture: int) -> list[dict[str, str]]:
+    """Return the options of the commands in a text that simulate a run of a lecture."""
+    runs = (dict(_OPTION.findall(command)) for command in _RUN.findall(text))
+    return [
+        run
+        for run in runs
+        if run.get("lecture") == str(lecture) and run.get("type") in (None, "sync", "async")
+    ]
 
 
 def outline_of(lecture: Lecture, program: ProgramVersion) -> Outline:

@@ -96,7 +96,7 @@ def _syntax(path: Path, error: SyntaxError) -> UnloadableFile:
         if (at_end and cut) or "null bytes" in error.msg:
             text += " (here the file ends: is it saved completely?)"
     place = SourceLocation(_shown(path), error.lineno, "the file") if error.lineno else None
-    return UnloadableFile(f"{where}: {error.msg}" + (f": {text}" if text else ""), place)
+    return UnloadableFile(f"{where}: syntax error: {error.msg}" + f": {text}" * bool(text), place)
 
 
 def _shown(path: Path) -> str:

@@ -104,6 +104,13 @@ def _told(
     )
     places = {cause: place for place, cause in enumerate(steps, start=1)}
     marked = {lead.decisive.statement for lead in leads[:2] if lead.decisive}
+    if graph.history.is_stuck:  # the line of an endless loop
+        marked |= {
+            edge.execution.statement
+            for lead in leads[:1]
+            for edge in lead.starts
+            if edge.link is Link.WAITS
+        }
     filters = [entry.execution for entry in reached if entry.execution.outer]
     functions: dict[Function, list[Shown]] = {}
     for line in shown:

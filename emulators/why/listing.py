@@ -26,12 +26,12 @@ def on_one_screen(why: Why, lines: dict[Shown, WhyLine]) -> Why:
         rows = len(why.text())
         if rows <= MOST_ROWS or shown is None:
             break
-        bare = {**lines, shown: structs.replace(lines[shown], values="")}
-        if (
-            not lines[shown].is_marked
-            and len(structs.replace(why, lines=tuple(bare.values())).text()) < rows
-        ):
-            lines = bare
+        line, whose = lines[shown], _whose(shown.execution.cause)
+        for rest in () if line.is_marked else (whose * line.values.startswith(whose), ""):
+            bare = {**lines, shown: structs.replace(line, values=rest)}
+            if len(structs.replace(why, lines=tuple(bare.values())).text()) < rows:
+                lines = bare
+                break
     return why
 
 
@@ -46,8 +46,12 @@ def listing_of(
     marked: set[Statement],
     places: dict[object, int],
 ) -> Iterator[tuple[Shown, WhyLine]]:
-    """Return the lines of a function in order. Values of another step say of which."""
+    """Return the lines of a function in order. Values of another step say of which.
+
+    If several devices have run the lines, each line says whose it is.
+    """
     anchor, homes = shown[0].execution.cause, _homes_of_values(shown, filters)
+    devices = {line.execution.cause.device for line in shown if line.has_run is not None}
     for line in sorted(shown, key=_number):
         execution = line.execution
         inner = [
@@ -60,8 +64,10 @@ def listing_of(
         )
         texts = [*map(values_of, told[:1]), *map(effect_of, told[1:])]
         values = "; ".join(filter(None, texts)) or _skipped(line, shown)
-        if values and execution.cause is not anchor:
-            values += f" ({_when(execution.cause, anchor, places)})"
+        if values and (when := _when(execution.cause, anchor, places)):
+            values += f" ({when})"
+        if len(devices) > 1 and (values or homes.get(execution) == line.line):
+            values = ": ".join(filter(None, (_whose(execution.cause), values)))
         is_marked = any(other.statement in marked for other in told)
         file, code = shown_path(function.file), _code_of(function.source[line.line - 1])
         yield (
@@ -103,11 +109,17 @@ def _number(line: Shown) -> int:
     return line.line
 
 
+def _whose(cause: Cause) -> str:
+    return "" if cause.device is None else f"device {cause.device}"
+
+
 def _when(cause: Cause, anchor: Cause, places: dict[object, int]) -> str:
+    if cause is anchor:
+        return ""
     if cause in places:
         return f"see {places[cause]}."  # not "step": the stepper has other numbers
     if cause.device != anchor.device and cause.device is not None:
-        return f"on device {cause.device}"
+        return ""
     return "earlier" if cause.number < anchor.number else "later"
 
 

@@ -82,6 +82,16 @@ def _with_route(envelope: RawEnvelope) -> str:
     return f"{message_text(envelope)} from device {envelope[2]} to device {envelope[3]}"
 
 
+def _change_of(watched: WatchedValue, old: object, new: object) -> str:
+    """Return in words how a value has changed, or whether an element is in its set."""
+    if watched.membership is None:
+        return change_text(watched.name, old, new)
+    element, collection = watched.membership
+    if new is True:
+        return f"{element} is {'still in' if old is True else 'added to'} {collection}"
+    return f"{element} is {'no longer' if old is True else 'not'} in {collection}"
+
+
 class Steps:
     """Collects the steps that matter, the most telling first, each with its effects."""
 
@@ -121,7 +131,7 @@ class Steps:
 
     def _add_lead(self, lead: Lead, values: Sequence[WatchedValue]) -> None:
         for change in reversed(lead.changes[-2:]):
-            effect = change_text(self._history.values[lead.subject].name, change.old, change.new)
+            effect = _change_of(self._history.values[lead.subject], change.old, change.new)
             if change.is_restart:
                 restarts = (
                     known
@@ -161,13 +171,13 @@ class Steps:
         if changes:
             self._add(
                 cause,
-                change_text(watched.name, changes[-1].old, changes[-1].new),
+                _change_of(watched, changes[-1].old, changes[-1].new),
                 changes[-1].clock,
             )
         elif done:
             earlier = watched.until(done[-1].number)
             value = earlier[-1].new if earlier else ABSENT
-            self._add(cause, change_text(watched.name, value, value), done[-1].number)
+            self._add(cause, _change_of(watched, value, value), done[-1].number)
 
     def _add_execution(self, execution: Execution) -> None:
         for _, write in execution.reads:
@@ -267,7 +277,7 @@ def notes_on(graph: Graph, leads: Sequence[Lead]) -> Iterator[str]:
 
 
 def how_it_stands(graph: Graph, lead: Lead) -> str:
-    """Return where a device waits, or that it has ended, and what became of its last message."""
+    """Return where a device waits or that it has ended, and the fate of the last message to it."""
     return f"Device {lead.subject.device} {_place(graph, lead)}. {_last_message(graph, lead)}"
 
 
@@ -317,7 +327,7 @@ def _last_message(graph: Graph, lead: Lead) -> str:
         and not graph.has_had_effect(lead.refusal.cause)
     ):
         fate += f", and line {lead.refusal.statement.lines[0]} turned it away"
-    return f"Its last message, {last[4].__name__} from device {last[2]}, {fate}."
+    return f"The last message sent to it, {last[4].__name__} from device {last[2]}, {fate}."
 
 
 def fate_of(graph: Graph, serial: int) -> str:

@@ -27,32 +27,37 @@ class Change(NamedTuple):
 
 
 class WatchedValue:
-    """The changes of one value of a device. `name` is the expression for it."""
+    """The changes of one value of a device. `name` is the expression for it.
+
+    If the value is whether an element is in a set, `membership` has the expressions for both.
+    """
 
     def __init__(self, subject: Subject) -> None:
         self.subject = subject
         self.changes: list[Change] = []
         self.path = subject.path
         self.name = str(subject.path[0]) + "".join(f"[{key!r}]" for key in subject.path[1:])
+        self.membership: tuple[str, str] | None = None
         self.value: Any = ABSENT
         self._object: object = None
 
     def read(self, device: Any) -> Any:
         """Return the snapshot of the value that a device has now."""
         self.path = path = (*_stored_as(device, str(self.subject.path[0])), *self.subject.path[1:])
-        value, name = device, ""
+        value, name, membership = device, "", None
         for key in path:
             is_collection = issubclass(type(value), (*CONTAINERS, frozenset))
             is_attribute = isinstance(key, str) and not is_collection
             if value is ABSENT or (not isinstance(key, str) and _is_object(value)):
                 break  # an object of the program's own is watched as a whole
             if issubclass(type(value), (set, frozenset)):
+                membership = repr(key), name.removeprefix(".")
                 name = f"({key!r} in {name.removeprefix('.')})"
             else:
                 name += f".{key}" if is_attribute else f"[{key!r}]"
             value = part_of(value, key)
         if value is not ABSENT:
-            self.name = name.removeprefix(".")
+            self.name, self.membership = name.removeprefix("."), membership
         self._object = value
         return snapshot(value, _WIDTH, _DEPTH)
 

@@ -16,7 +16,7 @@ from types import FrameType, TracebackType
 from PyQt6.QtCore import QBuffer, QEvent, Qt, QTimer
 from PyQt6.QtGui import QImage, QPainter
 from PyQt6.QtSvg import QSvgRenderer
-from PyQt6.QtWidgets import QApplication
+from PyQt6.QtWidgets import QApplication, QLabel, QToolBar
 
 from emulators.base.errors import UsageError, describe
 from emulators.base.files import write_whole
@@ -35,6 +35,7 @@ from emulators.window.widgets.theme import settings
 
 _LAST_PATIENCE = 15.0
 _INTERRUPTED = 130
+_OUTDATED = "⚠ This is a run of an earlier version: you have edited your program since."
 _ONCE = Qt.ConnectionType.SingleShotConnection
 
 
@@ -50,16 +51,20 @@ def application() -> QApplication:
 
 
 def run_stepping(
-    config: RunConfig, recorded: Recorded | Path | None = None, step: int | None = None
+    config: RunConfig,
+    recorded: Recorded | Path | None = None,
+    step: int | None = None,
+    is_outdated: bool = False,
 ) -> int:
     """Open a window to step through a run, at a `step` if given; return when it is closed.
 
+    The window says so if the program `is_outdated`: the user has edited it since.
     Raises `UsageError` for what can be seen to be wrong before anything runs. The status is 1 where
     the run failed, or the display was lost.
     """
     check(config)
     try:
-        return _walk_through(config, recorded, step)
+        return _walk_through(config, recorded, step, is_outdated)
     finally:
         destroy_windows()
 
@@ -73,7 +78,10 @@ def play_story(story: Story) -> int:
 
 
 def _walk_through(
-    run: RunConfig | Story, recorded: Recorded | Path | None, step: int | None = None
+    run: RunConfig | Story,
+    recorded: Recorded | Path | None,
+    step: int | None = None,
+    is_outdated: bool = False,
 ) -> int:
     made = application()
     theme = str(settings().value("theme", themes.NAMES[0]))
@@ -86,6 +94,8 @@ def _walk_through(
     moves.setChecked(str(settings().value("motion", 1)) == "1")
     if step is not None:
         _begin_at(session, step)
+    if is_outdated:
+        _mark_as_outdated(window)
     window.show()
     session.start()
     with _show_exceptions(session.failed.emit):
@@ -102,6 +112,17 @@ def _walk_through(
         print(failure, file=sys.stderr)
     has_failed = session.story is None and any("failed" in view.flags for view in snapshot.devices)
     return status or int(has_failed or bool(snapshot.failures))
+
+
+def _mark_as_outdated(window: MainWindow) -> None:
+    """Say above the run, for as long as it is shown, that its program has been edited since."""
+    bar, text = QToolBar("Earlier version", window), QLabel(_OUTDATED)
+    text.setStyleSheet("font-weight: bold; padding: 2px 16px")
+    bar.addWidget(text)
+    bar.setMovable(False)
+    window.addToolBar(bar)
+    session = window.session
+    session.moved.connect(lambda snapshot: session.opened.connect(bar.hide), _ONCE)
 
 
 def _begin_at(session: Session, step: int) -> None:

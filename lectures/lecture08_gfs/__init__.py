@@ -55,6 +55,7 @@ LECTURE = Lecture(
             roles=("GfsMaster", "GfsChunkserver", "GfsClient"), requires=_requires
         ),
         "GfsShadowNetwork": Algorithm(
+            devices=(8, 9),
             promises=_OF_RECORDS,
             survives=("delay", "crash"),
             assumes=_ANY_DELAY._replace(

@@ -57,7 +57,10 @@ LECTURE = Lecture(
         "BlockchainNetwork": Algorithm(
             roles=("BlockchainMiner", "BlockchainClient"), requires=_requires
         ),
-        "AttackedBlockchainNetwork": Algorithm(survives=("delay",), assumes=_LONG_CHAINS),
+        "SignedBlockchainNetwork": Algorithm(devices=_FORKS.devices),
+        "AttackedBlockchainNetwork": Algorithm(
+            devices=(8, 10), survives=("delay",), assumes=_LONG_CHAINS
+        ),
     },
     promises=(
         "valid_chains",

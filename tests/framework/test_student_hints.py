@@ -8,6 +8,7 @@ import re
 
 import pytest
 
+from emulators.course.catalog import current_course
 from tests.framework.commands import command, write_exercise
 
 PROGRAM = """
@@ -245,6 +246,21 @@ def test_an_algorithm_that_needs_rounds_says_so_in_a_run_without():
     given = ("--lecture", 6, "--algorithm", "SingleByzantine", "--devices", 4, "--seed", 1)
     assert "SingleByzantine needs --type sync" in command(*given, "--type", "async").err
     assert command(*given).err == ""
+
+
+def test_stress_gives_an_algorithm_its_rounds_without_a_warning():
+    given = ("--lecture", 6, "--algorithm", "SingleByzantine", "--runs", 1, "--jobs", 1)
+    assert "needs --type sync" not in command("stress", *given).err
+
+
+@pytest.mark.parametrize(
+    ("lecture", "algorithm"),
+    [(8, "GfsShadowNetwork"), (10, "SignedBlockchainNetwork"), (10, "AttackedBlockchainNetwork")],
+)
+def test_a_bonus_task_comes_to_its_end_with_the_usual_devices(lecture, algorithm):
+    solutions = current_course().solution(lecture).parent
+    given = ("--lecture", lecture, "--algorithm", algorithm, "--exercises", solutions, "--seed", 1)
+    assert "Finished: " in command(*given, "--quiet", "--max-rounds", 300).out
 
 
 def test_a_role_names_the_algorithm_to_run():

@@ -61,4 +61,4 @@ def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | No
     warn_of_ignored(options, ("remote",), "in the window, where F9 switches the remote on")
     warn_of_ignored(options, ("pace", "show_all"), "in the window")
     with hidden():
-        return run_stepping(config, options.replay, options.host.step)
+        return run_stepping(config, options.replay, options.host.step, options.host.is_outdated)

@@ -186,6 +186,7 @@ class Desk(QWidget):
         with QSignalBlocker(self.lecture_box):
             self.lecture_box.setCurrentIndex(self.lectures.currentRow())
         self.tasks.show_work(work, self.theme)
+        self.page.is_last = self.lectures.currentRow() == self.lectures.count() - 1
         self.page.show_work(work, self.theme)
         self._score = score
         self._show_points()

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
+import subprocess
 import sys
 from pathlib import Path
 
-from PyQt6.QtCore import QProcess, QUrl
-from PyQt6.QtGui import QDesktopServices
+from PyQt6.QtCore import QObject, QTimer
 
+from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import settings
 
 _KEY = "editor"
 """In the settings: the program that the user has chosen."""
+_LOOK = 100
+"""Milliseconds between two looks at the programs that were started."""
 
 
 def choose(program: str) -> None:
@@ -20,24 +24,48 @@ def choose(program: str) -> None:
     settings().setValue(_KEY, program)
 
 
-def open_in_editor(file: Path) -> bool:
-    """Open a file for editing; return False if no editor could be started.
+class Editor(QObject):
+    """Starts editors, which outlive the window. It has `failed` for a file that none has opened."""
 
-    On Windows and macOS, to merely open a Python file may run it.
-    """
-    if chosen := str(settings().value(_KEY, "")):
-        words = ["open", "-a", chosen] if chosen.endswith(".app") else [chosen]
-        return _start(*words, str(file))
-    if sys.platform == "darwin":
-        return _start("open", "-t", str(file))
-    if sys.platform == "win32":
-        try:
-            os.startfile(file, "edit")
-        except OSError:
-            return _start("notepad", str(file))
-        return True
-    return QDesktopServices.openUrl(QUrl.fromLocalFile(str(file)))
+    failed = signal(object)
+
+    def __init__(self, parent: QObject | None = None) -> None:
+        super().__init__(parent)
+        self._started: dict[subprocess.Popen[bytes], Path] = {}
+        self._timer = QTimer(self)
+        self._timer.timeout.connect(self._look)
+
+    def open(self, file: Path) -> None:
+        """Open a file for editing. On Windows and macOS, to merely open it may run it."""
+        if chosen := str(settings().value(_KEY, "")):
+            words = ["open", "-a", chosen] if chosen.endswith(".app") else [chosen]
+        elif sys.platform == "win32":
+            with contextlib.suppress(OSError):
+                os.startfile(file, "edit")
+                return
+            words = ["notepad"]
+        else:
+            words = ["open", "-t"] if sys.platform == "darwin" else ["xdg-open"]
+        if (process := _start(*words, str(file))) is None:
+            self.failed.emit(file)
+        else:
+            self._started[process] = file
+            self._timer.start(_LOOK)
+
+    def _look(self) -> None:
+        for process in [one for one in self._started if one.poll() is not None]:
+            file = self._started.pop(process)
+            if process.returncode > 0:
+                self.failed.emit(file)
+        if not self._started:
+            self._timer.stop()
 
 
-def _start(program: str, *arguments: str) -> bool:
-    return QProcess.startDetached(program, arguments)[0]
+def _start(*words: str) -> subprocess.Popen[bytes] | None:
+    nothing = subprocess.DEVNULL
+    try:
+        return subprocess.Popen(
+            words, stdin=nothing, stdout=nothing, stderr=nothing, start_new_session=True
+        )
+    except OSError:
+        return None

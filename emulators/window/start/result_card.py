@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from html import escape
 from pathlib import Path
@@ -34,6 +35,7 @@ from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme, pen
 
 _NO_STEP = -1
+_LINK = re.compile(r"<(/?)a\b(?: href='[^']*')?|</?u>")
 _PRESSING = (Qt.Key.Key_Space, Qt.Key.Key_Return, Qt.Key.Key_Enter)
 
 
@@ -111,7 +113,7 @@ class ResultCard(QWidget):
         self.aside.setText(finding.aside)
         self.setAccessibleName(f"{finding.title} {finding.aside}")
         html = "".join(self._parts()) if is_unfolded else ""
-        self.body.show_html(html, theme)
+        self.body.show_html(html if self._has_run else _without_links(html), theme)
         self.body.setVisible(bool(html))
         self.open_button.setText("Open the run" + " at this step" * (finding.step is not None))
         self.open_button.setAccessibleName(self.open_button.text())
@@ -175,12 +177,21 @@ class ResultCard(QWidget):
             super().keyPressEvent(event)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the sheet of an unfolded card, and a frame if it has the keyboard."""
+        """Paint the sheet of an unfolded card, and frame its title if it has the keyboard."""
         theme, tone = self._theme, self.finding.tone
         if self.is_unfolded or self.hasFocus():
-            edge = theme.inside if self.hasFocus() else theme.of_tone(tone) if tone else theme.lane
+            edge, area = theme.of_tone(tone) if tone else theme.lane, QRectF(self.rect())
             with QPainter(self) as painter:
                 painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-                painter.setPen(pen(QColor(edge), 3 if self.hasFocus() else 1))
+                painter.setPen(pen(QColor(edge), 1))
                 painter.setBrush(QColor(theme.surface))
-                painter.drawRoundedRect(QRectF(self.rect()).adjusted(1.5, 1.5, -1.5, -1.5), 9, 9)
+                painter.drawRoundedRect(area.adjusted(1.5, 1.5, -1.5, -1.5), 9, 9)
+                if self.hasFocus():
+                    title = QRectF(self.title.geometry()).adjusted(-6, -1, 0, 1)
+                    painter.setPen(pen(QColor(theme.inside), 2))
+                    painter.drawRoundedRect(title, 4, 4)
+
+
+def _without_links(html: str) -> str:
+    """Return the HTML of a chain with the same words and colors, but nothing to click."""
+    return _LINK.sub(lambda tag: "" if tag[1] is None else f"<{tag[1]}span", html)

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from PyQt6.QtCore import QSettings, QSignalBlocker
+from PyQt6.QtGui import QValidator
 from PyQt6.QtWidgets import QCheckBox, QComboBox, QGridLayout, QLabel, QLineEdit, QSpinBox, QWidget
 
 from emulators.base.errors import UsageError
@@ -30,6 +31,28 @@ _AS_NEEDED = 1
 """In place of a number of devices. Only the program can tell, and it never runs in the window."""
 
 
+class _DevicesBox(QSpinBox):
+    """Field for a number of devices, which is empty for as many as needed."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.setRange(_AS_NEEDED, 100_000)
+        if (field := self.lineEdit()) is not None:
+            field.setPlaceholderText("as many as needed")
+
+    def textFromValue(self, value: int) -> str:  # noqa: N802
+        """Return the text for a number."""
+        return "" if value == _AS_NEEDED else str(value)
+
+    def valueFromText(self, text: str | None) -> int:  # noqa: N802
+        """Return the number in a text."""
+        return super().valueFromText(text) if text else _AS_NEEDED
+
+    def validate(self, text: str | None, place: int) -> tuple[QValidator.State, str, int]:
+        """Accept a number, or no text."""
+        return super().validate(text, place) if text else (QValidator.State.Acceptable, "", place)
+
+
 class RunForm(QWidget):
     """The options for the runs of a work. They follow its task until the user chooses others."""
 
@@ -38,13 +61,11 @@ class RunForm(QWidget):
     def __init__(self) -> None:
         super().__init__()
         self._work: Work | None = None
-        self._chosen_type = self._chosen_algorithm = ""
-        self.algorithm, self.type, self.devices = QComboBox(), QComboBox(), QSpinBox()
+        self._chosen_type = self._chosen_algorithm = self._usual_type = ""
+        self.algorithm, self.type, self.devices = QComboBox(), QComboBox(), _DevicesBox()
         self.seed, self.options = QLineEdit(), QLineEdit()
         for name, title in TYPES:
             self.type.addItem(title, name)
-        self.devices.setRange(_AS_NEEDED, 100_000)
-        self.devices.setSpecialValueText("as many as needed")
         self.seed.setPlaceholderText("a new one each time")
         self.options.setPlaceholderText("--fifo   --latency 0:0.5   --max-rounds 50")
         self.seed_button = button("Draw", "Draw a seed that stays for the next runs", self._draw)
@@ -105,12 +126,16 @@ class RunForm(QWidget):
         self._fit_type()
 
     def _fit_type(self) -> None:
-        kind = self._chosen_type
-        if not kind and self._work is not None:
-            kind = "sync"
+        work, kind, self._usual_type = self._work, "", "sync"
+        if work is not None:
+            kind = work.outline.timing(work.lecture.number, work.task, self.algorithm.currentText())
             with contextlib.suppress(UsageError, SyntaxError, OSError):  # the run says so
-                kind = usual_type(self._config(self._work))
+                config = self._config(work)
+                self._usual_type = usual_type(config)
+                if config.declared.in_rounds or config.declared.needs_clocks:
+                    kind = ""
         with QSignalBlocker(self.type):
+            kind = self._chosen_type or kind or self._usual_type
             self.type.setCurrentIndex(self.type.findData(kind))
         self.changed.emit()
 
@@ -143,6 +168,12 @@ class RunForm(QWidget):
         with contextlib.suppress(UsageError, SyntaxError, OSError):
             return self._work is not None and self._config(self._work).declared.workload is not None
         return False
+
+    @property
+    def stepping_type(self) -> str:
+        """The type with which a run in steps has the timing that the form shows."""
+        kind = str(self.type.currentData())
+        return kind if self._chosen_type or kind != self._usual_type else "stepping"
 
     @property
     def is_quiet(self) -> bool:

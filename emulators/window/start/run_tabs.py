@@ -2,27 +2,27 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
 from pathlib import Path
 
+from PyQt6.QtCore import Qt
 from PyQt6.QtWidgets import QTabWidget
 
 from emulators.check.judgement import BAD
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RunRequest
-from emulators.feedback.program_version import ProgramVersion
 from emulators.window.start.result_card import Finding
 from emulators.window.start.run_form import other_program
 from emulators.window.start.run_view import RunView
 from emulators.window.start.style import SIGNS
 from emulators.window.start.work import Origin
 from emulators.window.widgets.basic import describe_widget, signal
-from emulators.window.widgets.theme import Theme
+from emulators.window.widgets.theme import Theme, as_tooltip
 
-_MOST_ENDED = 12
-"""Tabs of commands that have ended; each keeps its output and its recording."""
+_MOST_ENDED = 3
+"""Tabs of commands that have ended, beside a new one; each keeps its output and its recording."""
 _IN_WINDOW = {"watch", "--gui", "--live", "stepping"}
-_EARLIER = "You have edited your program since. The window shows the run of the earlier version."
 
 
 class RunTabs(QTabWidget):
@@ -40,6 +40,7 @@ class RunTabs(QTabWidget):
         self._theme = theme
         self.setTabsClosable(True)
         self.setDocumentMode(True)
+        self.setElideMode(Qt.TextElideMode.ElideLeft)
         self.tabCloseRequested.connect(self.close_tab)
         describe_widget(self, "Runs", "The verdict and the output of each run")
 
@@ -71,18 +72,14 @@ class RunTabs(QTabWidget):
         origin, explanation = finding.origin, finding.explanation
         assert explanation is not None
         program = origin.program if origin else None
-        if (
-            origin
-            and origin.folder
-            and ProgramVersion.of((version := origin.version).file) != version
-        ):
+        if origin and origin.folder and origin.is_outdated():
+            version = origin.version
             try:
                 copy = version.write(Path(origin.folder.path(), "earlier"))
             except OSError as error:
                 self.said.emit(f"The run cannot be repeated: {error.strerror}", True)
                 return None
             program = copy if program == version.file else copy.parent
-            self.said.emit(_EARLIER, False)
         request = RunRequest(
             replay=explanation.recording,
             exercises=program and other_program(program),
@@ -93,10 +90,12 @@ class RunTabs(QTabWidget):
     def _start(self, view: RunView, title: str, origin: Origin | None) -> RunView:
         view.origin, view.has_window = origin, not _IN_WINDOW.isdisjoint(view.arguments)
         view.run_asked.connect(self.open_run)
-        view.ended.connect(lambda status: self._on_ended(view, title))
+        view.title = f"{title} {time.strftime('%H:%M:%S')}"
+        view.ended.connect(lambda status: self._on_ended(view))
         for old in [one for one in self.views if one.status is not None][:-_MOST_ENDED]:
             self.close_tab(self.indexOf(old))
-        index = self.addTab(view, f"{title.replace('&', '&&')} …")
+        index = self.addTab(view, "")
+        self.look_again()
         if view.has_window:
             self.opening.emit()
         else:
@@ -105,8 +104,17 @@ class RunTabs(QTabWidget):
         self.changed.emit()
         return view
 
-    def _on_ended(self, view: RunView, title: str) -> None:
-        self.setTabText(self.indexOf(view), f"{title.replace('&', '&&')} {SIGNS[view.tone]}")
+    def look_again(self) -> None:
+        """Name the tabs. The sign of a run from before an edit stands in parentheses."""
+        for index, view in enumerate(self.views):
+            view.look_again()
+            sign = "…" if view.status is None else SIGNS[view.tone]
+            text = f"{view.title} ({sign})" if view.is_outdated else f"{view.title} {sign}"
+            self.setTabText(index, text.replace("&", "&&"))
+            self.setTabToolTip(index, as_tooltip(text))
+
+    def _on_ended(self, view: RunView) -> None:
+        self.look_again()
         if view.has_window and view.tone == BAD and view.status != 1:
             finding = view.card.finding
             self.said.emit(": ".join(filter(None, (finding.title, finding.happened))), True)

@@ -16,16 +16,17 @@ from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
 from emulators.window.start.job_process import INTERRUPTED, WHAT_ENDS_PYTHON, JobProcess, sudden_end
 from emulators.window.start.output_view import OutputView
 from emulators.window.start.result_card import Finding, ResultCard
-from emulators.window.start.style import ProgressBar, button
+from emulators.window.start.style import ProgressBar, button, label
 from emulators.window.start.work import Origin
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme
 
 STATUS = {0: "Finished", 1: "Failed", 2: "Not started", INTERRUPTED: "Interrupted"}
 _FOR_VERDICT = 0.75
-"""The largest share of the height that is not left to the output."""
+"""The largest share of the height for a verdict beside the output. A longer chain takes all."""
 _LONGEST_TITLE = 110
 _IN_WINDOW = "It opens in a window of its own."
+_OUTDATED = "This is from an earlier version: you have edited your program since."
 
 
 class RunView(QWidget):
@@ -33,7 +34,7 @@ class RunView(QWidget):
 
     It gets the `arguments` as they were typed, and `options` as values. `shown` is what the first
     line says of both. The program is that of the `origin`. A command that `has_window` shows its
-    result there, and a recording opens at `step`.
+    result there, and a recording opens at `step`. It `is_outdated` after an edit.
     """
 
     ended = signal(int)
@@ -51,12 +52,13 @@ class RunView(QWidget):
         self._typed, self._options, self.arguments = arguments, options, [*shown] or arguments
         self.theme = theme
         self.origin: Origin | None = None
-        self.has_window = self._is_folded = False
+        self.has_window = self._is_folded = self.is_outdated = False
+        self.title, self._progress = "", ""
         self.step: int | None = None
         self.status: int | None = None
         self.verdict: Verdict | None = None
         self._explanation: Explanation | None = None
-        self._doing, self._has_returned = "Starting …", False
+        self._has_returned = False
         self.card, self.output, self._bar = (
             ResultCard(theme, folds=True),
             OutputView(),
@@ -83,8 +85,13 @@ class RunView(QWidget):
         self._top.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         layout = QVBoxLayout(self)
         layout.setContentsMargins(0, 6, 0, 0)
+        self.outdated = label("heading", wraps=True)
+        self.outdated.setText(_OUTDATED)
+        self.outdated.hide()
+        layout.addWidget(self.outdated)
         layout.addWidget(self._top)
         layout.addWidget(self.output, 1)
+        layout.addStretch()
         for watched in (self, self.card):
             watched.installEventFilter(self)
 
@@ -92,16 +99,24 @@ class RunView(QWidget):
         """Give the verdict the height that it needs, as far as there is room."""
         if event is not None and event.type() in (QEvent.Type.LayoutRequest, QEvent.Type.Resize):
             needed = max(0, self.card.heightForWidth(self.card.width()))
-            self._top.setMaximumHeight(min(needed, round(_FOR_VERDICT * self.height())))
-            self._top.setMinimumHeight(self._top.maximumHeight())
+            room = self.height() - self._top.y()
+            share = round(_FOR_VERDICT * room)
+            takes_all = needed > share and not self._is_folded and bool(self.card.finding.why.lines)
+            self.output.setHidden(takes_all)
+            self._top.setFixedHeight(max(0, min(needed, room if takes_all else share)))
         return False
+
+    def look_again(self) -> None:
+        """Say so if the program has been edited since."""
+        self.is_outdated = self.origin is not None and self.origin.is_outdated()
+        self.outdated.setVisible(self.is_outdated)
 
     def start(self) -> None:
         """Start the process of the command."""
         self.output.add(f"{command(*self.arguments)}\n", self.theme.muted)
         program = ["-m", "emulators"] if INSTALLED else [str(Path(ORIGINALS, SCRIPT))]
         self.dress(self.theme)
-        self.process.job.ask(self._options or {}, self.step)
+        self.process.job.ask(self._options or {}, self.step, self.is_outdated)
         self.process.start([*program, *self._typed])
         self.process.listen()
 
@@ -132,7 +147,7 @@ class RunView(QWidget):
         origin = self.origin._replace(folder=self.process.folder) if self.origin else None
         finding = self._finding()._replace(origin=origin)
         if self._is_folded or finding.why.lines:
-            finding = finding._replace(aside="▸ show why" if self._is_folded else "▾ hide why")
+            finding = finding._replace(aside="▸ show why" if self._is_folded else "▾ show output")
         self.card.show_finding(finding, theme, not self._is_folded)
 
     def _fold(self) -> None:
@@ -145,7 +160,7 @@ class RunView(QWidget):
         if status is None and self.process.is_stopped:
             return Finding("Stopping …")
         if status == INTERRUPTED:
-            return Finding(STATUS[status], OPEN, happened=verdict.text if verdict else "")
+            return Finding(STATUS[status], OPEN, "", verdict.text if verdict else self._progress)
         if verdict is not None:
             is_long = len(verdict.text) > _LONGEST_TITLE
             title, happened = verdict.text.partition(": ")[::2] if is_long else (verdict.text, "")
@@ -155,14 +170,14 @@ class RunView(QWidget):
                 title, verdict.tone, "", happened, verdict.hint, doing, place, explanation
             )
         if status is None:
-            return Finding(_IN_WINDOW if self.has_window else self._doing)
+            return Finding(_IN_WINDOW if self.has_window else self._progress or "Starting …")
         if status in (0, 1) and (self.has_window or self._has_returned):
             return Finding(STATUS[status], BAD * status)
         return Finding(sudden_end(status), BAD, hint=WHAT_ENDS_PYTHON)
 
     def _on_news(self, news: News) -> None:
         if isinstance(news, ProgressNews):
-            self._doing = news.text
+            self._progress = news.text
             self._bar.show_share(news.share)
         elif isinstance(news, Concluded):
             self.verdict = news.verdict

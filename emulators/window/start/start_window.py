@@ -45,6 +45,7 @@ class StartWindow(Desk):
         self._files: dict[int, Path] = {}
         self._works: dict[tuple[int, Path], Work] = {}
         self._watcher = FileWatcher(self)
+        self._editor = editor.Editor(self)
         self._connect()
         self._add_keys()
         self._fill_menu()
@@ -72,6 +73,8 @@ class StartWindow(Desk):
         self.tasks.currentChanged.connect(self.choose_task)
         self.tasks.tabBarClicked.connect(lambda: self.show_page(self.page))
         self.page.next_asked.connect(partial(self._move_task, 1))
+        self.page.lecture_asked.connect(self._next_lecture)
+        self._editor.failed.connect(self._say_no_editor)
         self.page.run_asked.connect(self.tabs.open_run)
         self.checker.changed.connect(self._refresh)
         self._watcher.saved.connect(self._on_saved)
@@ -164,6 +167,9 @@ class StartWindow(Desk):
     def _move_task(self, steps: int) -> None:
         self.choose_task(self.tasks.currentIndex() + steps)
 
+    def _next_lecture(self) -> None:
+        self.lectures.setCurrentRow(self.lectures.currentRow() + 1)
+
     def _work_on(self, lecture: Lecture) -> Work:
         key = lecture.number, self._files.get(lecture.number, self.folder)
         if key not in self._works:
@@ -203,6 +209,7 @@ class StartWindow(Desk):
         for work in map(self._work_on, self.lectures.lectures):
             if work is not self.work and work.score is not None:
                 work.look_again()
+        self.tabs.look_again()
         self._refresh()
 
     # -- checks
@@ -234,6 +241,7 @@ class StartWindow(Desk):
             self.checker.check(work, first, others)
         self._watcher.watch(work.version)
         self.form.offer()
+        self.tabs.look_again()
         self._refresh()
 
     def _on_saved(self) -> None:
@@ -256,8 +264,8 @@ class StartWindow(Desk):
         """Open the chosen run in steps. In a live one, the user makes the requests."""
 
         def request() -> RunRequest:
-            chosen = self.form.chosen(with_type=False)
-            return RunRequest(**chosen | {"type": (not is_live and chosen["type"]) or "stepping"})
+            kind = "stepping" if is_live else self.form.stepping_type
+            return RunRequest(**self.form.chosen() | {"type": kind})
 
         return self._do(
             "live" if is_live else "in steps", request, ["--gui", *["--live"] * is_live]
@@ -354,8 +362,12 @@ class StartWindow(Desk):
         path = file or (self.work.file if self.work else Path())
         if not path.is_file():
             self.say(f"There is no file {path}")
-        elif not editor.open_in_editor(path):
-            self.say(f"No editor could be started: open {path} yourself, or choose one under More")
+        else:
+            self.say(f"Opening {path.absolute()}", bad=False)
+            self._editor.open(path.absolute())
+
+    def _say_no_editor(self, file: Path) -> None:
+        self.say(f"No editor could be started.\nOpen {file} yourself, or choose one under More.")
 
     def _ask(self, title: str, kinds: str, act: Callable[[str], object]) -> None:
         """Ask for a file of some kinds, or without any for a folder."""

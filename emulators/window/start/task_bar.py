@@ -5,7 +5,7 @@ from __future__ import annotations
 from textwrap import shorten
 
 from PyQt6.QtCore import QSignalBlocker, QSize, Qt
-from PyQt6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPaintEvent, QResizeEvent
+from PyQt6.QtGui import QColor, QPainter, QPaintEvent, QResizeEvent
 from PyQt6.QtWidgets import QSizePolicy, QTabBar
 
 from emulators.check.judgement import BAD, GOOD
@@ -16,13 +16,16 @@ from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, pen
 
 _GAP = 18
-_LETTERS = ((80, 80), (24, 40), (18, 30), (14, 18), (0, 60), (0, 24))
-"""Of the titles of other tasks and of the current one, from much room to little."""
+_LETTERS = range(60, 11, -1)
+"""Of a title, from much room to little."""
 _TONES = {"passed": GOOD, "failed": BAD, "": ""}
 
 
 class TaskBar(QTabBar):
-    """Tabs for tasks. Where their titles do not fit, words are left out; the tooltip has all."""
+    """Tabs for tasks. Where their titles do not fit, words are left out; the tooltip has all.
+
+    No tab changes its place or its words by being chosen.
+    """
 
     def __init__(self, theme: Theme) -> None:
         super().__init__()
@@ -58,31 +61,25 @@ class TaskBar(QTabBar):
         self._fit()
 
     def _fit(self) -> None:
-        choices = (self._texts(others, own) for others, own in _LETTERS)
+        choices = map(self._texts, _LETTERS)
         fitting = (texts for texts in choices if sum(map(self._width, texts)) <= self.width())
-        for index, text in enumerate(next(fitting, self._texts(0, 0))):
+        for index, text in enumerate(next(fitting, self._texts(0))):
             if text != self.tabText(index):
                 self.setTabText(index, text)
         self.update()
 
-    def _texts(self, others: int, own: int) -> list[str]:
-        """Return the tabs with so many letters of each title; `own` is for the current one."""
-        texts = []
-        for index, (number, title, _) in enumerate(self._tabs):
-            most = own if index == self.currentIndex() else others
-            texts.append(f"{number} {shorten(title, most, placeholder='…')}" if most else number)
-        return texts
-
-    def _bold(self) -> QFont:
-        font = QFont(self.font())
-        font.setBold(True)
-        return font
+    def _texts(self, most: int) -> list[str]:
+        """Return the tabs with at most so many letters of each title."""
+        return [
+            f"{number} {shorten(title, most, placeholder='…')}" if most else number
+            for number, title, _ in self._tabs
+        ]
 
     def _width(self, text: str) -> int:
-        return QFontMetrics(self._bold()).horizontalAdvance(text) + _GAP
+        return self.fontMetrics().horizontalAdvance(text) + _GAP
 
     def tabSizeHint(self, index: int) -> QSize:  # noqa: N802
-        """Return the size of a tab in bold type."""
+        """Return the size of a tab."""
         return QSize(self._width(self.tabText(index)), self.fontMetrics().height() + 14)
 
     def minimumTabSizeHint(self, index: int) -> QSize:  # noqa: N802
@@ -102,7 +99,6 @@ class TaskBar(QTabBar):
                 area, is_current = self.tabRect(index), index == self.currentIndex()
                 ink = QColor(theme.of_tone(tone) if tone or is_current else theme.muted)
                 painter.setPen(ink)
-                painter.setFont(self._bold() if is_current else self.font())
                 painter.drawText(
                     area.adjusted(3, 0, 0, 0), Qt.AlignmentFlag.AlignVCenter, self.tabText(index)
                 )

@@ -21,18 +21,24 @@ from emulators.window.widgets.theme import Theme
 
 _WIDE = 1250
 """Pixels from which on the checks stand beside the text."""
+_BELOW = 32
+"""Pixels below the last check, so that the page can scroll on to a whole line."""
 _TONES = {"passed": GOOD, "failed": BAD, "could not run": BAD, "to do": OPEN}
 _URGENT = ("failed", "could not run", "to do")
-_ASIDES = {"to do": "not written yet", "blocked": "waits for another check"}
+_ASIDES = {"to do": "not written yet", "blocked": "an earlier check has to pass first"}
 _UNKNOWN, _HOW = "not checked yet", "Save your file, or press Check."
 _UNCHECKED = "No check looks at this task: run your program, and judge for yourself."
 
 
 class TaskPage(QScrollArea):
-    """Shows the current task of a work. One check is unfolded: the chosen or the most urgent."""
+    """Shows the current task of a work. One check is unfolded: the chosen or the most urgent.
+
+    Unless its lecture `is_last`, one that is complete offers the next.
+    """
 
     run_asked = signal(object, object)
     next_asked = signal()
+    lecture_asked = signal()
 
     def __init__(self, checker: Checker, theme: Theme) -> None:
         super().__init__()
@@ -40,12 +46,16 @@ class TaskPage(QScrollArea):
         self._work: Work | None = None
         self._task: SiteTask | None = None
         self._chosen: str | None = None
-        self._follows = False
+        self._follows = self.is_last = False
         self.cards: dict[str, ResultCard] = {}
         self.text = CourseText("The task", theme, is_task=True)
         self.summary = ResultCard(theme)
         self.next_button = button("&Go to the next task", "Ctrl+Page Down", self.next_asked.emit)
         self.summary.top.addWidget(self.next_button)
+        self.lecture_button = button(
+            "Go to the next lecture", "This one has all its points", self.lecture_asked.emit
+        )
+        self.summary.top.addWidget(self.lecture_button)
         self.remark = label("aside", wraps=True)
         self._lay_out()
         self._scrolling = QTimer(self)
@@ -68,7 +78,7 @@ class TaskPage(QScrollArea):
         left.addWidget(self.text)
         left.addStretch()
         self._columns = QBoxLayout(QBoxLayout.Direction.TopToBottom, inside := QWidget())
-        self._columns.setContentsMargins(0, 0, 6, 0)
+        self._columns.setContentsMargins(0, 0, 6, _BELOW)
         self._columns.addLayout(left)
         self._columns.addLayout(right, 3)
         self.setObjectName("page")
@@ -131,7 +141,7 @@ class TaskPage(QScrollArea):
         return card
 
     def _order_keys(self) -> None:
-        before: QWidget = self.next_button
+        before: QWidget = self.lecture_button
         for card in self.cards.values():
             for widget in (card, card.open_button):
                 self.setTabOrder(before, widget)
@@ -178,8 +188,7 @@ class TaskPage(QScrollArea):
         return "checking …" if name == checker.testing else "waits"
 
     def _remark(self, work: Work, name: str, result: CaseResult) -> str:
-        tried = "; ".join(filter(None, (result.runs, result.looked_at)))
-        tried = f"Checked: {tried}. " * bool(tried)
+        tried = f"Checked: {result.looked_at}. " * bool(result.looked_at)
         if result.state != "failed":
             return tried
         if name not in work.origins:
@@ -192,14 +201,18 @@ class TaskPage(QScrollArea):
         names, problem = names_of(work.task), work.problem
         is_known = not any(self._doing(work, name) or work.is_stale(name) for name in names)
         has_passed = is_known and work.state(work.task) == "passed"
-        self.summary.setVisible(bool(problem or has_passed))
+        is_complete = is_known and not problem and work.score is not None and work.score.is_full
+        self.summary.setVisible(bool(problem or has_passed or is_complete))
+        self.lecture_button.setVisible(is_complete and not self.is_last)
         self.next_button.setVisible(has_passed and work.task is not work.outline.tasks[-1])
         if problem:
             origin = Origin(work.program, work.version)
             finding = Finding("The program cannot be checked", problem.tone, "", problem.text)
             finding = finding._replace(hint=problem.hint, place=problem.place, origin=origin)
         else:
-            finding = Finding(f"Task {work.task.label} is solved.", GOOD)
+            solved = f"Task {work.task.label} is solved. " * has_passed
+            complete = f"Lecture {work.lecture.number} is complete." * is_complete
+            finding = Finding(f"{solved}{complete}".strip(), GOOD)
         self.summary.show_finding(finding, self._theme)
 
     def _scroll(self) -> None:
@@ -209,7 +222,17 @@ class TaskPage(QScrollArea):
         bar, port, inside = self.verticalScrollBar(), self.viewport(), self.widget()
         if self._follows and cards and bar and port and inside:
             top = cards[0].mapTo(inside, QPoint()).y()
-            bar.setValue(min(top, max(bar.value(), top + cards[0].height() - port.height())))
+            least = top + cards[0].height() - port.height()
+            bar.setValue(min(top, self._uncut(least) if least > bar.value() else bar.value()))
+
+    def _uncut(self, height: int) -> int:
+        """Return the first height from a given one on at which the page cuts no line in half."""
+        for part in (self.summary, *self.cards.values()):
+            if not part.isHidden() and part.y() < height <= part.geometry().bottom():
+                return part.geometry().bottom() + 1
+        inside = height - self.text.y()
+        line = self.text.cursorRect(self.text.cursorForPosition(QPoint(0, inside)))
+        return self.text.y() + line.bottom() + 1 if line.top() < inside <= line.bottom() else height
 
 
 def _blockers(work: Work) -> list[str]:

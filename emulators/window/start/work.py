@@ -29,6 +29,10 @@ class Origin(NamedTuple):
     version: ProgramVersion
     folder: JobFolder | None = None
 
+    def is_outdated(self) -> bool:
+        """Return whether the program has been edited since."""
+        return ProgramVersion.of(self.version.file) != self.version
+
 
 class Checked(msgspec.Struct):
     """The result of a case for the program with a `digest`."""

@@ -234,7 +234,10 @@ NO_SUCH = (
     ("source", "words"),
     [
         ("pass\n", "^lecture 0 has no algorithm 'PingPong', nor any other device class: is"),
-        ("x = 1\nfor i in range(3)\n    pass\n", r"[/\\]demo.py, line 2: .*: for i in range\(3\)$"),
+        (
+            "x = 1\nfor i in range(3)\n    pass\n",
+            r"[/\\]demo.py, line 2: syntax error: .*: for i in range\(3\)$",
+        ),
         ("import helper\nclass PingPong: pass\n", r"[/\\]helper.py, line 1: "),
         ("x = 1\0\n", r"demo.py((?!line None).)*$"),
         ("x = 1\nimport nonesuch\nclass PingPong: pass\n", f"{NO_SUCH}$"),

@@ -54,7 +54,8 @@ def test_an_endless_loop_is_found_and_named(algorithm, network):
     assert report.startswith(f"Device 1 failed {where}")
     assert "endless loop: it never sends, receives or waits" in report
     assert re.search(rf"demo\.py, line ({begin}|{begin + 1}), in {method}\n", report)
-    assert "try: let the loop end, or call self.medium.wait_for_next_round() in it" in report
+    assert "try: let the loop end, or wait inside it: self.medium.wait_for_message()" in report
+    assert "self.medium.wait_for_next_round() lets time pass" in report
     assert {"0", "2"} <= set(re.findall(r"Device (\d) was here", answer.out))
     assert "Statistics\n" in answer.out
 

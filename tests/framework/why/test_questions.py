@@ -159,8 +159,8 @@ def test_a_hang_says_where_each_device_waits_and_what_turned_its_last_message_aw
     why = explain(config_of(tmp_path, WAITING), DEADLOCK)
     line = line_with(why, "wait_for_message").line
     assert why.notes[1] == (
-        f"Device 1 waits in line {line}. Its last message, Note from device 0, was received, "
-        f"and line {line} turned it away."
+        f"Device 1 waits in line {line}. The last message sent to it, Note from device 0, "
+        f"was received, and line {line} turned it away."
     )
 
 
@@ -218,6 +218,41 @@ def test_an_endless_loop_is_shown_without_waiting_for_it(tmp_path, monkeypatch):
     """
     why = explain(config_of(tmp_path, text), Violation("no_failure", "", str(Unresponsive())))
     assert line_with(why, "while tries").values.endswith(">= 0 is True")
+    assert [line.code.strip() for line in why.lines if line.is_marked] in (
+        ["while tries >= 0:"],
+        ["tries += 1"],
+    )
+
+
+SWAP = """
+class Node(Device):
+    def run(self):
+        self.seen = {7}
+        self.medium.send(Note(self.index, 1 - self.index, 7 + self.index))
+        self.seen = {self.medium.wait_for_message().number}
+"""
+
+
+def test_lines_of_several_devices_say_whose_each_is(tmp_path):
+    why = explain(
+        config_of(tmp_path, SWAP),
+        Violation("p", "", "", at_end=True, about=(about.value(0, "seen"),)),
+    )
+    assert line_with(why, "medium.send").values.startswith("device 1: ")
+    assert line_with(why, ".number}").values.startswith("device 0: ")
+
+
+def test_lines_of_one_device_do_not_name_it(largest):
+    why = ask(largest, about.value(0, "best", 1))
+    assert not [line for line in why.lines if line.values.startswith("device")]
+
+
+@pytest.mark.parametrize(
+    ("element", "words"), [(7, "7 is no longer in seen"), (8, "8 is added to seen")]
+)
+def test_an_element_of_a_set_comes_and_goes_in_words(tmp_path, element, words):
+    why = ask(config_of(tmp_path, SWAP), about.value(0, "seen", element))
+    assert why.steps[-1].effect == words
 
 
 def test_a_run_that_cannot_be_repeated_says_so(largest):

@@ -2,23 +2,28 @@
 
 import os
 import re
+import sys
 from pathlib import Path
 
 import psutil
 import pytest
-from PyQt6.QtCore import QUrl
+from PyQt6.QtCore import Qt, QUrl
 from PyQt6.QtTest import QTest
+from PyQt6.QtWidgets import QLabel
 
 from benchmarks.start_window import first_verdict
 from emulators.course.catalog import using_course
+from emulators.feedback.job import Explanation
 from emulators.feedback.program_version import ProgramVersion
 from emulators.feedback.results import CaseResult
 from emulators.runs.config import RunConfig
+from emulators.why.answer import Why, WhyStep
 from emulators.window.app import run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start.file_watcher import FileWatcher
 from emulators.window.start.markdown_html import html_of, words_of
 from emulators.window.start.output_view import OutputView
+from emulators.window.start.result_card import Finding
 from emulators.window.start.run_view import RunView
 from emulators.window.start.start_window import StartWindow
 from emulators.window.start.work import Origin
@@ -136,6 +141,7 @@ def test_a_saved_mistake_shows_why_and_its_repair_earns_all_points(desk):
     card = desk.page.cards["three"]
     assert "self.heard += 1 // (3" in card.body.toPlainText().replace("\u200b", "")
     assert card.open_button.isVisible()
+    assert "Checked: Teller, async, 3 devices" in card.body.toPlainText()
     assert str(desk.work.score) == "1/4"
     save(desk, RIGHT)
     assert str(desk.work.score) == "✓ 4/4 +1"
@@ -164,7 +170,7 @@ def test_a_failed_run_opens_with_its_own_program_after_an_edit(desk, no_process)
     view = desk.tabs.currentWidget()
     status, printed, complaints = command(*(word for word in view.arguments if word != "--gui"))
     assert (status, "ZeroDivisionError" in printed + complaints) == (1, True)
-    assert "earlier version" in desk.banner.text
+    assert view.is_outdated
 
 
 @pytest.mark.slow
@@ -180,6 +186,60 @@ def test_a_failed_run_opens_at_the_step_that_is_asked_for(app, file, tmp_path):
     when_shown(app, MainWindow, look)
     run_stepping(RunConfig(42, "Teller"), recording, 2)
     assert reached == [2]
+
+
+@pytest.mark.slow
+def test_the_window_of_an_earlier_version_says_so(app, file):
+    said = []
+
+    def look(shown):
+        said.extend(one.text() for one in shown.findChildren(QLabel) if one.isVisible())
+
+    when_shown(app, MainWindow, look)
+    run_stepping(RunConfig(42, "Teller"), is_outdated=True)
+    assert "earlier version" in "".join(said)
+
+
+def test_a_tab_from_before_an_edit_says_so(desk, file, no_process):
+    view = desk.start()
+    assert view.outdated.isHidden()
+    file.write_text(WRONG, encoding="utf-8")
+    desk.tabs.look_again()
+    assert (view.outdated.isHidden(), desk.tabs.tabText(0)[-3:]) == (False, "(…)")
+
+
+def test_few_tabs_are_kept(desk, no_process):
+    for _ in range(7):
+        desk.start().status = 0
+    assert desk.tabs.count() == 4
+
+
+@pytest.mark.parametrize("recording", ["", "run.jsonl"])
+def test_a_step_is_a_link_only_if_there_is_a_run_to_open(desk, recording):
+    why, card = Why(steps=(WhyStep("It starts.", step=7),)), desk.page.summary
+    card.show_finding(Finding("", explanation=Explanation(why, recording)), desk.theme)
+    assert "Step 7" in card.body.toPlainText()
+    assert ("href" in card.body.toHtml()) == bool(recording)
+
+
+def test_a_lecture_with_all_points_says_so_and_offers_the_next(app):
+    desk = StartWindow()
+    desk.lectures.setCurrentRow(1)
+    assert desk.page.lecture_button.isHidden()
+    enter(desk, **dict.fromkeys(desk.work.outline.cases, "passed"))
+    desk.choose_task(0)
+    assert "Lecture 1 is complete" in desk.page.summary.title.text()
+    desk.page.lecture_button.click()
+    desk.close()
+    assert desk.lecture.number == 2
+
+
+def test_devices_can_be_typed_and_deleted(desk):
+    QTest.keyClicks(desk.devices, "12")
+    assert desk.config().devices == 12
+    for _ in range(2):
+        QTest.keyClick(desk.devices, Qt.Key.Key_Backspace)
+    assert "--devices" not in desk.arguments()
 
 
 @pytest.mark.slow
@@ -300,6 +360,17 @@ def test_a_search_shows_its_progress_and_can_be_stopped(desk):
     wait(lambda: view.status == 130)
 
 
+@pytest.mark.slow
+def test_an_exploration_that_is_stopped_says_how_far_it_came(desk):
+    desk.devices.setValue(9)
+    desk.options.setText("--budget 600")
+    view = desk.explore()
+    wait(lambda: "states" in view.state.text())
+    view.button.click()
+    wait(lambda: view.status is not None)
+    assert re.search(r"\d (states|random runs)", view.card.body.toPlainText())
+
+
 @pytest.mark.parametrize(
     ("chosen", "is_live", "words"),
     [
@@ -353,6 +424,14 @@ def test_the_file_opens_in_the_chosen_editor(desk, file, monkeypatch):
     desk.edit_button.click()
     assert started == [("my editor", str(file))]
     assert "No editor could be started" in desk.banner.text
+
+
+def test_an_editor_that_gives_up_is_told_with_the_whole_path(desk, file):
+    file.write_text("raise SystemExit(3)", encoding="utf-8")
+    settings().setValue("editor", sys.executable)
+    desk.edit_button.click()
+    wait(lambda: "No editor could be started" in desk.banner.text)
+    assert str(file) in desk.banner.text
 
 
 def test_half_of_a_small_screen_has_room_for_every_button(app, desk):

@@ -1,6 +1,7 @@
 """The application: the start window, and what a command gets back from a window."""
 
 import gc
+import re
 from pathlib import Path
 
 import pytest
@@ -102,7 +103,7 @@ def test_runs_show_what_they_print_and_how_they_end(own):
         assert "device 0 is done" in view.output.toPlainText()
         assert "of 15 messages received" in view.output.toPlainText()
         assert (view.status, view.verdict.text[:8], view.tone) == (0, "Finished", "open")
-    assert [own.tabs.tabText(row) for row in range(2)] == ["Talker sync ○"] * 2
+    assert all(re.fullmatch(r"Talker async [\d:]{8} ○", own.tabs.tabText(row)) for row in range(2))
     own.tabs.tabCloseRequested.emit(0)
     assert own.tabs.count() == 1
 
@@ -289,6 +290,28 @@ def test_the_timing_follows_the_algorithm_until_the_user_chooses_one(start):
     assert [timing_of(18), timing_of(6)] == ["async", "sync"]
     start.type.activated.emit(0)
     assert timing_of(18) == "sync"
+
+
+@pytest.mark.parametrize(
+    ("lecture", "task", "timing"), [(1, 0, "async"), (1, 1, "async"), (2, 0, "sync")]
+)
+def test_run_and_step_have_the_timing_of_the_text(start, monkeypatch, lecture, task, timing):
+    monkeypatch.setattr("emulators.window.start.run_view.RunView.start", lambda view: None)
+    start.set_folder(current_course().solution(lecture).parent)
+    start.lectures.setCurrentRow(lecture)
+    start.choose_task(task)
+    assert start.config().type == timing
+    assert ("async" in start.step().arguments) == (timing == "async")
+
+
+def test_no_task_moves_when_one_is_chosen(start):
+    start.lectures.setCurrentRow(1)
+    start.resize(800, 600)
+    places = set()
+    for index in range(start.tasks.count()):
+        start.choose_task(index)
+        places.add(tuple(start.tasks.tabRect(one).x() for one in range(start.tasks.count())))
+    assert len(places) == 1
 
 
 def test_a_role_that_an_earlier_release_has_remembered_is_not_chosen_again(app):
