@@ -49,6 +49,7 @@ _VERBS = {
     "end": "ends",
     **DEVICE_EVENTS,
 }
+_OF_PERSON = {"request": "{who} is asked to {text}", "idle": "{text}"}
 _OF_GROUPS = {"partition": "a partition begins", "heal": "the partition heals"}
 
 
@@ -68,8 +69,8 @@ def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
         return f"{who} calls {name}({safe_str(repr(value))})"
     if kind == "log":
         return f"{who} logs: {safe_str(subject)}"
-    if kind == "request":
-        return f"{who} is asked to {safe_str(subject)}"
+    if kind in _OF_PERSON:
+        return _OF_PERSON[kind].format(who=who, text=safe_str(subject))
     if kind == "todo":
         return f"not implemented yet: {safe_str(subject[0])}"
     if kind == "cut":

@@ -69,6 +69,13 @@ def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) 
     bookmarks.note_saved()
 
 
+def left_out_of_watch(stepper: Stepper) -> str:
+    """Return in words that `watch` would not play some bookmarks, or an empty text."""
+    count = len(stepper.bookmarks) - len(stepper.bookmarks.on(stepper.branch))
+    which = "1 bookmark is" if count == 1 else f"{count} bookmarks are"
+    return f"{which} on other branches: kept in the file, but not played by watch" * (count > 0)
+
+
 def _whole(config: RunConfig, stepper: Stepper) -> RunConfig:
     """Return the configuration that repeats the present branch to its furthest step."""
     with without_output():

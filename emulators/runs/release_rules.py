@@ -39,7 +39,8 @@ def choose_release(recorded: Recorded, repeat: Callable[[], tuple[int | None, st
         or header.type == "stepping",
         "must_end": recorded.has_deadlock,
     }
-    candidates = [name for name in RULES if may_matter[name] and not is_chosen]
+    newest_first = (*reversed(RELEASES), "must_end")  # the older the rules, the more they change
+    candidates = [name for name in newest_first if may_matter[name] and not is_chosen]
     furthest, departure = repeat() if candidates else (None, "")
     best = ""
     for name in candidates:

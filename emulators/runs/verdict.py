@@ -75,8 +75,24 @@ def verdict_of(result: Result) -> Verdict:
         return verdict
     from emulators.runs.assumptions import broken_assumptions
 
+    verdict = _with_open_requests(verdict, result)
     broken = broken_assumptions(result.config, result.emulator, verdict.tone == BAD)
     return replace(verdict, notes=[*verdict.notes, broken], assumed=broken) if broken else verdict
+
+
+def _with_open_requests(verdict: Verdict, result: Result) -> Verdict:
+    """Return a verdict that is not good while a device has not done what it was asked to."""
+    left = (
+        [] if _is_cut(result) or result.ended == "interrupted" else result.emulator.open_requests()
+    )
+    notes = [f"device {index} has not finished your request to {words}" for index, words in left]
+    if not notes or verdict.tone == BAD or verdict.headline.startswith("Blocked"):
+        return replace(verdict, notes=[*verdict.notes, *notes])
+    headline = verdict.headline.replace("Finished", "Not finished", 1)
+    ending = verdict.ending.replace("Finished", "Not finished", 1)
+    return replace(
+        verdict, tone=OPEN, headline=headline, ending=ending, notes=[*notes, *verdict.notes]
+    )
 
 
 def _plain_verdict(result: Result) -> Verdict:
@@ -153,7 +169,7 @@ def beyond_by_hand(result: Result, judgements: Sequence[Judgement], step: int) -
 
 
 def _too_late(result: Result, violated: Sequence[Judgement]) -> set[str]:
-    """Return the kinds of faults that began only after a run had gone wrong."""
+    """Return the kinds of faults that began only after a run had gone wrong, or never."""
     if _is_in_processes(result):
         return set()
     seen = Setbacks.of(result.emulator)
@@ -161,7 +177,9 @@ def _too_late(result: Result, violated: Sequence[Judgement]) -> set[str]:
     shown = (violation.events for violation in found if violation and not violation.at_end)
     times = [max(event[1] for event in events) for events in shown if events]
     times += [] if seen.first_failure is None else [seen.first_failure]
-    return seen.later_than(min(times)) if times else set()
+    late = seen.later_than(min(times)) if times else set()
+    has_timed_out = any(port.ahead for port in result.emulator.ports.values())
+    return late if has_timed_out else late | {"timeout"}
 
 
 def _cut_off(result: Result) -> list[str]:

@@ -51,6 +51,10 @@ class Simulation(Building):
 
         return (self.declared_workload and self.declared_workload()) or Workload()
 
+    def open_requests(self) -> list[tuple[int, str]]:
+        """Return each device that has not finished a person's request, with its words."""
+        return []
+
     def run(self) -> None:
         """Run all devices until they have ended or a limit is reached. A run can be done once."""
         if self.closed:

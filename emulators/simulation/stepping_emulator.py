@@ -137,6 +137,10 @@ class SteppingEmulator(Simulation):
         """Whether a request or a timeout of the person has yet to show."""
         return self._person is not None and self._person.awaits_effect
 
+    def open_requests(self) -> list[tuple[int, str]]:
+        """Return each device that has not finished a person's request, with its words."""
+        return [] if self._person is None else self._person.clients.open_requests()
+
     # -- going on
 
     def stepped(self, receiver: Port | None) -> None:

@@ -17,7 +17,7 @@ from emulators.cli.stepping.step_teller import Teller
 from emulators.cli.stepping.step_why import Answers
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.kernel.time_units import seconds
-from emulators.page.saved_run import save_run
+from emulators.page.saved_run import left_out_of_watch, save_run
 from emulators.picture.description import NOBODY
 from emulators.picture.offers import offers
 from emulators.picture.step_filter import StepFilter
@@ -332,5 +332,7 @@ class Walk:
         path = Path(file).expanduser()
         save_run(self.config, self.stepper, path)
         print(f"Saved {path}; --replay {path} runs it again, with --type stepping in steps")
-        if self.stepper.bookmarks:
+        if self.stepper.bookmarks.on(self.stepper.branch):
             print(f"watch {path} plays it from bookmark to bookmark")
+        if left_out := left_out_of_watch(self.stepper):
+            print(left_out)

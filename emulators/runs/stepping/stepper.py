@@ -227,13 +227,16 @@ class Stepper:
         """Carry out an action as it is typed in the terminal, such as ``cut 0 1 | 2``.
 
         At the end of the run, that is done at the step before, and a run that was live is so again.
+        So is one that a limit has stopped, for a request.
         """
         action = parse_action(line)
         if not self.ended:
             return self.act(action.kind, action.subject, **action.details)
+        is_at_limit = self.emulator.stopped_by in ("rounds", "time")
         with self._all_or_nothing():
             self.back()
-            if self._has_been_live() and not self.is_live and action.kind != "live":
+            needs_time = is_at_limit and action.kind == "request" and not self._must_begin_again()
+            if (self._has_been_live() or needs_time) and not self.is_live and action.kind != "live":
                 self.act("live")
             return self.act(action.kind, action.subject, **action.details)
 

@@ -67,6 +67,7 @@ class Clients(Observer):
         self, run: Simulation, steps: Callable[[], int], open_operations: set[int]
     ) -> None:
         self.are_off = False
+        run.warns = False  # of slips in the program, whose constants a workload may change
         self._run, self._workload = run, run.workload()
         self._steps, self._open_operations = steps, open_operations
         self._jobs: dict[int, _Job] = {}
@@ -80,6 +81,10 @@ class Clients(Observer):
         waiting = (index for index, job in self._jobs.items() if job.step is None)
         has_sequel = any(job.sequel and job.step == self._steps() for job in self._jobs.values())
         return has_sequel or not (self._to_stop & self._open_operations).issuperset(waiting)
+
+    def open_requests(self) -> list[tuple[int, str]]:
+        """Return each device that has not finished a request, with its words."""
+        return sorted((index, job.words) for index, job in self._jobs.items())
 
     # -- requests
 
@@ -132,7 +137,7 @@ class Clients(Observer):
             if isinstance(answer := job.do(port.device), str) and answer:
                 run.log(port.index, answer)
         finally:
-            if self._jobs.get(port.index) is job:
+            if self._jobs.get(port.index) is job and not run.closed:
                 del self._jobs[port.index]
         if job.sequel is not None:
             self._jobs[port.index] = job.sequel

@@ -23,6 +23,7 @@ from emulators.trace.events import Observer, RawEvent
 
 LONGEST = ticks(30)
 """Ticks that pass for a device at most."""
+_NO_TIMER = "has no timer running, and waits without a timeout"
 _LEAST = ticks(0.001)
 _REACTIONS = (
     "send",
@@ -100,7 +101,7 @@ class EarlyTimeouts(Observer):
         if index in self.hurried:
             raise UsageError(f"device {index} is about to time out; step on first")
         if not (run.timing.has_own_clocks or self._is_ready(port) or self._left(port) is not None):
-            raise UsageError(f"device {index} has no timer running, and waits without a timeout")
+            raise UsageError(f"device {index} {_NO_TIMER}")
         self.hurried.add(index)
         run.scheduler.call_soon(lambda: self._begin(port))
 
@@ -108,7 +109,7 @@ class EarlyTimeouts(Observer):
         run = self._run
         if self._is_ready(port):
             run.scheduler.call_soon(lambda: self._begin(port))
-        elif port.ended or self._left(port) is None:
+        elif port.ended:
             self.hurried.discard(port.index)
         else:
             self._ends[port.index] = port.ahead + LONGEST
@@ -132,6 +133,8 @@ class EarlyTimeouts(Observer):
                 self.hurried.discard(port.index)
                 if left is not None:
                     run.log(port.index, f"does nothing in {seconds(LONGEST):g} virtual seconds")
+                elif end == port.ahead + LONGEST:
+                    run.log(port.index, _NO_TIMER)
                 return
             self._pass(port, left)
         run.scheduler.call_soon(lambda: self._go_on(port))

@@ -15,7 +15,7 @@ from emulators.network.actions import LINK
 from emulators.page.export_formats import FORMATS, SLIDES, check_path, write
 from emulators.page.repeated_run import run_again
 from emulators.page.run_data import data_of
-from emulators.page.saved_run import save_run, story_of_branch
+from emulators.page.saved_run import left_out_of_watch, save_run, story_of_branch
 from emulators.picture.description import Step
 from emulators.picture.lookahead import NoChange, result_so_far
 from emulators.picture.sentences import names_of
@@ -476,7 +476,9 @@ class Walk:
         self.rebuild_if_closed()
         save_run(self.config, self.stepper, path)
         self.report("saved", path)
-        self.report("noted", f"Saved as {path}")
+        self.report(
+            "noted", "; ".join(filter(None, [f"Saved as {path}", left_out_of_watch(self.stepper)]))
+        )
 
     def export(self, path: str) -> None:
         """Write the present branch as a page, as slides, or in the format of another program."""

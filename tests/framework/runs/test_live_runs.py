@@ -302,3 +302,21 @@ def test_the_step_after_a_commit_is_no_change_and_the_search_for_one_ends():
     assert [sentence.split()[2] for sentence in told].count("commits") == 3
     with pytest.raises(NoChange, match="unless you act"):
         next_change(config, walked)
+
+
+def test_a_request_that_is_never_finished_is_named_and_the_verdict_is_not_good():
+    found = verdict(*after(STORE, "live", "crash 0", "crash 1", "request 4 put k v"))
+    assert found.tone != "good"
+    assert "device 4 has not finished your request to put" in str(found)
+
+
+def test_a_request_at_the_limit_of_a_run_is_served():
+    _, walked = after(replace(RAFT, max_time=0.1), 999, "request 5 submit X")
+    assert (walked.is_live, walked.last.kind) == (True, "request")
+
+
+def test_a_replay_does_not_blame_the_program_for_what_its_workload_has_changed(tmp_path):
+    bully = RunConfig(7, "Bully", "sync", 3, 1, SOLUTIONS)
+    config, walked = after(bully, "live", "request 0 elect", "end", 999)
+    save_recording(config, walked, tmp_path / "run.jsonl")
+    assert not run(replay=tmp_path / "run.jsonl", exercises=SOLUTIONS).run.emulator.warnings

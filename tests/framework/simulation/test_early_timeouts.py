@@ -102,6 +102,13 @@ def test_a_device_that_waits_without_a_timeout_is_refused():
         walked.do("timeout 1")
 
 
+def test_one_that_turns_out_to_wait_so_says_that():
+    walked = stepper(Listener)
+    walked.do("timeout 1")
+    walked.finish()
+    assert "no timer running" in next(walked.trace.of("log")).subject
+
+
 def test_a_device_that_polls_for_ever_is_said_to_do_nothing():
     walked = stepper(Poller)
     walked.do("timeout 1")
