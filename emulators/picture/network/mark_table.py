@@ -402,6 +402,16 @@ def _sets(faces: Sequence[Face]) -> list[_Key]:
     return [*dict.fromkeys((mark.kind, mark.name) for mark in marks if has_sets)][:_MOST_SETS]
 
 
+def _shared(width: float, needs: Sequence[float]) -> list[float]:
+    """Return equal shares of a width, unless one needs more than its share and another less."""
+    rooms = [0.0] * len(needs)
+    is_tight = max(needs) > width / len(needs)
+    for left, at in enumerate(sorted(range(len(needs)), key=lambda at: needs[at]), -len(needs)):
+        share = (width - sum(rooms)) / -left
+        rooms[at] = round(min(needs[at] + 0.1, share) if is_tight and left < -1 else share, 2)
+    return rooms
+
+
 def _of_sets(
     faces: Sequence[Face], company: Company, width: float, sets: Sequence[_Key], is_stacked: bool
 ) -> Table:
@@ -411,16 +421,24 @@ def _of_sets(
     head = _WIDE_HEAD if widest > _HEAD + 0.7 else _HEAD + 1
     names = [words(fitted(name, _HEAD), "muted") for _, name in sets]
     start = head + (max(name.width for name in names) + 0.5) * is_stacked
-    room = round((width - start) / (1 if is_stacked else len(sets)), 2)
+    rooms = [round(width - start, 2)] * len(sets)
+    places = [(start, at * _TWO_LINES) for at in range(len(sets))]
     height = round(_TWO_LINES * (len(sets) if is_stacked else 1), 2)
-    places = [
-        (start, at * _TWO_LINES) if is_stacked else (start + at * room, 0.0)
-        for at in range(len(sets))
-    ]
+    if not is_stacked:
+        needs = [
+            0.5
+            + max(
+                name.width,
+                *(_part(mark, _FRAMES[0], company, 1).width for mark in _marks(faces, key)),
+            )
+            for key, name in zip(sets, names, strict=True)
+        ]
+        rooms = _shared(width - start, needs)
+        places = [(start + sum(rooms[:at]), 0.0) for at in range(len(sets))]
     heads = [_rest(rest, head - 0.3, height, company, 0) for rest in rests]
     strips = [[_spot(tile, 0, (height - tile.height) / 2)] for tile, _ in heads]
     legend, folded = list[Shape](), sum(_count(ways) for _, ways in heads)
-    for key, name, (x, y) in zip(sets, names, places, strict=True):
+    for key, name, room, (x, y) in zip(sets, names, rooms, places, strict=True):
         legend += () if is_stacked else shifted(name.shapes, x, 0)
         for strip, mark in zip(strips, _marks(faces, key), strict=True):
             if mark is not None:
