@@ -20,7 +20,7 @@ from emulators.window.start.work import Origin
 from emulators.window.widgets.basic import describe_widget, signal
 from emulators.window.widgets.theme import Theme, as_tooltip
 
-_MOST_ENDED = 3
+_MOST_ENDED = 2
 """Tabs of commands that have ended, beside a new one; each keeps its output and its recording."""
 _IN_WINDOW = {"watch", "--gui", "--live", "stepping"}
 

@@ -13,11 +13,11 @@ from PyQt6.QtWidgets import QLabel
 
 from benchmarks.start_window import first_verdict
 from emulators.course.catalog import using_course
-from emulators.feedback.job import Explanation
+from emulators.feedback.job import Concluded, Explanation
 from emulators.feedback.program_version import ProgramVersion
-from emulators.feedback.results import CaseResult
+from emulators.feedback.results import CaseResult, Verdict
 from emulators.runs.config import RunConfig
-from emulators.why.answer import Why, WhyStep
+from emulators.why.answer import Why, WhyLine, WhyStep
 from emulators.window.app import run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start.file_watcher import FileWatcher
@@ -211,7 +211,7 @@ def test_a_tab_from_before_an_edit_says_so(desk, file, no_process):
 def test_few_tabs_are_kept(desk, no_process):
     for _ in range(7):
         desk.start().status = 0
-    assert desk.tabs.count() == 4
+    assert desk.tabs.count() == 3
 
 
 @pytest.mark.parametrize("recording", ["", "run.jsonl"])
@@ -442,3 +442,26 @@ def test_half_of_a_small_screen_has_room_for_every_button(app, desk):
     for button in (desk.menu_button, desk.edit_button, desk.explore_button, desk.output_button):
         assert button.width() >= button.sizeHint().width()
         assert desk.rect().contains(button.geometry())
+
+
+def test_a_long_chain_takes_the_room_of_the_output_until_it_is_folded(desk, no_process):
+    view, lines = desk.start(), tuple(WhyLine("a.py", line, "", "pass") for line in range(1, 60))
+    view.process.told.emit(Concluded(Verdict("Failed", "bad")))
+    view.process.told.emit(Explanation(Why(lines=lines)))
+    wait(view.output.isHidden)
+    view.card.pressed.emit()
+    wait(view.output.isVisible)
+
+
+def test_a_failure_keeps_its_border_when_it_has_the_keyboard(desk):
+    enter(desk, two="failed")
+    desk.choose_task(0)
+    card = desk.page.cards["two"]
+    wait(card.isVisible)
+    before = card.grab().toImage()
+    desk.activateWindow()
+    card.setFocus()
+    wait(card.hasFocus)
+    after = card.grab().toImage()
+    assert after != before
+    assert after.pixel(1, 20) == before.pixel(1, 20)
