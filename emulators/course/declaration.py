@@ -171,6 +171,8 @@ class Picture(NamedTuple):
     hidden_timers: tuple[str, ...] = ()
     """Methods of given classes, as ``Class.method``, that are no part of the algorithm. A timer
     that calls one, or a timeout with which one waits, has no ring."""
+    final: str = "final"
+    """The word for the entries of a log that can no longer change, such as ``committed``."""
 
 
 class Command(NamedTuple):

@@ -89,6 +89,7 @@ _RULES: dict[str, Rule] = {
     **dict.fromkeys(Picture._fields, _FUNCTION),
     "bookkeeping": _NAMES,
     "hidden_timers": _NAMES,
+    "final": _TEXT,
     "sentences": (_are_sentences, 'a dictionary of texts, as {"vote": "{device} votes {value}"}'),
     "survives": (
         lambda value: _are_names(value) and set(value) <= set(FAULTS),

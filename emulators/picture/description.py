@@ -34,7 +34,7 @@ Sentence = tuple[Part, ...]
 
 
 class Cell(Struct, frozen=True):
-    """An entry of a log, a chain or a queue. Entries with the same caption have the same color."""
+    """An entry of a log, a chain or a queue. Its `caption` stands with its `text`."""
 
     text: str
     caption: str = ""
@@ -48,6 +48,7 @@ class Mark(Struct, frozen=True):
     A mark that has `changed` in this step has the `new` devices, or the places of the new `cells`.
     The cells of one that `is_set` have no order. Where cells can be final, `newly_final` of them
     have become so in this step, and `replaced` is the first that has had to give way to another.
+    `final` is the lecture's word for that.
     """
 
     kind: str
@@ -62,6 +63,7 @@ class Mark(Struct, frozen=True):
     is_set: bool = False
     newly_final: int = 0
     replaced: str = ""
+    final: str = "final"
 
 
 class StateLine(Struct, frozen=True):
@@ -252,6 +254,7 @@ class Step(Struct, frozen=True):
     Where nobody has looked at the devices, a sentence says what is `left_out`.
     A game has its `score` so far. Messages that are shown as one have their rows so far in `batch`.
     `time` is in ticks. A run that `is_live` waits for the person, who can make `requests`.
+    `clients` are the devices that its workload names so.
     """
 
     number: int
@@ -281,6 +284,7 @@ class Step(Struct, frozen=True):
     timers: tuple[RunningTimer, ...] = ()
     requests: tuple[RequestView, ...] = ()
     is_live: bool = False
+    clients: tuple[int, ...] = ()
 
     def rows_at_hand(self, together: bool) -> tuple[int, ...]:
         """Return the row of its message or those of its batch; `together`, of its broadcast."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -70,6 +70,11 @@ class Span:
     text: str = ""
     partition: Partition = _NO_PARTITION
     lanes: tuple[int, ...] = ()
+
+
+def lanes_at(partitions: Sequence[Span], row: int) -> tuple[int, ...]:
+    """Return the devices in the order that the last partition up to a row has given them."""
+    return next((span.lanes for span in reversed(partitions) if span.start <= row), ())
 
 
 class EventIndex:

@@ -139,7 +139,7 @@ def value_in_words(mark: Mark) -> str:
         cells = [
             f"{cell.text} ({cell.caption})" if cell.caption else cell.text for cell in mark.cells
         ]
-        final = f", {mark.numbers[0]} final" if mark.numbers else ""
+        final = f", {mark.numbers[0]} {mark.final}" if mark.numbers else ""
         return f"[{_some(cells, mark.skipped)}]{final}"
     return "held" if mark.kind == "holds" else mark.text
 

@@ -16,7 +16,7 @@ from emulators.picture.failure.findings import Findings, judged
 from emulators.picture.failure.lights import Label
 from emulators.picture.failure.lights import lines_of as lines_of_lights
 from emulators.picture.failure.wording import headed_by_failure, is_headline
-from emulators.picture.history import Arrow, EventIndex, Span
+from emulators.picture.history import Arrow, EventIndex, Span, lanes_at
 from emulators.picture.network.board import Board, Boards
 from emulators.picture.network.links import Pill, pill_of
 from emulators.picture.sentences import names_of, shown, words_of
@@ -123,7 +123,12 @@ def illustrated(story: Story) -> Story:
         labels=tuple(labels_of(step.lights, step.is_end) for step in story.steps),
         headed=failing and headed_by_failure(failing, rows),
         boards=tuple(
-            boards.of(step, rows, bisect_left(starts, step.rows) - bisect_left(ends, step.rows))
+            boards.of(
+                step,
+                rows,
+                bisect_left(starts, step.rows) - bisect_left(ends, step.rows),
+                lanes_at(story.partitions, step.rows - 1),
+            )
             for step in story.steps
         ),
         pills=tuple(

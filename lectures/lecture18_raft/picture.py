@@ -19,6 +19,7 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 
 PICTURE = Picture(
     places=_places,
+    final="committed",
     sentences={
         "leader": "{device} wins the election",
         "candidate": "{device} stands for election",

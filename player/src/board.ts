@@ -14,7 +14,7 @@ export interface Link {
   source: number; destination: number; pen: Shape; head: string; reach: number; label: Tile | null; row: number;
 }
 
-export interface Saying { text: string; width: number; marks: Tile }
+export interface Saying { text: string; width: number; marks: Tile; second: string }
 export interface Pill { sayings: Saying[]; holds: boolean }
 export interface Stage {
   places: [number, number][]; radius: number; channels: Link[]; room: number[]; ring: number[]; token: Shape[];
@@ -23,5 +23,5 @@ export interface Stage {
 
 export interface Board {
   stage: Stage; cards: Card[]; front: number[]; acting: Shape[]; messages: Link[]; together: Link[]; notes: Tile[]; links: Link[];
-  routes: Link[][]; tables: Table[]; trees: Tile[]; hints: Tile[]; score: Tile | null; partition: Tile | null;
+  routes: Link[][]; tables: Table[]; trees: Tile[]; hints: Tile[]; score: Tile | null; partition: Tile | null; legend: Tile[];
 }

@@ -62,7 +62,7 @@ export interface Step {
   devices: DeviceView[]; network: Network; lights: Light[]; is_rule: boolean; changes_mark: boolean;
   is_inner: boolean; broadcast: Broadcast | null; blocks: Block[]; failure: Failure | null; is_focused: boolean;
   tone: "" | "good" | "bad" | "open"; is_end: boolean; left_out: string; verdict: string; score: Score | null; batch?: number[];
-  time?: number; timers?: RunningTimer[]; is_live?: boolean;
+  time?: number; timers?: RunningTimer[]; is_live?: boolean; clients?: number[];
 }
 
 export interface Excerpt { file: string; first: number; lines: string[] }

@@ -14,6 +14,7 @@ const OF_DEVICE = ["request", "timeout", "restart", "pause", "resume"];
 const DEEDS: Record<string, string> = { timeout: "time out", corrupt: "change",
   ...Object.fromEntries(["crash", "restart", "pause", "resume", "heal", "lose", "delay", "duplicate"].map((kind) => [kind, kind])) };
 const WRONG = { ink: "on_color", fill: "bad", outline: "bad", bold: true };
+const EARLIER = "sent earlier";
 const NO_FOCUS: Focus = { rows: [], lanes: [], guilty: [], decisive: -1, folded: "", notes: [] };
 
 export interface Choices { device: number; together: boolean; relation: ((row: number) => string) | null }
@@ -59,6 +60,7 @@ export class Diagram {
       this.captions(spans);
     }
     if (grid.column >= LEAST_LABELLED || grid.isFitted) this.messageLabels(lines.filter((line) => !line.weight));
+    this.sentEarlier(lines);
     this.shapes.push(...this.labels.shapes, ...margins(grid, choices.device));
   }
 
@@ -98,7 +100,7 @@ export class Diagram {
     if (!goal && fate === "received") fate = "flying";
     if (tip[0] <= grid.left || tail[0] >= grid.width) return null;
     const rise = y === tip[1] ? short : 0;
-    if (tail[0] < grid.left) tail = at(tail, tip, grid.left);
+    tail = [Math.max(tail[0], grid.left), y];
     if (tip[0] > grid.width + 1) tip = at(tail, tip, grid.width + 1);
     return { arrow, fate, tail, tip, rise, weight, relation: !relation ? "" : ["selected", "future"].includes(relation(start)) ? "future" :
       fate === "received" && ["selected", "past"].includes(relation(end!)) ? "past" : "concurrent" };
@@ -133,6 +135,15 @@ export class Diagram {
     if (isFaint) return;
     this.labels.obstacles.push([...tail, ...rise ? top : tip, 1 + weight, ownerOf(arrow, weight)], [...tip, ...tip, 2 + 2 * weight]);
     if (rise) this.labels.obstacles.push([...top, ...tip, 1 + weight, ownerOf(arrow, weight)]);
+  }
+
+  private sentEarlier(lines: Line[]): void {
+    const { left } = this.grid;
+    let isSaid = false;
+    for (const [y, sender] of new Map(lines.filter(({ tail }) => tail[0] <= left).map(({ tail, arrow }) => [tail[1], arrow.source]))) {
+      for (const x of [left - 0.3, left]) this.add("line", [x, y - 0.35, x - 0.25, y, x, y + 0.35], inkOf(sender), "", { width: 0.12 });
+      isSaid ||= !!this.labels.add(EARLIER, { ink: "muted" }, around([left + textWidth(EARLIER) / 2 + 0.3, y, 0, 0], 0.2), 0.85);
+    }
   }
 
   private messageLabels(all: Line[]): void {
@@ -244,9 +255,12 @@ export class Diagram {
   }
 
   private namePartitions(spans: Span[]): void {
+    const { grid } = this;
     for (const span of spans.slice(-6).reverse()) {
-      const places = onLine(...stretch(this.grid, span), this.grid.borders(span.partition)[0] ?? this.grid.bottom);
-      this.labels.add(span.text, { ink: "bad", bold: true, isOneLine: true }, places);
+      const [[left, right], borders, isHealed] = [stretch(grid, span), grid.borders(span.partition), grid.endOf(span) < grid.count];
+      if (!isHealed || left > grid.left || (borders.length && right - left > 2))
+        this.labels.add(span.text, { ink: "bad", bold: true, isOneLine: true }, onLine(left, right, borders[0] ?? grid.bottom),
+          isHealed && !grid.isFitted ? 2.9 : Infinity);
     }
   }
 

@@ -89,7 +89,7 @@ export function onLine(left: number, right: number, y: number): Places {
     const [first, last, away] = [left + width / 2 + 1, right - width / 2 - 1, height / 2 + 0.35];
     const xs = first < last ? [0, 0.25, 0.5, 0.75, 1].map((share) => first + share * (last - first)) : [];
     return [...[...xs, left - width / 2 - 0.3].map((x): [...Point, number] => [x, y, x > left ? 0 : 0.5]),
-      ...(xs.length ? xs : [(left + right) / 2]).flatMap((x) => [-away, away].map((shift): [...Point, number] => [x, y + shift, 1]))];
+      ...(xs.length ? xs : [first - 1, last + 1]).flatMap((x) => [-away, away].map((shift): [...Point, number] => [x, y + shift, 1]))];
   };
 }
 

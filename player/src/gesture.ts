@@ -4,21 +4,21 @@ import { painted, textWidth } from "./drawing";
 import { partitionOf } from "./offers";
 import { regionsOf } from "./regions";
 import { distance, type Point } from "./sheet";
-import { Stroke } from "./stroke";
+import { type Discs, Stroke } from "./stroke";
 
 /** A pointer that moves fewer pixels has clicked. */
 const CLICK = 10;
 const EM = 15;
 
 export interface Cutting {
-  /** Return where the devices stand, in pixels. The picture stands still from now on. */
-  begin(): Point[];
+  /** Return the discs of the devices. The picture stands still from now on. */
+  begin(): Discs;
   end(groups: number[][]): void;
 }
 
 export class Gesture {
   private stroke: Point[] = [];
-  private centers: Point[] | null = null;
+  private discs: Discs | null = null;
   private readonly preview = document.createElementNS("http://www.w3.org/2000/svg", "g");
 
   constructor(private readonly svg: SVGSVGElement, private readonly cutting: Cutting) {
@@ -38,7 +38,7 @@ export class Gesture {
   }
 
   private get groups(): number[][] {
-    return this.centers ? new Stroke(this.stroke).groups(this.centers) : [];
+    return this.discs ? new Stroke(this.stroke).groups(this.discs) : [];
   }
 
   private pointOf({ clientX, clientY }: PointerEvent): Point {
@@ -48,15 +48,15 @@ export class Gesture {
 
   private extend(event: PointerEvent): void {
     const [start, point] = [this.stroke[0], this.pointOf(event)];
-    if (!start || (!this.centers && distance(start, point) < CLICK)) return;
-    if (!this.centers) this.svg.setPointerCapture(event.pointerId);
-    this.centers ??= this.cutting.begin();
+    if (!start || (!this.discs && distance(start, point) < CLICK)) return;
+    if (!this.discs) this.svg.setPointerCapture(event.pointerId);
+    this.discs ??= this.cutting.begin();
     this.stroke.push(point);
-    this.show(this.centers);
+    this.show(this.discs);
   }
 
   /** Show the stroke, the regions of its groups, and the action that letting go would be. */
-  private show(centers: Point[]): void {
+  private show({ centers }: Discs): void {
     const { stroke, groups } = this;
     const inEm = (points: Point[]) => points.map(([x, y]): Point => [x / EM, y / EM]);
     const text = groups.length ? partitionOf(groups) : "Draw between the devices";
@@ -71,7 +71,7 @@ export class Gesture {
   }
 
   private cancel(): void {
-    [this.stroke, this.centers] = [[], null];
+    [this.stroke, this.discs] = [[], null];
     this.preview.remove();
   }
 }

@@ -8,7 +8,7 @@ import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, ty
 
 const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS, PARTS] = [4, 12, 200, 40];
 const BENDS = [0, 2.4, -2.4, 4.5, -4.5, 7, -7];
-const [GAPS, WIDEST_PILL] = [[-1, 0.3, 0.9], 16.5];
+const [GAPS, WIDEST_PILL, SECOND, CROSS] = [[-1, 0.3, 0.9], 16.5, 1.2, 1.2];
 const ABOVE = Array.from({ length: 60 }, (_, step) => -0.7 * step);
 const FAR = ABOVE.flatMap((shift) => [shift, -shift]);
 const CLOSE = FAR.slice(0, 18);
@@ -25,8 +25,8 @@ export function along([start, control, end]: Way, share: number, aside = 0): Poi
 }
 
 const linesOf = (way: Way) => [0, 1, 2, 3].map((part): Line => [along(way, part / 4), along(way, (part + 1) / 4)]);
-const sizeOf = ({ text, width, marks }: Saying): Point =>
-  [max(width, marks.width) + 0.7, (text ? 1.55 : 0.25) + (marks.shapes.length ? marks.height + 0.25 : 0.05)];
+const sizeOf = ({ text, width, marks, second }: Saying): Point =>
+  [max(width, marks.width) + 0.7, (text ? 1.55 : 0.25) + (marks.shapes.length ? marks.height + 0.25 : 0.05) + (second ? SECOND : 0)];
 
 export function arrowHead([x, y]: Point, tail: Point, size: number): Way {
   const angle = Math.atan2(y - tail[1], x - tail[0]) + Math.PI;
@@ -34,7 +34,7 @@ export function arrowHead([x, y]: Point, tail: Point, size: number): Way {
   return [[x, y], corner(-0.42), corner(0.42)];
 }
 
-function distanceToLine(point: Point, start: Point, end: Point): number {
+export function distanceToLine(point: Point, start: Point, end: Point): number {
   const product = (point[0] - start[0]) * (end[0] - start[0]) + (point[1] - start[1]) * (end[1] - start[1]);
   return distance(point, partWay(start, end, min(1, max(0, product / (distance(start, end) ** 2 || 1)))));
 }
@@ -42,6 +42,7 @@ function distanceToLine(point: Point, start: Point, end: Point): number {
 export class LinkLayout {
   private readonly said = new Set<string>();
   private lines: Line[] = [];
+  private readonly crosses: Point[] = [];
   private readonly controls = new Map<string, Point[]>();
 
   constructor(private readonly sheet: Sheet, private readonly centers: Point[], private readonly radius: number,
@@ -84,7 +85,7 @@ export class LinkLayout {
     const length = distance(start, end);
     let control = partWay(start, end, 0.5);
     if (!table && bends.some(Boolean)) control = this.around([start, control, end], bends, used);
-    else if (table && !table.is_row) control[0] = x - min(2 * (x - left) - 2, 3 + 0.35 * length) / (1 + 0.4 * (used?.length ?? 0));
+    else if (table && !table.is_row) control[0] = x - min(2 * (x - left) - 2, 3.5 + 0.5 * length) / (1 + 0.4 * (used?.length ?? 0));
     else if (table && (used?.length || length > 1.5 * table.size[0])) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
     return [towards(start, control, rim), control, towards(end, control, rim)];
   }
@@ -120,9 +121,11 @@ export class LinkLayout {
     if (reach < 1) shapes.push({ ...pen, at: [...tip, ...partWay(way[1], way[2], reach), ...way[2]], width: 0.1, opacity: 0.35 });
     const [[x, y], left, right] = arrowHead(tip, control, size);
     const at = [...left, x, y, ...right];
-    if (head === "cross")
+    if (head === "cross" && this.crosses.every((other) => distance(tip, other) > CROSS)) {
+      this.crosses.push(tip);
       for (const down of [0.5, -0.5]) shapes.push({ kind: "line", at: [x - 0.5, y - down, x + 0.5, y + down], ink: pen.ink, width: 0.28 });
-    else if (head) shapes.push(head === "solid" ? { kind: "polygon", at, fill: pen.ink } : { kind: "line", at, ink: pen.ink, width: 0.17 });
+    } else if (head && head !== "cross")
+      shapes.push(head === "solid" ? { kind: "polygon", at, fill: pen.ink } : { kind: "line", at, ink: pen.ink, width: 0.17 });
     this.sheet.back.push({ shapes });
     if (head) this.sheet.taken.push(around(towards(tip, control, 0.2), 1.2, 1.2));
     return way;
@@ -145,7 +148,8 @@ export class LinkLayout {
   }
 
   private apart(point: Point, size: Point, shifts: number[], lines: Line[], ink: string): Box | null {
-    const [sheet, asides] = [this.sheet, this.table ? [0] : [0, size[0] / 2 + 1, -size[0] / 2 - 1]];
+    const [{ sheet, table }, reach] = [this, size[0] / 2 + 1];
+    const asides = !table ? [0, reach, -reach] : table.is_row ? [0] : [-reach, 0];
     for (const shift of shifts) for (const aside of asides) {
       const box = movedInto(around([point[0] + aside, point[1] + shift], ...size), sheet.frame);
       if (!sheet.isFree(box, lines)) continue;
@@ -183,7 +187,7 @@ export class LinkLayout {
   private messages(given: Link[]): void {
     const links = given.map((link) => this.upToBorder(link));
     const ways = links.map((link) => this.line(link));
-    if (ways.length <= MOST_PILLS) this.lines.push(...ways.flatMap(linesOf));
+    if (ways.length <= (this.table ? MOST_PLAIN : MOST_PILLS)) this.lines.push(...ways.flatMap(linesOf));
     const said = new Set<Pill>();
     links.forEach((link, at) => {
       const [{ row, reach }, way] = [link, ways[at]!];
@@ -193,7 +197,7 @@ export class LinkLayout {
         this.sheet.back.push({ shapes: this.token, at: along(way, share), box, row, start: way[0] });
         this.sheet.taken.push(box);
       }
-      for (const lines of [this.lines, []]) this.label(link, way, lines);
+      for (const lines of this.table ? [this.lines] : [this.lines, []]) this.label(link, way, lines);
       if (said.has(pill) || said.size >= MOST_PILLS) return;
       said.add(pill);
       this.say(link, way, share);
@@ -202,8 +206,12 @@ export class LinkLayout {
 
   private say({ row, pen }: Link, way: Way, share: number): void {
     const sayings = this.pills(row).sayings.filter(({ width }) => this.table || width <= WIDEST_PILL);
-    const shares = this.table && !this.table.is_row ? [] : [share, share - 0.15, share + 0.15];
-    for (const [shifts, lines] of [[this.table ? ABOVE : CLOSE, this.lines], [FAR, []]] as [number[], Line[]][]) for (const saying of sayings) {
+    const isColumn = this.table && !this.table.is_row;
+    const shares = isColumn ? [] : [share, share - 0.15, share + 0.15];
+    const nearest = isColumn ? [CLOSE, FAR] : [this.table ? ABOVE : CLOSE];
+    const tries: [number[], Line[]][] = [...nearest.map((shifts): [number[], Line[]] => [shifts, this.lines]), [FAR, []]];
+    const uncut = sayings.filter(({ text }) => isColumn && !text.endsWith("…"));
+    for (const ways of [uncut, sayings.slice(uncut.length)]) for (const [shifts, lines] of tries) for (const saying of ways) {
       const box = this.near(way, shares, GAPS, sizeOf(saying), lines) ??
         this.apart(along(way, share), sizeOf(saying), shifts, lines, pen.ink!);
       if (box) return this.pill(row, saying, box, pen.ink!, way[0]);
@@ -211,15 +219,18 @@ export class LinkLayout {
     const { whole, taken } = this.sheet;
     for (const saying of this.pills(row).sayings) {
       const box = movedInto([Infinity, Infinity, ...sizeOf(saying)], whole);
-      if (box[2] <= whole[2] && !taken.some((other) => overlaps(box, other))) return this.pill(row, saying, box, pen.ink!, way[0]);
+      if (box[2] > whole[2] || taken.some((other) => overlaps(box, other))) continue;
+      this.tie(along(way, share), box, pen.ink!);
+      return this.pill(row, saying, box, pen.ink!, way[0]);
     }
   }
 
-  private pill(row: number, { text, marks }: Saying, box: Box, ink: string, source?: Point): void {
+  private pill(row: number, { text, marks, second }: Saying, box: Box, ink: string, source?: Point): void {
     const [[x, y, width, height], isSolid] = [box, source && !marks.shapes.length];
     const shapes: Shape[] = [
       { kind: "box", at: [0, 0, width, height, 0.4], ink, fill: isSolid ? ink : "surface" },
-      { kind: "text", at: [width / 2, 0.8], ink: isSolid ? "on_color" : ink, text, bold: !!source, anchor: "middle" },
+      ...(second ? [text, second] : [text]).map((text, line): Shape =>
+        ({ kind: "text", at: [width / 2, 0.8 + line * SECOND], ink: isSolid ? "on_color" : ink, text, bold: !!source, anchor: "middle" })),
       ...marks.shapes.map((shape) => ({ ...shape, at: shape.at.map((number, at) =>
         at > 1 && ["box", "disc"].includes(shape.kind) ? number : number + (at % 2 ? height - marks.height - 0.25 : (width - marks.width) / 2)) })),
     ];

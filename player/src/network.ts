@@ -33,8 +33,9 @@ function draw(tag: string, ...inside: (Node | string)[]): SVGElement {
 const flightOf = ({ source, destination, start }: Arrow): Flight => [source, destination, start];
 
 export class NetworkView {
-  /** Where the devices stand, in pixels. */
+  /** Where the devices stand, and the radius of their discs, in pixels. */
   centers: Point[] = [];
+  radius = 0;
   /** Show the timers and the moving messages of the step as they are at a time. */
   showAt = (_time: number): void => {};
   private shown: Step | undefined;
@@ -50,6 +51,7 @@ export class NetworkView {
     const picture = new NetworkPicture(isMoving ? { ...board, messages: [], together: [] } : board, [width / em, height / em],
       isMoving ? [] : flying.map(flightOf), (row) => pills[row]!, step.rows, selected, together);
     this.centers = picture.centers.map(([x, y]) => [em * x, em * y]);
+    this.radius = em * picture.radius;
     const arrows = new Map(flying.map((arrow) => [arrow.start, arrow]));
     const [moves, timed] = [step !== this.shown, draw("g")];
     const elements = (pieces: Piece[]) => pieces.map((piece) => this.element(piece, em, arrows.get(piece.row ?? -1), moves));

@@ -11,7 +11,7 @@ import { abs, around, type Box, centerOf, distance, grown, LEADING, type Line, L
 import { ringOf } from "./timer_rings";
 
 const [FEW, WHOLE, EDGE, PANEL, WIDE_PANEL, LARGE, PILL] = [6, 3, 0.3, 3.9, 14, 39, 1.9];
-const [ABOVE_ROW, MOST_AIR, DIVIDER, HEAL, NEARER] = [2.6, 4, 1.9, 3.6, 0.5];
+const [ABOVE_ROW, MOST_AIR, DIVIDER, HEAL, NEARER, WIDEST_GUTTER] = [2.6, 4, 1.9, 3.6, 0.5, 23];
 const ZERO: Tile = { width: 2.2, height: 1.2, shapes: [{ kind: "text", at: [1.1, 0.6], ink: "muted", text: "id 0", anchor: "middle" }] };
 
 export function emOf(width: number, height: number, least: number): number {
@@ -22,10 +22,10 @@ export class NetworkPicture {
   readonly links: LinkLayout;
   readonly centers: Point[];
   readonly sheet: Sheet;
+  radius: number;
   private readonly divider: number;
   private readonly radii = new Map<number, number>();
   private readonly front: number[];
-  private radius: number;
   private panel: Box = [0, 0, 0, 0];
   private ring: number[] = [];
 
@@ -64,7 +64,7 @@ export class NetworkPicture {
       this.namePartition(board.partition, x, y + LINE / 2);
       x += board.partition.width + 1;
     }
-    for (const note of [...board.notes, ...(isFolded ? board.hints : [])]) {
+    for (const note of [...board.legend, ...board.notes, ...(isFolded ? board.hints : [])]) {
       if (x + note.width > EDGE + sheet.frame[2]) continue;
       sheet.put(note, x, y);
       x += note.width + 1;
@@ -129,7 +129,7 @@ export class NetworkPicture {
     }
     if (spare >= PILL) [top, height] = [top + PILL, height - PILL];
     const air = min(MOST_AIR, (height - LINE - gap - sum(heights)) / count), whole = LINE + gap + sum(heights) + count * air;
-    const [x, centers] = [left + min(width - wide, 12), [] as Point[]];
+    const [x, centers] = [left + min(width - wide, WIDEST_GUTTER), [] as Point[]];
     let y = top + (height - whole) / 2;
     if (band.length) sheet.back.push({ shapes: [{ kind: "box", at: [x + band[0]!, y, band[1]!, whole, 0.3], fill: "bad", opacity: 0.13 }] });
     sheet.put(legend, x, y);
@@ -140,7 +140,7 @@ export class NetworkPicture {
         y += gap;
       }
       const pitch = heights[index]! + air;
-      this.radii.set(index, min(radius, max(table.radius, pitch / 2 - RIM)));
+      this.radii.set(index, min(radius, max(table.radius, pitch / 2 - RIM - 0.15)));
       centers[index] = [x - radius - 0.6, y + pitch / 2];
       y += pitch;
     });

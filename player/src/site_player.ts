@@ -97,7 +97,7 @@ export class SitePlayer extends Player implements Hands {
       begin: () => {
         this.play(false);
         this.menu.close();
-        return this.network.centers;
+        return { centers: this.network.centers, radius: this.network.radius, clients: this.step.clients ?? [] };
       },
       end: (groups) => this.act(typed(partitionOf(groups))),
     });

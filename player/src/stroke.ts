@@ -1,6 +1,10 @@
 /** A stroke across the network, and the groups that it separates. `emulators/picture/network/stroke.py` explains it. */
 
+import { distanceToLine } from "./link_layout";
 import { distance, type Line, type Point, towards } from "./sheet";
+
+/** Where the devices stand and the radius of their discs, in pixels, and which of them are clients. */
+export interface Discs { centers: Point[]; radius: number; clients: number[] }
 
 /** In pixels. */
 const [SHORTEST, FAR] = [45, 5000];
@@ -32,11 +36,12 @@ export class Stroke {
     return towards(points.find((point) => distance(points[0]!, point) >= TAIL * this.length) ?? points.at(-1)!, points[0]!, FAR);
   }
 
-  groups(centers: Point[]): number[][] {
+  groups({ centers, radius, clients }: Discs): number[][] {
     const lines = linesOf(this.completed);
     const crossings = (start: Point, end: Point) => lines.reduce((sum, line) => sum + crossing(start, end, line), 0);
     const sides = centers.map((center) => (this.isLoop ? crossings(center, [FAR, center[1]]) : crossings(center, centers[0]!) % 2) !== 0);
-    const groups = [false, true].map((side) => [...centers.keys()].filter((device) => sides[device] === side));
+    const devices = [...centers.keys()].filter((device) => !clients.includes(device) || lines.every((line) => distanceToLine(centers[device]!, ...line) > radius));
+    const groups = [false, true].map((side) => devices.filter((device) => sides[device] === side));
     return groups.every((group) => group.length) ? groups.sort((a, b) => a.length - b.length || a[0]! - b[0]!) : [];
   }
 }

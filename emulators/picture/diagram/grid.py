@@ -14,7 +14,7 @@ from typing import NamedTuple
 from emulators.picture.description import NOBODY, DeviceView, Focus, Step
 from emulators.picture.diagram.labels import LINE, wrapped
 from emulators.picture.drawing import text_width
-from emulators.picture.history import EventIndex, Span
+from emulators.picture.history import EventIndex, Span, lanes_at
 from emulators.picture.partitions import Partition
 
 OTHERS = NOBODY
@@ -185,7 +185,7 @@ def grid_of(
 
 def in_groups(history: EventIndex, lanes: Iterable[int], row: int) -> list[int]:
     """Return lanes in the order that the last partition up to a row has given them."""
-    order = next((span.lanes for span in history.partitions[::-1] if span.start <= row), ())
+    order = lanes_at(history.partitions, row)
     return sorted(lanes, key=order.index) if order else [*lanes]
 
 

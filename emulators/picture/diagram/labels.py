@@ -179,7 +179,7 @@ def on_line(left: float, right: float, y: float) -> Places:
         away = height / 2 + 0.35
         for x in (*xs, left - width / 2 - 0.3):
             yield Point(x, y), 0.0 if x > left else 0.5
-        for x, shift in product(xs or [(left + right) / 2], (-away, away)):
+        for x, shift in product(xs or [first - 1, last + 1], (-away, away)):
             yield Point(x, y + shift), 1.0
 
     return places

@@ -52,6 +52,7 @@ _DIAMONDS = frozenset({"pick", "delay", "duplicate", "corrupt"})
 _WRONG = Style("on_color", "bad", "bad", True)
 _PARTITION = Style("bad", bold=True, is_one_line=True)
 _DEED = Style("text", "lit", bold=True, is_one_line=True)
+_EARLIER = "sent earlier"
 _NO_FOCUS = Focus((), ())
 
 
@@ -142,6 +143,7 @@ class Diagram:
             self._captions(spans)
         if grid.column >= _LEAST_LABELLED or grid.is_fitted:
             self._message_labels([line for line in self.lines if not line.weight])
+        self._sent_earlier()
         self.shapes += [*self.labels.shapes, *ground.margins(grid, choices.device)]
 
     def _light(self, row: int) -> None:
@@ -185,7 +187,8 @@ class Diagram:
 
     def _line(self, arrow: Arrow, weight: int) -> Line | None:
         """Return what is seen of an arrow. It ends at the receiver, before its lane while the
-        message is on its way, or between the lanes if it is lost.
+        message is on its way, or between the lanes if it is lost. It begins on the lane of its
+        sender, also if it was sent before the first event that is seen.
         """
         grid, source, to = self.grid, arrow.source, arrow.destination
         end = arrow.end if arrow.end is not None and arrow.end < grid.count else None
@@ -210,7 +213,7 @@ class Diagram:
         if tip.x <= grid.left or tail.x >= grid.width:
             return None
         rise = short if tail.y == tip.y else 0.0
-        tail = _at(tail, tip, grid.left) if tail.x < grid.left else tail
+        tail = Point(max(tail.x, grid.left), tail.y)
         tip = _at(tail, tip, grid.width + 1) if tip.x > grid.width + 1 else tip
         return Line(arrow, fate, tail, tip, rise, self._relation_of(arrow, fate), weight)
 
@@ -264,6 +267,17 @@ class Diagram:
             cost, obstacles = 1.0 + weight, self.labels.obstacles
             obstacles += [Obstacle(*part, cost, line.owner) for part in pairwise(way)]
             obstacles.append(Obstacle(tip, tip, 2 * cost))
+
+    def _sent_earlier(self) -> None:
+        """Mark where arrows come from before the left edge, and say once what the mark means."""
+        left, is_said = self.grid.left, False
+        senders = {line.tail.y: line.arrow.source for line in self.lines if line.tail.x <= left}
+        for y, sender in senders.items():
+            for x in (left - 0.3, left):
+                corners = x, y - 0.35, x - 0.25, y, x, y + 0.35
+                self.shapes.append(Shape("line", corners, ink_of(sender), width=0.12))
+            places = around(Box(left + text_width(_EARLIER) / 2 + 0.3, y, 0, 0), 0.2)
+            is_said = is_said or bool(self.labels.add(_EARLIER, Style("muted"), places, 0.85))
 
     def _message_labels(self, lines: Sequence[Line]) -> None:
         """Say what messages are, the weighty and the latest first; those of a group only once.
@@ -418,12 +432,18 @@ class Diagram:
                     self.labels.obstacles.append(Obstacle(tail, tip, 3))
 
     def _name_partitions(self, spans: Sequence[Span], labels: Sequence[str]) -> None:
-        """Name partitions on their lines, the latest first."""
+        """Name partitions on their lines, the latest first.
+
+        One that has healed is named only while its line is seen, and covers no message at hand.
+        """
         grid = self.grid
         for span in spans[: -_MOST_LABELS - 1 : -1]:
             (left, right), borders = stretch(grid, span), grid.borders(span.partition)
             places = on_line(left, right, borders[0] if borders else grid.bottom)
-            self.labels.add(span.partition.name(labels), _PARTITION, places)
+            is_healed = grid.end_of(span) < grid.count
+            if not is_healed or left > grid.left or (borders and right - left > 2):
+                most = 2.9 if is_healed and not grid.is_fitted else math.inf
+                self.labels.add(span.partition.name(labels), _PARTITION, places, most)
 
     def _deeds(self) -> None:
         """Say what the person has done, the latest first. A partition has its name instead."""

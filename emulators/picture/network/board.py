@@ -58,6 +58,7 @@ class Board(Struct, frozen=True):
     at hand are `together` if a broadcast is one step. Of `tables` and of `trees` of blocks the
     first that fits is shown; `notes` stand below the picture, and `hints` if marks are folded.
     The `score` of a game stands above it. `partition` is the name of one that is in force.
+    The `legend` of logs stands before the notes.
     """
 
     stage: Stage
@@ -74,6 +75,7 @@ class Board(Struct, frozen=True):
     hints: tuple[Tile, ...] = ()
     score: Tile | None = None
     partition: Tile | None = None
+    legend: tuple[Tile, ...] = ()
 
 
 class Boards:
@@ -85,14 +87,19 @@ class Boards:
         self._setting: object = None
         self._drawn: dict[int, tuple[DeviceView, bool, Face, Card]] = {}
 
-    def of(self, step: Step, rows: Sequence[EventRow], flying: int) -> Board:
-        """Return the board of a step, at which so many messages are `flying`."""
+    def of(
+        self, step: Step, rows: Sequence[EventRow], flying: int, lanes: Sequence[int] = ()
+    ) -> Board:
+        """Return the board of a step, at which so many messages are `flying`.
+
+        A table has its devices in the order of the `lanes` of the diagram.
+        """
         indices = range(len(step.devices))
         accused = step.failure.devices if step.failure and step.is_focused else ()
         guilty = tuple(index for index in accused if index in indices)
         shown = step.devices, step.network, step.blocks, step.failure, guilty, step.is_end
-        if shown != self._shown:
-            self._shown, self._board = shown, self._at_rest(step, guilty)
+        if (shown, lanes) != self._shown:
+            self._shown, self._board = (shown, lanes), self._at_rest(step, guilty, tuple(lanes))
         board, acting = self._board, tuple[Shape, ...]()
         if step.actor in indices:
             acting = disc_of(
@@ -108,7 +115,7 @@ class Boards:
             score=step.score and tile_of_score(step.score),
         )
 
-    def _at_rest(self, step: Step, guilty: Sequence[int]) -> Board:
+    def _at_rest(self, step: Step, guilty: Sequence[int], lanes: tuple[int, ...]) -> Board:
         """Return the board of a step without its acting device and its messages."""
         views, network = step.devices, step.network
         if step.score and step.is_end:  # the room is needed for what explains the score
@@ -116,7 +123,7 @@ class Boards:
                 replace(view, condition="") if view.flags == ("ended",) else view for view in views
             )
         labels = tuple([view.label for view in views])
-        stage, line = _stage(network, labels)
+        stage, line = _stage(network, labels, lanes)
         few = views if len(views) <= MOST_DEVICES else ()
         pointers = tuple(tuple(m for m in view.marks if m.kind == "points") for view in few)
         arrows = () if line else tuple(link for _, link in links.arrows_of(pointers))
@@ -129,16 +136,17 @@ class Boards:
         logs = _logs(few)
         company = Company(labels, tuple((name, center_of(marks)) for name, marks in logs.items()))
         faces, cards = self._draw(views, company, stage, guilty, has_arrows=not line)
-        notes, partition = tuple[Tile, ...](), partition_of(network.splits, len(views))
+        legend, partition = tuple[Tile, ...](), partition_of(network.splits, len(views))
         if not stage.room and any(face.marks for face in faces):
             folded = f"{len(faces) - 1} others folded"
-        elif any(mark.numbers for marks in logs.values() for mark in marks):
-            notes += (legend_of_cells(),)
+        elif finals := [mark.final for marks in logs.values() for mark in marks if mark.numbers]:
+            legend = (legend_of_cells(finals[0]),)
         has_more = FEW < len(faces) <= SOME and any(len(face.marks) > 1 for face in faces)
         return Board(
             stage,
             cards,
-            notes=(*notes, words(folded, "muted")) if folded else notes,
+            notes=(words(folded, "muted"),) if folded else (),
+            legend=legend,
             links=(*links.waits_of(step), *arrows),
             routes=routes,
             tables=tables_of(faces, company, line == "row", bool(guilty)) if line else (),
@@ -202,7 +210,7 @@ def _logs(views: Sequence[DeviceView]) -> dict[str, tuple[Mark, ...]]:
 
 
 @lru_cache(maxsize=16)
-def _stage(network: Network, labels: tuple[str, ...]) -> tuple[Stage, str]:
+def _stage(network: Network, labels: tuple[str, ...], lanes: tuple[int, ...]) -> tuple[Stage, str]:
     """Return the stage, and whether the devices stand in a ``row`` or a ``column`` as a table."""
     count = len(labels)
     places = network.places if len(network.places) == count else tuple(circle(count))
@@ -211,6 +219,7 @@ def _stage(network: Network, labels: tuple[str, ...]) -> tuple[Stage, str]:
     partition, order = partition_of(network.splits, count), tuple(range(count))
     line = "" if network.ring else line
     is_free = network.edges is None and not network.ring  # no place says who deals with whom
+    order = lanes if line and is_free and len(lanes) == count else order
     if partition.groups and is_free and (line or _is_circle(places)):
         order = partition.ordered(order)
         places = _in_groups(partition, order)

@@ -8,6 +8,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from emulators.picture.description import DeviceView, Mark
 from emulators.picture.drawing import Shape
@@ -31,7 +32,7 @@ WIDE, NARROW, FLAT = 11.8, 7.3, 18.0
 WHOLE = 3
 """So many of the first ways to show a device leave out no more than its crowd demands."""
 _MOST_VALUES, _MOST_KEPT = 3, 5
-ALARMS = {"crashed": "text", "failed": "bad", "liar": "bad"}
+ALARMS = {"crashed": "bad", "failed": "bad", "liar": "bad"}
 """The flags that are shown as badges, with their colors."""
 _ALARM, _STATUS, _WAITS, _HOLDS = "alarm", "status", "waits", "holds"
 
@@ -163,7 +164,7 @@ def _disc(
     view: DeviceView, radius: float, holds: bool, is_acting: bool, is_guilty: bool
 ) -> tuple[Shape, ...]:
     flags, own = view.flags, color_by_name(view.color)
-    stop = "bad" if "failed" in flags else "text" if "crashed" in flags else ""
+    stop = "bad" if "failed" in flags else "muted" if "crashed" in flags else ""
     ink = stop or ("inside" if "inside" in flags else f"device {view.index}")
     is_filled = not stop and (is_acting or "inside" in flags)
     shapes = []
@@ -171,8 +172,6 @@ def _disc(
         shapes.append(Shape("disc", (0, 0, radius + 0.35), fill=ink, opacity=0.25))
     if is_guilty:
         shapes.append(Shape("disc", (0, 0, radius + 0.28), "bad", width=0.22))
-    if stop:
-        shapes += _cross(0, 0, radius + 0.05, stop, 0.3)
     if "liar" in flags:
         horn = ((0.1, -0.9), (1.1, -1.2), (0.9, -0.2))
         for side in (-1, 1):
@@ -184,6 +183,8 @@ def _disc(
     dash = "dashed" if "waiting" in flags and not is_filled else ""
     width = 0.3 if is_acting and own else 0.08 if "ended" in flags else 0.17
     shapes.append(Shape("polygon" if corners else "disc", at, ink, fill, width=width, dash=dash))
+    if stop:
+        shapes += (replace(line, opacity=0.45) for line in _cross(0, 0, 0.9 * radius, "bad", 0.3))
     on_fill = text_color_on(own) if fill == own else "on_color" if is_filled else ""
     size = 1.35 if radius > 1.2 and len(view.label) < 3 else 1.0
     label = fitted(view.label, 2 * radius / size, True)

@@ -44,6 +44,8 @@ _ABOVE_ROW = 2.6
 """The least height above a row of devices, for arcs and a message."""
 _MOST_AIR = 4.0
 """The most room between two devices of a column."""
+_GUTTER, _WIDEST_GUTTER = 12, 23
+"""The room before a column, for discs, arcs and messages: what is enough, and the most."""
 _NEARER = 0.5
 """How much nearer a card is to its own device than to any other."""
 _NO_TABLE = 100
@@ -108,10 +110,12 @@ class NetworkPicture:
         self._trees()
         self._table = table = next(filter(self._fits, board.tables), None)
         self.folded = table.folded if table else _NO_TABLE * bool(board.tables)
-        self.is_cramped = bool(board.tables) or len(board.cards) > FEW
+        has_gutter = table and not table.is_row and sheet.frame.width - table.size[0] >= _GUTTER
+        self.is_cramped = (bool(board.tables) and not has_gutter) or len(board.cards) > FEW
         self._divider = self._divider_of(table) if table else 0
         if table and self._spare(table) < _DIVIDER * bool(self._divider):
             sheet.frame = sheet.frame._replace(height=sheet.frame.height + LINE)
+            self.folded += bool(board.legend)
         else:
             self._notes(size[1] - _EDGE - LINE, is_folded=not table or any(table.rests))
         self._radii: dict[int, float] = {}
@@ -198,7 +202,7 @@ class NetworkPicture:
         board, x = self._board, _EDGE + 0.2
         if board.partition and not self._divider:
             x += self._name_partition(board.partition, x, y + LINE / 2) + 1
-        for note in (*board.notes, *(board.hints if is_folded else ())):
+        for note in (*board.legend, *board.notes, *(board.hints if is_folded else ())):
             if x + note.width <= _EDGE + self._sheet.frame.width:
                 self._sheet.put(note, x, y)
                 x += note.width + 1
@@ -291,7 +295,7 @@ class NetworkPicture:
             top, height = top + _PILL, height - _PILL
         air = min(_MOST_AIR, (height - LINE - gap - sum(table.heights)) / count)
         whole = LINE + gap + sum(table.heights) + count * air
-        x, y = left + min(width - wide, 12), top + (height - whole) / 2
+        x, y = left + min(width - wide, _WIDEST_GUTTER), top + (height - whole) / 2
         if table.band:
             band = (x + table.band[0], y, table.band[1], whole, 0.3)
             sheet.back.append(Piece([Shape("box", band, fill="bad", opacity=0.13)]))
@@ -303,7 +307,7 @@ class NetworkPicture:
                 self._name_partition(name, start, y + gap / 2)
                 y += gap
             pitch = table.heights[index] + air
-            self._radii[index] = min(radius, max(table.radius, pitch / 2 - RIM))
+            self._radii[index] = min(radius, max(table.radius, pitch / 2 - RIM - 0.15))
             centers[index], y = Point(x - radius - 0.6, y + pitch / 2), y + pitch
         return centers
 

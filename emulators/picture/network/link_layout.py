@@ -26,6 +26,10 @@ _BENDS = (0, 2.4, -2.4, 4.5, -4.5, 7, -7)
 """How far aside the control point of a way may be."""
 _GAPS = (-1, 0.3, 0.9)
 """How far from its way a message may stand."""
+_SECOND = 1.2
+"""The height of a second line of a message."""
+_CROSS = 1.2
+"""Messages that are lost closer to each other than this share a cross."""
 _ABOVE = [-0.7 * step for step in range(60)]
 _FAR = [sign * shift for shift in _ABOVE for sign in (1, -1)]
 _CLOSE = _FAR[:18]
@@ -69,7 +73,7 @@ class Way(NamedTuple):
 def _size(saying: Saying) -> Point:
     marks = saying.marks
     height = (1.55 if saying.text else 0.25) + (marks.height + 0.25 if marks.shapes else 0.05)
-    return Point(max(saying.width, marks.width) + 0.7, height)
+    return Point(max(saying.width, marks.width) + 0.7, height + _SECOND * bool(saying.second))
 
 
 class LinkLayout:
@@ -90,6 +94,7 @@ class LinkLayout:
         self._pills, self._token = pills, token
         self._said: set[str] = set()
         self._lines: list[Line] = []
+        self._crosses: list[Point] = []
         self._controls: dict[frozenset[int], list[Point]] = {}
         self._aside = 0 if table else 0.6
 
@@ -157,7 +162,7 @@ class LinkLayout:
         if not table and any(bends):
             control = self._around(Way(start, control, end), bends, used)
         elif table and not table.is_row:
-            depth = min(2 * (start.x - left) - 2, 3 + 0.35 * length)
+            depth = min(2 * (start.x - left) - 2, 3.5 + 0.5 * length)
             control = Point(start.x - depth / (1 + 0.4 * len(used or ())), control.y)
         elif table and (used or length > 1.5 * table.size[0]):
             control = Point(control.x, start.y - min(2 * (start.y - top) - 3, 2.5 + 0.33 * length))
@@ -206,7 +211,9 @@ class LinkLayout:
         (x, y), left, right = arrow_head(tip, control, size)
         if link.head == "cross":
             ends = [(x - 0.5, y - down, x + 0.5, y + down) for down in (0.5, -0.5)]
-            shapes += [Shape("line", at, pen.ink, width=0.28) for at in ends]
+            if all(math.dist(tip, other) > _CROSS for other in self._crosses):
+                self._crosses.append(tip)
+                shapes += [Shape("line", at, pen.ink, width=0.28) for at in ends]
         elif link.head == "solid":
             shapes.append(Shape("polygon", (*left, x, y, *right), fill=pen.ink))
         elif link.head:
@@ -251,7 +258,8 @@ class LinkLayout:
     ) -> Box | None:
         """Return a free box at one of some shifts above or below a point, and draw a line to it."""
         sheet = self._sheet
-        asides = (0,) if self._table else (0, size.x / 2 + 1, -size.x / 2 - 1)
+        reach, table = size.x / 2 + 1, self._table
+        asides = (0, reach, -reach) if not table else (0,) if table.is_row else (-reach, 0)
         for shift, aside in itertools.product(shifts, asides):
             center = Point(point.x + aside, point.y + shift)
             box = Box.around(center, *size).moved_into(sheet.frame)
@@ -290,7 +298,7 @@ class LinkLayout:
     def _messages(self, links: Sequence[Link]) -> None:
         links = [*map(self._up_to_border, links)]
         ways = [*map(self._line, links)]
-        if len(ways) <= _MOST_PILLS:
+        if len(ways) <= (_MOST_PLAIN if self._table else _MOST_PILLS):
             self._lines += [line for way in ways for line in way.lines]
         said = list[Pill]()
         for link, way in zip(links, ways, strict=True):
@@ -301,7 +309,7 @@ class LinkLayout:
                     Piece(self._token, spot.center, spot, -1, link.row, way.start)
                 )
                 self._sheet.taken.append(spot)
-            for lines in (self._lines, []):
+            for lines in (self._lines,) if self._table else (self._lines, []):
                 self._label(link, way, lines)
             if pill not in said and len(said) < _MOST_PILLS:
                 said.append(pill)
@@ -312,8 +320,12 @@ class LinkLayout:
         sayings = self._pills(link.row).sayings
         is_column = self._table and not self._table.is_row
         shares = () if is_column else (share, share - 0.15, share + 0.15)
-        for shifts, lines in ((_ABOVE if self._table else _CLOSE, self._lines), (_FAR, ())):
-            for saying in (said for said in sayings if self._table or said.width <= WIDEST_PILL):
+        nearest = (_CLOSE, _FAR) if is_column else (_ABOVE,) if self._table else (_CLOSE,)
+        tries = [*((shifts, self._lines) for shifts in nearest), (_FAR, [])]
+        usable = [said for said in sayings if self._table or said.width <= WIDEST_PILL]
+        whole = [said for said in usable if is_column and not said.text.endswith("…")]
+        for ways in (whole, usable[len(whole) :]):
+            for (shifts, lines), saying in itertools.product(tries, ways):
                 size = _size(saying)
                 box = self._near(way, shares, _GAPS, size, lines) or self._apart(
                     way.at(share), size, shifts, lines, link.pen.ink
@@ -326,6 +338,7 @@ class LinkLayout:
             if box.width <= self._sheet.whole.width and not any(
                 map(box.overlaps, self._sheet.taken)
             ):
+                self._tie(way.at(share), box, link.pen.ink)
                 self._pill(link.row, saying, box, link.pen.ink, way.start)
                 return
 
@@ -334,9 +347,12 @@ class LinkLayout:
         (x, y, width, height), marks = box, saying.marks
         is_solid = source is not None and not marks.shapes
         on_ground = "on_color" if is_solid else ink
+        line = Shape("text", (width / 2, 0.8), on_ground, "", saying.text, bool(source), "middle")
         shapes = [
             Shape("box", (0, 0, width, height, 0.4), ink, ink if is_solid else "surface"),
-            Shape("text", (width / 2, 0.8), on_ground, "", saying.text, bool(source), "middle"),
+            line,
+            *[replace(line, at=(width / 2, 0.8 + _SECOND), text=saying.second)]
+            * bool(saying.second),
             *shifted(marks.shapes, (width - marks.width) / 2, height - marks.height - 0.25),
         ]
         at = Point(x, y)

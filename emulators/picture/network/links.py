@@ -22,6 +22,8 @@ MOST_POINTERS = 8
 _MOST_LOST, _MOST_CUTS = 24, 66
 WIDEST_PILL, _LONG_PILL = 16.5, 29.0
 """The widths of the text of a message: among cards, and beside a table."""
+_NARROW_PILL = 7.0
+"""A wider text may take two lines."""
 
 
 class Link(Struct, frozen=True):
@@ -42,11 +44,12 @@ class Link(Struct, frozen=True):
 
 
 class Saying(Struct, frozen=True):
-    """What a message says: a bold text of a `width`, and marks below it."""
+    """What a message says: a bold text of a `width`, perhaps with a `second` line, and marks."""
 
     text: str
     width: float
     marks: Tile = Tile()
+    second: str = ""
 
 
 class Pill(Struct, frozen=True):
@@ -181,6 +184,13 @@ def _message(row: EventRow, back: int, is_decisive: bool) -> Link:
     return Link(source, to, pen, "solid", 0.75 if row.kind == "send" else 1.0, row=back)
 
 
+def _halves(text: str) -> Iterator[Saying]:
+    """Return the ways to say a text in two lines."""
+    for at in (at for at, letter in enumerate(text) if letter == " "):
+        first, second = text[:at], text[at + 1 :]
+        yield Saying(first, max(room_for(first, True), room_for(second, True)), second=second)
+
+
 @lru_cache(maxsize=4096)
 def pill_of(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
     """Return what a message says. Its dots and other marks stand below the text."""
@@ -190,6 +200,9 @@ def pill_of(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
     )
     texts = dict.fromkeys((long[0], usual[0], narrow[0], narrow[-1]))
     sayings = [Saying(short, room_for(short, True)) for short in texts]
+    halves = min(_halves(text), key=lambda said: said.width, default=None)
+    if halves and measure(text) > _NARROW_PILL and halves.width <= WIDEST_PILL:
+        sayings.insert(int(long[0] == text), halves)
     parts: list[Tile] = []
     for mark in [mark for mark in marks if mark.kind != "holds"][:2]:
         if mark.kind == "dots" and len(mark.numbers) <= MOST_DOTS:

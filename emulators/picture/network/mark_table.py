@@ -19,8 +19,10 @@ from emulators.picture.network.mark_tiles import (
     CELL_GAP,
     MOST_COLUMNS,
     Company,
+    cell_width,
     length_of,
     parts_of,
+    width_in_line,
     with_area,
 )
 from emulators.picture.tiles import (
@@ -45,6 +47,7 @@ _ONE_LINE, _TWO_LINES = 1.6, 2.9
 _BESIDE_ROLE, _LEAST_LOG = 4.8, 12.0
 """In one line: the room for a value such as a term, and what a log must have left."""
 _ENOUGH_CELLS, _MOST_SETS = 4, 3
+_TWO_ENTRIES, _AFTER_LOG = 10.8, 2.0
 _BEFORE_STRIPS = 6.0
 """In a column: the least room for arcs and discs."""
 _HEAD, _WIDE_HEAD, _LEAST_COLUMN, _WIDEST_COLUMN = 6.3, 11.0, 5.0, 9.0
@@ -106,7 +109,7 @@ def tables_of(
             tables.append(_column(faces, company, frame - _BEFORE_STRIPS, lines, is_focused))
     for frame in _LOW_FRAMES if is_row or count <= 5 or _sets(faces) else ():
         tables.append(_column(faces, company, frame - _BEFORE_STRIPS, 1, is_focused))
-    return tuple(table for at, table in enumerate(tables) if table not in tables[at + 1 :])
+    return tuple(table for at, table in enumerate(tables) if table not in tables[:at])
 
 
 def _spot(tile: Tile, x: float, y: float) -> Spot:
@@ -150,6 +153,8 @@ def _rest(
     if kept < len(entries) and face.marks and (face.kind or face.flags == ("ended",)):
         plainer = face._replace(kind="") if face.kind else face._replace(flags=(), condition="")
         return _rest(plainer, width, height, company, align)  # they give way to the marks
+    if kept < len(entries) and "crashed" in face.flags and face != _without(face, [_ROLE]):
+        return _rest(_without(face, [_ROLE]), width, height, company, align)  # it plays none
     alarm = next((flag for flag in face.flags if flag in ALARMS), face.condition)
     if (
         kept < len(entries) and face.condition != alarm
@@ -245,6 +250,10 @@ def _column(
         column = _plain(key, _marks(faces, key), max(6, room), company, lines)
         if column.width <= room + 0.5 and all(part.height <= height + 0.5 for part in column.parts):
             columns[key], left = column, left - column.width
+    others = (face for face in faces if log and _without(face, [log]) == face)
+    if marks and marks[0].numbers and not columns and all(len(at.marks) < 2 for at in others):
+        left = min(left, _room_of_logs(marks))  # the messages have the rest
+        width = round(head + left, 2)
     if log:
         columns = {log: _logs(_marks(faces, log), left, lines, is_focused), **columns}
     head = head if log else min(9.0, head + left) if columns else width
@@ -272,6 +281,11 @@ def _column(
     folded = sum(map(_count, rests)) + sum(column.folded for column in columns.values())
     shown = names, (width, height), tuple(map(tuple, strips)), tuple(rests)
     return Table(False, *shown, band, tuple(heights), radius, folded)
+
+
+def _room_of_logs(logs: Sequence[Mark]) -> float:
+    """Return a width that is enough for logs. It grows in large steps, so that it seldom does."""
+    return _AFTER_LOG + _TWO_ENTRIES * max(1, math.ceil(max(map(length_of, logs)) / 2))
 
 
 def _least_radius(company: Company) -> float:
@@ -352,7 +366,8 @@ def _span(
             cells = log.cells[span.start - log.skipped :][: len(span)]
             for at, cell in enumerate(cells):
                 is_said = repeats or not at or cell.caption != cells[at - 1].caption
-                widths[at] = max(widths[at], mark_tiles.cell_width(cell, has_captions and is_said))
+                wanted = cell_width(cell, is_said) if has_captions else width_in_line(cell)
+                widths[at] = max(widths[at], wanted)
         start = 0.2 + (room_for(f"1–{span.start}") + 0.3 + CELL_GAP if span.start else 0.0)
         end = room_for(f"+{last - span.stop}") if span.stop < last else 0.0
         if _lefts(start, widths)[-1] + end <= width:

@@ -9,6 +9,8 @@ from collections.abc import Sequence
 from functools import cache, lru_cache
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from emulators.picture.description import Cell, Mark
 from emulators.picture.drawing import Shape
 from emulators.picture.marks import NO_VALUE
@@ -34,6 +36,8 @@ MOST_COLUMNS = 6
 CELL_GAP = 0.4
 _WIDEST_CELL, _AFTER_PIPS = 5.0, 0.22
 _GOLD, _BLACK = "#f2c230", "#1d232b"
+_OF_LOGS, _TINT = "inside", 0.15
+"""The color of entries that can be final, which no device has, and its share until they are."""
 
 
 class Company(NamedTuple):
@@ -171,19 +175,33 @@ def cell_width(cell: Cell, has_caption: bool = True) -> float:
     return round(min(_WIDEST_CELL, max(1.6, wanted + 0.4)), 2)
 
 
+def width_in_line(cell: Cell) -> float:
+    """Return the width that a cell of one line needs, with its caption in short."""
+    return round(cell_width(cell, False) + _beside_text(cell.caption).width, 2)
+
+
+@lru_cache(maxsize=256)
+def _beside_text(caption: str) -> Tile:
+    """Return a caption in short, as ``t2`` for ``term 2``."""
+    text = fitted(re.sub(r"(?<=[^\W\d])[^\W\d]* (?=\d)", "", caption), _WIDEST_CELL / 2)
+    return Tile(room_for(text) + 0.3, LINE, words(text).shapes) if text else Tile()
+
+
 def cell_at(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
     """Return one cell of a mark: solid if it is final, and the last such with the commit mark.
 
-    A caption that has no room is left out if the cell before has the same.
+    A caption that has no room is left out if the cell before has the same. Without a line of its
+    own it stands beside the text.
     """
     cell = mark.cells[index - mark.skipped]
     is_repeated = (
         index > mark.skipped and mark.cells[index - mark.skipped - 1].caption == cell.caption
     )
     caption = "" if is_repeated and cell_width(cell) > width else cell.caption
-    texts = [cell.text, caption] if has_caption else [cell.text]
+    texts = (cell.text, caption) if has_caption else (cell.text,)
+    color = _OF_LOGS if mark.numbers else _color_of(cell.caption)
     is_new, final = index - mark.skipped in mark.new, sum(mark.numbers)
-    tile = _cell(tuple(texts), width, _color_of(cell.caption), index < final)
+    tile = _cell(texts, width, color, index < final, aside="" if has_caption else cell.caption)
     if is_new and index >= final:
         tile = Tile(tile.width, tile.height, tile.shapes[1:])  # yellow in place of its tint
     return _ended(lit(tile, is_new, 0.2), index + 1 == final)
@@ -193,7 +211,7 @@ def folded_start(mark: Mark, count: int, width: float = 0, lines: int = 1) -> Ti
     """Return one cell for so many first ones."""
     text = f"+{count}" if mark.is_set else f"1–{count}" if count > 1 else "1"
     width, final = width or room_for(text) + 0.4, sum(mark.numbers)
-    tile = _cell(("", text), width, "muted", count <= final, lines)
+    tile = _cell(("", text), width, _OF_LOGS if mark.numbers else "muted", count <= final, lines)
     is_new = any(place + mark.skipped < count for place in mark.new)
     return _ended(lit(tile, is_new), count == final)
 
@@ -224,18 +242,25 @@ def _some_cells(mark: Mark, width: float, company: Company, lines: int = 2) -> R
 
 
 @lru_cache(maxsize=1024)
-def _cell(texts: Sequence[str], width: float, color: str, is_final: bool, lines: int = 0) -> Tile:
-    """Return a box with a bold text and a plain one below it; a single one is in its middle."""
+def _cell(
+    texts: Sequence[str], width: float, color: str, is_final: bool, lines: int = 0, aside: str = ""
+) -> Tile:
+    """Return a box with a bold text and a plain one below it or `aside`; a single one is in its
+    middle.
+    """
     height = 0.45 + 1.15 * (lines or len(texts))
     box = (0, 0, width, height, 0.15)
-    shapes = [Shape("box", box, fill=color, opacity=1.0 if is_final else 0.15)]
+    shapes = [Shape("box", box, fill=color, opacity=1.0 if is_final else _TINT)]
     shapes.append(Shape("box", box, color, width=0.08))
     ink = "on_color" if is_final else ""
+    caption = _beside_text(aside)
+    room = round(width - caption.width, 2)
+    shapes += (replace(shape, at=(room, height / 2), ink=ink) for shape in caption.shapes)
     for number, text in enumerate(texts):
         y = 0.8 + 1.15 * number if all(texts) else height / 2
-        bold = number == 0 and room_for(text, True) <= width - 0.2
-        if said := fitted(text, width - 0.2, bold):
-            shapes.append(Shape("text", (width / 2, y), ink, "", said, bold, "middle"))
+        bold = number == 0 and room_for(text, True) <= room - 0.2
+        if said := fitted(text, room - 0.2, bold):
+            shapes.append(Shape("text", (room / 2, y), ink, "", said, bold, "middle"))
     return Tile(width, height, tuple(shapes))
 
 
@@ -250,7 +275,7 @@ def _ended(tile: Tile, is_last_final: bool) -> Tile:
 
 
 def _color_of(caption: str) -> str:
-    """Return the color of a caption. Those that count, such as terms, follow each other."""
+    """Return the color of a caption. One with a number has the color of that device."""
     if not caption:
         return "muted"
     numbers = re.findall("[0-9]{1,9}", caption)
@@ -258,9 +283,13 @@ def _color_of(caption: str) -> str:
 
 
 @cache
-def legend_of_cells() -> Tile:
-    """Return what solid and hollow cells mean."""
-    box = (0, 0, 1.1, 0.9, 0.15)
-    solid, hollow = (Tile(1.1, 0.9, (Shape("box", box, "muted", fill),)) for fill in ("muted", ""))
-    sign = beside((_ended(solid, True), hollow), CELL_GAP)
-    return beside((words("final", "muted", anchor="end"), sign, words("not yet", "muted")))
+def legend_of_cells(final: str = "final") -> Tile:
+    """Return what solid and pale cells mean, given the word for the solid ones."""
+    box, word = (0, 0, 1.1, 0.9, 0.15), fitted(final, 7)
+    outline = Shape("box", box, _OF_LOGS, width=0.08)
+    solid, pale = (
+        Tile(1.1, 0.9, (Shape("box", box, fill=_OF_LOGS, opacity=opacity), outline))
+        for opacity in (1.0, _TINT)
+    )
+    sign = beside((_ended(solid, True), pale), CELL_GAP)
+    return beside((words(word, "muted", anchor="end"), sign, words("not yet", "muted")))

@@ -17,7 +17,7 @@ def ring_of(timer: RunningTimer, time: float, radius: float) -> tuple[Shape, ...
     left = min(1.0, (timer.due - time) / max(1, timer.due - timer.began))
     if left <= 0:
         return ()
-    scale = min(1.0, radius)
+    scale = min(1.0, radius) ** 2
     parts, reach = math.ceil(_PARTS * left), radius + scale * _AWAY
     turns = (math.tau * left * part / parts for part in range(parts + 1))
     points = tuple(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections import Counter
 from collections.abc import Collection, Iterator
+from functools import cached_property
 from inspect import isfunction
 
 from emulators.base.errors import Unresponsive
@@ -39,6 +40,12 @@ class Controls:
             with beside_run(self._run.scheduler):
                 self._requests = tuple(self._find_requests())
         return self._requests
+
+    @cached_property
+    def clients(self) -> tuple[int, ...]:
+        """The devices that the workload names as its clients."""
+        ports, kinds = self._run.ports, self._run.workload().clients
+        return tuple(index for index, port in ports.items() if is_among(port.device, kinds))
 
     def _find_requests(self) -> Iterator[RequestView]:
         run = self._run

@@ -7,6 +7,8 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from types import FrameType
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.course.layout import Layout
 from emulators.picture.description import DeviceView, Mark, Place
@@ -108,7 +110,11 @@ class Looks:
     def _appearance(self, device: Any) -> _Appearance:
         own, marks = self._own(device)
         declared_looks, declared_marks = self._declared("marks", device)
-        return {**declared_looks, **own}, merged(declared_marks, marks)
+        final = short(self._layout.picture.final)
+        return {**declared_looks, **own}, tuple(
+            replace(mark, final=final) if mark.kind == "cells" else mark
+            for mark in merged(declared_marks, marks)
+        )
 
     def _declared(self, name: str, holder: Any) -> _Appearance:
         declared = getattr(self._layout.picture, name)

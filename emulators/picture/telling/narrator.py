@@ -362,6 +362,7 @@ class Narrator(Observer):
             timers=self._controls.timers() if is_seen else (),
             requests=self._controls.requests(),
             is_live=run.is_live,
+            clients=self._controls.clients,
         )
 
     def _with_actor(self, draft: Draft, actor: int, step: _Open | None) -> Draft:

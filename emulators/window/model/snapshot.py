@@ -69,7 +69,7 @@ class Snapshot:
     `failure_step` is where the branch is known to fail, or -1. The step may have a `caption`,
     whose question `is_answered` or not yet. `end` is the position of the branch's end, or -1.
     `captions` and `landmarks` are those of the whole branch. A story has no `bookmarks`.
-    `last_action` is what the person has done last, in words. The `clients` may be `by_hand`. The
+    `last_action` is what the person has done last, in words. The clients may be `by_hand`. The
     run then `is_live` until it is let end, and `is_waiting` if only the person can make it go on.
     Play can follow the time of a run that `has_clock`; then `next_time` is that of the next step.
     """
@@ -96,7 +96,6 @@ class Snapshot:
     landmarks: tuple[Landmark, ...] = ()
     bookmarks: BookmarksView | None = None
     last_action: str = ""
-    clients: tuple[int, ...] = ()
     by_hand: bool = False
     is_live: bool = False
     is_waiting: bool = False

@@ -8,7 +8,6 @@ from itertools import takewhile
 from msgspec.structs import replace
 
 from emulators.kernel.time_units import NEVER
-from emulators.network.workload import is_among
 from emulators.picture.description import EventRow
 from emulators.picture.failure.chain_focus import with_chain
 from emulators.picture.lookahead import Lookahead
@@ -48,7 +47,6 @@ class SnapshotMaker:
         if stepper.ended:
             self.ends[stepper.branch.number] = stepper.position
         done = [action for action in stepper.branch.actions if action.step <= stepper.position]
-        clients = emulator.workload().clients
         return Snapshot(
             step=step,
             round=emulator.number_of_rounds,
@@ -67,9 +65,6 @@ class SnapshotMaker:
             failure_step=-1 if failure is None else failure.step,
             end=self.ends.get(stepper.branch.number, -1),
             last_action=describe_action(done[-1]) if done else "",
-            clients=tuple(
-                index for index, port in emulator.ports.items() if is_among(port.device, clients)
-            ),
             by_hand=any(action.kind == "live" for action in done),
             is_live=stepper.is_live and not stepper.ended,
             is_waiting=stepper.is_waiting,

@@ -15,6 +15,7 @@ from PyQt6.QtWidgets import QApplication, QStyle, QWidget
 
 from emulators.kernel.time_units import ROUND
 from emulators.picture.drawing import Shape
+from emulators.picture.history import lanes_at
 from emulators.picture.network.board import Boards
 from emulators.picture.network.layout import LAYOUTS, NetworkPicture, positions
 from emulators.picture.network.link_layout import Flight
@@ -91,7 +92,8 @@ class NetworkCanvas(QWidget):
         if self.layout_name != LAYOUTS[0]:
             places = positions(count, self.layout_name)
             step = replace(step, network=replace(step.network, places=places, ring=()))
-        board = self._boards.of(step, rows, len(flying))
+        lanes = lanes_at(session.history.partitions, step.rows - 1)
+        board = self._boards.of(step, rows, len(flying), lanes)
         if is_in_time := session.playback.time is not None:  # the traffic has all messages
             board, flying = replace(board, messages=(), together=(), acting=(), front=()), []
 

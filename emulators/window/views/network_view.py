@@ -215,7 +215,7 @@ class NetworkView(NetworkCanvas):
         snapshot, picture = self._session.snapshot, self.picture
         assert snapshot is not None
         assert picture is not None
-        groups = stroke.groups(picture.centers, picture.radius, snapshot.clients)
+        groups = stroke.groups(picture.centers, picture.radius, snapshot.step.clients)
         splits, count = snapshot.step.network.splits, len(picture.centers)
         after = partition_of((*splits, tuple(map(tuple, groups))), count)
         is_new = bool(groups) and after != partition_of(splits, count)

@@ -116,3 +116,11 @@ def test_labels_are_within_the_diagram_and_cover_no_other(told, viewport):
         assert 0 <= y <= diagram.grid.bottom - height + 0.01
     for (x, y, width, height), (left, top, wide, high) in itertools.combinations(boxes, 2):
         assert x + width <= left or left + wide <= x or y + height <= top or top + high <= y
+
+
+def test_an_arrow_from_before_the_left_edge_begins_at_a_mark_on_the_lane_of_its_sender():
+    told = story(4, ("send", 1, 0, 3, "Hi"), *[("pick", 1)] * 9, ("receive", 1))
+    diagram = drawn(told, viewport=HALL._replace(first=5))
+    assert diagram.lines[0].tail == (diagram.grid.left, diagram.grid.y(0))
+    assert "sent earlier" in texts(diagram)
+    assert "sent earlier" not in texts(drawn(told))

@@ -7,10 +7,11 @@ import pytest
 from msgspec.structs import replace
 
 from emulators.picture.description import EventRow, RunningTimer
-from emulators.picture.history import EventIndex
+from emulators.picture.history import EventIndex, lanes_at
+from emulators.picture.network.board import Boards
 from emulators.picture.partitions import partition_of
 from emulators.picture.shapes import Box, Point, distance_to_line
-from tests.framework.picture.diagrams import PLAYED, drawn
+from tests.framework.picture.diagrams import HALL, PLAYED, drawn, history_of, story
 from tests.framework.picture.networks import ARRANGEMENTS, HALLS, busy, parted, picture_of, step_of
 from tests.framework.picture.test_network import box_of, shapes, texts
 
@@ -102,6 +103,43 @@ def test_the_diagram_has_one_line_between_groups_at_which_lost_messages_end():
     assert grid.y(2) < line.at[1] == line.at[3] < grid.y(0)
     assert [arrow.tip.y for arrow in diagram.lines] == [line.at[1]] * 2
     assert [shape.text for shape in diagram.shapes].count("partition 1 2 | 0 3 4") == 1
+
+
+def test_a_partition_that_has_healed_is_named_only_while_its_line_is_seen():
+    told = story(
+        3,
+        ("partition", None, "0 | 1 2"),
+        *[("pick", 0)] * 9,
+        ("heal", None, "0 | 1 2"),
+        ("pick", 0),
+    )
+    said = [
+        {shape.text for shape in drawn(told, -1, HALL._replace(first=at)).shapes} for at in (0, 10)
+    ]
+    assert ["partition 0 | 1 2" in texts for texts in said] == [True, False]
+
+
+def test_a_table_keeps_the_order_of_the_lanes_after_healing():
+    lanes = lanes_at(history_of(PLAYED).partitions, 8)
+    board = Boards().of(step_of([LOG] * 5, "column"), (), 0, lanes)
+    assert [*board.stage.order] == drawn(PLAYED, 8).grid.lanes == [1, 2, 0, 3, 4]
+
+
+@pytest.mark.parametrize("height", [12.5, 15.0, 20.5, 23.0])
+def test_the_rings_of_neighbors_do_not_touch(height):
+    timers = [RunningTimer(at, 0, 9) for at in range(5)]
+    picture = picture_of(step_of([LOG] * 5, "column"), size=(33.0, height), timers=timers)
+    ring, *_ = (piece.shapes[0] for piece in picture.pieces if piece not in picture.at_time(9))
+    assert 2 * max(ring.at) + ring.width < math.dist(*picture.centers[:2]) - 0.05
+
+
+def test_messages_that_are_lost_at_one_place_share_a_cross():
+    rows = [
+        EventRow(at, "lose", 0, 0, 1, "Hi", 0, at + 1, *ends)
+        for at, ends in enumerate([(0, 3), (4, 1)])
+    ]
+    step = parted(replace(step_of([LOG] * 5, "column"), rows=2), ((0, 1), (2, 3, 4)))
+    assert len(shapes(picture_of(step, rows, size=(25.0, 27.0)), kind="line", width=0.28)) == 2
 
 
 def test_the_diagram_says_what_the_person_has_done():
