@@ -36,8 +36,12 @@ from emulators.simulation.memory import load_psutil
 from emulators.start.bootstrap import ensure
 
 _LAZY = (
-    *("grading.schedules", "why.questions", "inspection.lineage", "todo"),
-    *("simulation.faults.attack_injector", "simulation.state_bytes"),
+    "emulators.grading.schedules",
+    "emulators.why.questions",
+    "emulators.inspection.lineage",
+    "emulators.todo",
+    "emulators.simulation.faults.attack_injector",
+    "emulators.simulation.state_bytes",
 )
 """Modules that a check imports only when it needs them."""
 
@@ -49,7 +53,7 @@ def main() -> int:
     job = Job.of_this_process()
     load_psutil()
     for name in _LAZY:
-        import_module(f"emulators.{name}")
+        import_module(name)
     for line in sys.stdin:
         if not line.strip():
             check(job, **job.begin(shows_progress=False).options)
