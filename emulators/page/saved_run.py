@@ -5,6 +5,7 @@ With bookmarks it also has its story, so it plays where the program is missing o
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import os
 import shutil
@@ -28,7 +29,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result, open_for_writing, prepared
 from emulators.runs.stepping.bookmark_file import Bookmarked, read_bookmarks, with_bookmarks
 from emulators.runs.stepping.bookmarks import Bookmark
-from emulators.runs.stepping.run_in_steps import config_of_branch, save_recording
+from emulators.runs.stepping.run_in_steps import config_of_branch, open_recording, save_recording
 from emulators.runs.stepping.stepper import Stepper
 from emulators.stdlib.output_capture import capture_output, without_output
 
@@ -134,6 +135,12 @@ def story_of_file(path: Path, exercises: Path | None = None, checks: tuple[str, 
                 f"the program does not make the run of {path}: name the recorded one with "
                 "--exercises DIR or --file FILE"
             )
+        if result.config.steps is not None:  # its last step shows what happens after the cut
+            config, stepper = open_recording(
+                path, result.config.exercises, checks=result.config.checks, operations=True
+            )
+            with contextlib.closing(stepper):
+                story = story_of_branch(config, stepper)
     end = story.steps[-1].number
     for step in (bookmark.step for bookmark in bookmarks if bookmark.step > end):
         warn(f"{path}: the bookmark at step {step} is left out: the run ends with step {end}")

@@ -70,10 +70,16 @@ class Slide(QWidget):
         layout.addLayout(pictures, 1)
         layout.addWidget(self.legend)
         self.show()
-        if crowded := sum(network.is_crowded for _ in self.each()):
+        if any(crowding := self._crowding(network)):
             pictures.setStretch(0, _WIDE)  # on all slides, and only if that helps
-            if sum(network.is_crowded for _ in self.each()) >= crowded:
+            if self._crowding(network) >= crowding:
                 pictures.setStretch(0, _USUAL)
+
+    def _crowding(self, network: NetworkView) -> tuple[int, int]:
+        """Return how much the network folds on all slides, and on how many it is crowded."""
+        seen = [(network.picture, network.is_crowded) for _ in self.each()]
+        folded = sum(picture.folded for picture, _ in seen if picture is not None)
+        return folded, sum(is_crowded for _, is_crowded in seen)
 
     def each(self) -> Iterator[str]:
         """Show one slide after the other, and yield the words of each."""

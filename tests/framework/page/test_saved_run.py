@@ -96,6 +96,14 @@ def test_what_was_shown_is_saved_even_if_the_file_has_changed_since(run, tmp_pat
     assert len(story_of_file(tmp_path / "run.jsonl").captions) == 2
 
 
+def test_the_last_step_of_a_recording_that_stops_midway_shows_its_effect(tmp_path):
+    config, stepper = in_steps(RunConfig(0, "PingPong", "stepping", 3, seed=1))
+    stepper.run_until(lambda event: event.kind == "receive" and event.device == 0)
+    save_run(config, stepper, tmp_path / "run.jsonl")
+    last = story_of_file(tmp_path / "run.jsonl").steps[stepper.position]
+    assert last.changes_mark
+
+
 def test_a_saved_run_is_a_recording(saved, tmp_path):
     assert command("--replay", saved, "--exercises", tmp_path).status == 0
 

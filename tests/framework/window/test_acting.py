@@ -97,7 +97,7 @@ def test_a_request_is_left_out_if_one_steps_back_and_acts_differently(counter):
 def test_a_remark_on_the_model_moves_nothing(counter):
     go_to(counter, 5)
     before = counter.network.mapTo(counter, QPoint()), counter.network.size()
-    choose(counter, 2, "Time out now")
+    choose(counter, 2, "Crash")
     assert "not meant to survive" in counter.banner.text
     assert (counter.network.mapTo(counter, QPoint()), counter.network.size()) == before
     assert counter.banner.x() >= counter.network.width()
