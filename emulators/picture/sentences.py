@@ -104,6 +104,11 @@ def named(device: int | None, names: Names) -> Part:
     return Part("nobody") if device is None else Part(names.get(device, f"device {device}"), device)
 
 
+def with_names(text: str, names: Names) -> str:
+    """Return a text in which devices are called as in a sentence."""
+    return re.sub(r"\bdevice (\d+)\b", lambda found: named(int(found[1]), names).text, text)
+
+
 def plain(sentence: Iterable[Part]) -> str:
     """Return a sentence as plain text."""
     return "".join(part.text for part in sentence)

@@ -17,13 +17,6 @@ class Label(NamedTuple):
     left: float = 0.0
 
 
-def first_words(text: str, most: int) -> str:
-    """Return the whole words of a text that have at most so many characters, or a part of one."""
-    if len(text) <= most + 1:
-        return text
-    return (text[: most + 1].rpartition(" ")[0] or text[:most]).rstrip(",.:;") + "…"
-
-
 def placed(
     wishes: Iterable[Label], width_of: Callable[[str], float], room: float, reach: float
 ) -> list[Label]:

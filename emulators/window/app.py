@@ -86,14 +86,12 @@ def _walk_through(
     made = application()
     theme = str(settings().value("theme", themes.NAMES[0]))
     path = recorded.path if isinstance(recorded, Recorded) else recorded
-    session = Session(run, path, theme)
+    session = Session(run, path, theme, step)
     problems: list[str] = []
     session.failed.connect(problems.append)
     window = MainWindow(session)
     moves = window.actions_table["motion"]
     moves.setChecked(str(settings().value("motion", 1)) == "1")
-    if step is not None:
-        _begin_at(session, step)
     if is_outdated:
         _mark_as_outdated(window)
     window.show()
@@ -123,21 +121,6 @@ def _mark_as_outdated(window: MainWindow) -> None:
     window.addToolBar(bar)
     session = window.session
     session.moved.connect(lambda snapshot: session.opened.connect(bar.hide), _ONCE)
-
-
-def _begin_at(session: Session, step: int) -> None:
-    """Go to a step once the run is loaded; if that stands at a failure, once it is explained."""
-
-    def go(*_: object) -> None:
-        session.request("go_to", step)
-
-    def on_loaded(snapshot: Snapshot) -> None:
-        if snapshot.step.is_focused:
-            session.answered.connect(go, _ONCE)
-        else:
-            go()
-
-    session.moved.connect(on_loaded, _ONCE)
 
 
 def run_start_window() -> int:

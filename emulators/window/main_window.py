@@ -21,7 +21,6 @@ from emulators.picture.description import NOBODY
 from emulators.picture.failure.wording import raiser_of
 from emulators.picture.network.layout import LAYOUTS
 from emulators.picture.sentences import named
-from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
 from emulators.window.actions import ActionEntry, Actions, action_dialog, question_dialog
 from emulators.window.model.questions import Questions
@@ -31,6 +30,7 @@ from emulators.window.run_files import RunFiles
 from emulators.window.views.action_forms import PartitionForm
 from emulators.window.views.bookmark_menu import BookmarkList
 from emulators.window.views.caption import CaptionEditor, CaptionStrip
+from emulators.window.views.first_steps import FirstSteps
 from emulators.window.views.floating_banner import FloatingBanner
 from emulators.window.views.footer import Footer
 from emulators.window.views.headline import Header, Headline
@@ -59,8 +59,8 @@ _USUAL, _WIDE = (6, 7), (3, 2)
 _LEAST_NETWORK = 14.5
 """Lines that the network keeps beside an answer: enough for six devices in a table."""
 _USUALLY, _NO_ROOM, _AT_ERROR = "usually", "without room", "at an error"
-_LEAST_LISTS = 7
-"""Lines to which the lists shrink, so that a low window does not grow beyond its screen."""
+_LEAST_PART = 6
+"""Lines to which diagrams, answer and lists shrink, so that a window stays within its screen."""
 _ROOMY = 56
 """Height of a window, in lines, that has room for an answer beside state and code."""
 
@@ -108,7 +108,7 @@ class MainWindow(QMainWindow):
         self._fitting.timeout.connect(self._fit_answer)
         self._connect()
         fit_to_screen(self, _WIDTH, _HEIGHT)
-        self._on_opened(session.config or session.story)
+        self._name_window()
         self.network.setFocus()
         self.banner.dress(session.theme)
         self._make_room()
@@ -117,14 +117,17 @@ class MainWindow(QMainWindow):
 
     def _lay_out(self) -> None:
         self.side, self.lists = Card(self.inspector), Card(self.panels)
-        right = _splitter(Qt.Orientation.Vertical, [Card(self.spacetime), self.side], [13, 7])
+        diagram = Card(self.spacetime)
+        self.first_steps = FirstSteps(self.session, diagram)
+        right = _splitter(Qt.Orientation.Vertical, [diagram, self.side], [13, 7])
         self.pictures = _splitter(Qt.Orientation.Horizontal, [Card(self.network), right], _USUAL)
         self.answer = Card(self.why)
         parts = [self.pictures, self.answer, self.lists]
         self._whole = whole = _splitter(Qt.Orientation.Vertical, parts, [2, 1, 1])
         self.answer.hide()
         self.lists.hide()
-        self.lists.setMinimumHeight(_LEAST_LISTS * LEAST_TYPE)
+        for part in parts:
+            part.setMinimumHeight(_LEAST_PART * LEAST_TYPE)
         self.listening = QLabel()
         self.listening.setAccessibleName("Presenter remote")
         self.listening.hide()
@@ -174,6 +177,8 @@ class MainWindow(QMainWindow):
         session.noted.connect(lambda text: self.banner.say(text, session.theme, bad=False))
         session.going_on.connect(self._drop_remark)
         session.opened.connect(self._on_opened)
+        session.playback.switched.connect(self._add_remark)
+        self.files.renamed.connect(self._name_window)
         session.program_missing.connect(self.ask_program)
         session.theme_changed.connect(self.banner.dress)
         session.theme_changed.connect(lambda theme: self._fit_type())
@@ -211,6 +216,7 @@ class MainWindow(QMainWindow):
         if not on and self.lists.isAncestorOf(self.focusWidget()):
             self.network.setFocus()
         self.lists.setVisible(on)
+        self._make_room()
 
     def switch_queue(self) -> None:
         """Show the list of messages in transit, or close it if the same key has opened it."""
@@ -344,13 +350,24 @@ class MainWindow(QMainWindow):
 
     # -- what has happened
 
-    def _on_opened(self, run: RunConfig | Story | None) -> None:
+    def _on_opened(self, run: RunConfig) -> None:
         self.banner.hide()
         self._said, self._is_crowded = (), False
-        if isinstance(run, RunConfig):
-            self.setWindowTitle(f"{run.heading.replace(', ', ': ', 1)}, {run.devices} devices")
-        elif run is not None:
-            self.setWindowTitle(f"{run.title}: {run.about}")
+        self._name_window()
+
+    def _name_window(self) -> None:
+        config, story = self.session.config, self.session.story
+        if config is not None:
+            run = f"{config.heading.replace(', ', ': ', 1)}, {config.devices} devices"
+            self.setWindowTitle(" · ".join(filter(None, (self.files.name, run))))
+        elif story is not None:
+            self.setWindowTitle(f"{story.title}: {story.about}")
+
+    def _add_remark(self, text: str) -> None:
+        """Say something more about the last thing done, unless an error is shown."""
+        if not (self.session.is_presented or self.banner.text in self._said):
+            both = ". ".join(filter(None, (self.banner.text, text)))
+            self.banner.say(both, self.session.theme, bad=False)
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Update the legend, and the banner with the errors of the program, for a new snapshot."""
@@ -393,11 +410,12 @@ class MainWindow(QMainWindow):
     @property
     def _needs_room(self) -> bool:
         """Whether the diagram shows a failure or two branches, is shown to a hall, or has to share
-        a low window with an answer.
+        a low window with an answer or the lists.
         """
         snapshot, is_presented = self.session.snapshot, self.actions_table["present"].isChecked()
         is_focused = snapshot is not None and snapshot.step.is_focused
-        is_low = self.questions.answer is not None and self.height() < _ROOMY * LEAST_TYPE
+        is_shared = self.questions.answer is not None or not self.lists.isHidden()
+        is_low = is_shared and self.height() < _ROOMY * LEAST_TYPE
         return is_focused or self.spacetime.is_comparing or is_presented or is_low
 
     @property

@@ -4,22 +4,25 @@ from __future__ import annotations
 
 import os
 import re
+import threading
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
 from PyQt6.QtCore import QBuffer, QObject, QPoint, QRect, QSize, Qt, QTimer
 from PyQt6.QtGui import QImage, QPainter
 from PyQt6.QtSvg import QSvgGenerator
-from PyQt6.QtWidgets import QFileDialog, QMenu, QMessageBox, QWidget
+from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu, QMessageBox, QWidget
 
 from emulators.base.files import write_whole
 from emulators.base.usage_error import UsageError
 from emulators.page.export_formats import FORMATS, SLIDES
 from emulators.picture.story import Story
 from emulators.window.model.session import Session
-from emulators.window.slides import write_slides
+from emulators.window.slides import install_for_animations, write_slides
 from emulators.window.views.caption import CaptionEditor
+from emulators.window.widgets.basic import signal
 
 _EXPORTS = {
     ".pdf": "Slides of the bookmarks (*.pdf)",
@@ -31,7 +34,13 @@ _EXPORTS = {
 
 
 class RunFiles(QObject):
-    """Saves, opens and exports the run of a window. `diagrams` are those of a picture."""
+    """Saves, opens and exports the run of a window. `diagrams` are those of a picture.
+
+    `name` is that of the run's file, if it has one; `renamed` tells when it changes.
+    """
+
+    renamed = signal()
+    _prepared = signal(object)
 
     def __init__(
         self,
@@ -44,7 +53,8 @@ class RunFiles(QObject):
         self._session, self._window, self._editor = session, window, editor
         self._diagrams = diagrams
         self._path = Path(session.path or "run.jsonl")
-        self._opening = self._path
+        self._opening = session.path
+        self.name = ""
         self._after_saving: Callable[[], object] | None = None
         self._is_closing = False
         self.export_menu = QMenu(window)
@@ -52,6 +62,7 @@ class RunFiles(QObject):
             self.export_menu.addAction(
                 f"{kind.replace('*', '')} …", partial(self.ask_export, ending)
             )
+        self._prepared.connect(lambda go_on: go_on(), Qt.ConnectionType.QueuedConnection)
         session.saved.connect(self._on_saved)
         session.failed.connect(self._on_failed)
         session.opened.connect(self._on_opened)
@@ -70,7 +81,8 @@ class RunFiles(QObject):
         ask_for(self._window, "Save the run", "Runs (*.jsonl)", save, str(self._path))
 
     def _on_saved(self, path: str) -> None:
-        self._path, then, self._after_saving = Path(path), self._after_saving, None
+        then, self._after_saving = self._after_saving, None
+        self._use(Path(path))
         if then is not None:
             QTimer.singleShot(0, then)
 
@@ -78,7 +90,12 @@ class RunFiles(QObject):
         self._after_saving = None
 
     def _on_opened(self, config: object) -> None:
-        self._path = self._opening
+        if self._opening is not None:
+            self._use(Path(self._opening))
+
+    def _use(self, path: Path) -> None:
+        self._path, self.name = path, path.name
+        self.renamed.emit()
 
     def ask_open(self) -> None:
         """Ask for a file name, and open the recorded run."""
@@ -89,17 +106,14 @@ class RunFiles(QObject):
         snapshot, self._opening = self._session.snapshot, Path(path)
         go_on = partial(self._session.request, "open", path)
         self._editor.finish()
+        count = sum(not branch.is_undone for branch in snapshot.branches) if snapshot else 0
         if self._editor.has_unsaved:
             self._ask_about_bookmarks("open another run", go_on)
-        elif snapshot is None or (count := len(snapshot.branches)) < 2:
-            go_on()
+        elif count > 1:
+            loss = f"History has {count} branches. Saving keeps the one that you are on."
+            self._ask_to_save("Save this run before you open another?", loss, go_on)
         else:
-            box = self._box(f"This run has {count} branches, which are lost when you open another.")
-            box.setInformativeText("Save the branch you need first (Ctrl+S).")
-            box.addButton("Open anyway", QMessageBox.ButtonRole.AcceptRole)
-            box.addButton(QMessageBox.StandardButton.Cancel)
-            box.accepted.connect(go_on)
-            box.open()
+            go_on()
 
     def ask_program(self, recording: str) -> None:
         """Ask for the exercise file with which a run was recorded, and open the run with it."""
@@ -121,9 +135,14 @@ class RunFiles(QObject):
         self._window.close()
 
     def _ask_about_bookmarks(self, doing: str, go_on: Callable[[], object]) -> None:
-        buttons = QMessageBox.StandardButton
-        box = self._box(f"Save the run with its bookmarks before you {doing}?")
-        box.setInformativeText("Captions that you have not saved will be lost.")
+        question = f"Save the run with its bookmarks before you {doing}?"
+        self._ask_to_save(question, "Captions that you have not saved will be lost.", go_on)
+
+    def _ask_to_save(self, question: str, loss: str, go_on: Callable[[], object]) -> None:
+        buttons, box = QMessageBox.StandardButton, QMessageBox(self._window)
+        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        box.setText(question)
+        box.setInformativeText(loss)
         box.setStandardButtons(buttons.Save | buttons.Discard | buttons.Cancel)
         box.setDefaultButton(buttons.Save)
 
@@ -135,12 +154,6 @@ class RunFiles(QObject):
 
         box.finished.connect(follow)
         box.open()
-
-    def _box(self, text: str) -> QMessageBox:
-        box = QMessageBox(self._window)
-        box.setText(text)
-        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        return box
 
     # -- exporting
 
@@ -164,16 +177,36 @@ class RunFiles(QObject):
             self._session.noted.emit(f"Saved as {path}")
 
     def _write_slides(self, story: Story, path: Path) -> None:
-        QTimer.singleShot(0, partial(self._paint_slides, story, path))
+        paint = partial(self._paint_slides, story, path)
+        if path.suffix.lower() != ".gif":
+            self._prepared.emit(paint)
+            return
+        self._session.noted.emit(f"Preparing {path.name}; the first time, this installs Pillow …")
+        threading.Thread(target=self._install, args=[paint], name="install", daemon=True).start()
+
+    def _install(self, paint: Callable[[], object]) -> None:
+        """Install what an animation needs, outside the window's thread; that goes on then."""
+        try:
+            install_for_animations()
+        except UsageError as error:
+            paint = partial(self._session.failed.emit, str(error))
+        with suppress(RuntimeError):  # the window is gone already
+            self._prepared.emit(paint)
 
     def _paint_slides(self, story: Story, path: Path) -> None:
+        """Write slides, which only the window's thread can paint; it shows that it is busy."""
         session = self._session
+        session.noted.emit(f"Writing {path.name} …")
+        QApplication.setOverrideCursor(Qt.CursorShape.WaitCursor)
+        self._window.repaint()
         try:
             remark = write_slides(story, path, session.theme.name)
         except UsageError as error:
             session.failed.emit(str(error))
         else:
             session.noted.emit(f"Saved, but {remark}" if remark else f"Saved as {path}")
+        finally:
+            QApplication.restoreOverrideCursor()
 
 
 _SHARPNESS = 2

@@ -49,7 +49,7 @@ class Slide(QWidget):
         self.setPalette(palette(session.theme))
         self.setFont(sized(self.font(), LEAST_TYPE * PRESENTATION))
         self.resize(SIZE)
-        self.caption = CaptionStrip(session, hints=False)
+        self.caption = CaptionStrip(session)
         self.legend = QLabel()
         self.legend.setTextFormat(Qt.TextFormat.PlainText)
         self.legend.setWordWrap(True)
@@ -154,11 +154,16 @@ def _document(slide: Slide, story: Story) -> bytes:
     return content.data().data()
 
 
-def _animation(slide: Slide) -> bytes:
+def install_for_animations() -> None:
+    """Install the package that writes a GIF, if it is missing. Raises `UsageError`."""
     try:
         install("animations", restarted=True)  # to start the command again would close the window
     except SetupError as error:
         raise UsageError(str(error)) from None
+
+
+def _animation(slide: Slide) -> bytes:
+    install_for_animations()
     from PIL import Image
 
     frames, durations = [], []

@@ -19,11 +19,13 @@ from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.kernel.time_units import seconds
 from emulators.page.saved_run import left_out_of_watch, save_run
 from emulators.picture.description import NOBODY
+from emulators.picture.mark_search import seek_mark
 from emulators.picture.offers import offers
+from emulators.picture.sentences import names_of, with_names
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
-from emulators.runs.stepping.breakpoints import parse_condition
+from emulators.runs.stepping.breakpoints import mark_named, parse_condition
 from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.unpromised import beyond_model
 from emulators.simulation.stepping_emulator import PendingMessage
@@ -114,6 +116,13 @@ class Walk:
 
     def until(self, condition: str) -> None:
         """Run until a condition that the user typed is true."""
+        if word := mark_named(condition):
+            with self._progress():
+                found = next(filter(None, seek_mark(self.config, self.stepper, word)))
+            with self._told():
+                self.stepper.go_to(found)
+            self._say_where("Stopped at", f" ({word})")
+            return
         predicate = parse_condition(condition)
         emulator = self.stepper.emulator
         predicate.check(emulator)
@@ -290,7 +299,8 @@ class Walk:
         """Take back the last action."""
         with self._progress():
             action = self.stepper.undo()
-        self._say_where(f"Undone: {describe_action(action)}. Now at")
+        names = names_of(self.teller.step().devices)
+        self._say_where(f"Undone: {with_names(describe_action(action), names)}. Now at")
 
     def menu(self, device: int) -> None:
         """Print what can be done to a device, and how to type it."""

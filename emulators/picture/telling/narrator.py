@@ -341,6 +341,8 @@ class Narrator(Observer):
             self._drafts[number] = draft
         if self._batches.present is not None:
             self._batches.present.drafts[number] = draft
+        if number == 0:  # that a run is live from its beginning is nothing that has happened
+            draft = draft._replace(events=[row for row in draft.events if row.kind != "live"])
         sentence, above = headline(draft)
         self.steps[number] = Step(
             number,

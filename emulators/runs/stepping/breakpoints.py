@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import keyword
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
@@ -67,6 +68,19 @@ _PHRASES = (
     (re.compile(r"([A-Z]\w*)"), "message.type == {!r}"),
 )
 """Short forms: ``round 5``, ``device 2`` (sends or receives), ``Vote`` (a type of message)."""
+_WORDS = re.compile(r"[^\W\d_]+(?:[ _-][^\W\d_]+)*")
+
+
+def mark_named(text: str) -> str:
+    """Return the role or mark that a condition of bare words asks for, or an empty text.
+
+    Only the picture knows marks, so `parse_condition` does not take such a condition.
+    """
+    text = " ".join(text.split())
+    first = text.partition(" ")[0]
+    has_meaning = first in NAMES or keyword.iskeyword(first)
+    has_meaning |= any(phrase.fullmatch(text) for phrase, _ in _PHRASES)
+    return text.lower() if _WORDS.fullmatch(text) and not has_meaning else ""
 
 
 class BreakCondition:

@@ -38,9 +38,9 @@ class Bookmarking:
             walk.move_to(walk.stepper.branch_of(bookmark), bookmark.step)
 
     def turn(self, forwards: bool) -> None:
-        """Go to the next or the last bookmark or answer; beyond them, to an end of the branch.
+        """Go to the next or the last bookmark or answer; before the first, to the beginning.
 
-        At the furthest step that was reached, the run goes on step by step.
+        It stays at the last bookmark. Beyond that, the run goes on step by step.
         """
         walk, stepper = self._walk, self._walk.stepper
         now, bookmarks = stepper.position, stepper.bookmarks.on(stepper.branch)
@@ -51,8 +51,10 @@ class Bookmarking:
         elif not forwards:
             self._answered = next((one for one in bookmarks[::-1] if one.step < now), None)
             walk.go_to(0 if self._answered is None else self._answered.step)
-        elif now < stepper.furthest:
-            walk.go_to(next((one.step for one in bookmarks if one.step > now), stepper.furthest))
+        elif later := [one.step for one in bookmarks if one.step > now]:
+            walk.go_to(later[0])
+        elif here is not None:
+            walk.report("noted", "The last bookmark; Space goes on")
         else:
             walk.step()
 

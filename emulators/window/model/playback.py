@@ -56,10 +56,12 @@ class Playback(QObject):
 
     `time` is the moment that is shown, in ticks, or None where the picture is that of a step.
     The run is held while a menu or a dialog is open, and while the picture `is_touched`.
+    `switched` says so if it changes between steps and simulated time by itself.
     """
 
     ticked = signal()
     speed_changed = signal()
+    switched = signal(str)
 
     def __init__(self, allow: Callable[[float], object], parent: QObject) -> None:
         super().__init__(parent)
@@ -119,6 +121,8 @@ class Playback(QObject):
         self._suit(snapshot)
         if self.speed != speed:
             self.speed_changed.emit()
+        if before is not None and self.speed.in_time != speed.in_time:
+            self.switched.emit(f"The speed is now {self.speed.in_words}")
 
     def _suit(self, snapshot: Snapshot) -> None:
         """Prefer simulated time for a live run, so slow that a message is seen for a second."""

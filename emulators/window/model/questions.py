@@ -16,7 +16,7 @@ class Questions(QObject):
     """Passes the questions of a session to its run, and keeps the answers that one has followed.
 
     A newer question supersedes one that is still open. Where the run stops at a failure, that is
-    explained unasked.
+    explained unasked. So is the failure of a run that opens at another step.
     """
 
     changed = signal()
@@ -32,6 +32,9 @@ class Questions(QObject):
         self._failure: Answer | None = None
         self._is_offered = False
         """Whether the failure was explained since the run has come to it."""
+        self._is_first = session.first_step is not None
+        self._is_kept = False
+        """Whether the chain of the failure stays at all steps, until it is closed."""
         session.asked.connect(self.ask)
         session.answered.connect(self._on_answered)
         session.moved.connect(self._on_moved)
@@ -99,7 +102,7 @@ class Questions(QObject):
 
     def close(self) -> None:
         """Put the answers away, and wait for none."""
-        self._open, self._trail = 0, []
+        self._open, self._trail, self._is_kept = 0, [], False
         self.changed.emit()
 
     def cancel(self) -> None:
@@ -142,11 +145,16 @@ class Questions(QObject):
         answer = self.answer
         if any(known and known.branch != snapshot.branch for known in (answer, self._failure)):
             self._forget()
-        elif answer and answer.subject is None and not self._stands_at(answer):
+        elif answer and answer.subject is None and not (self._is_kept or self._stands_at(answer)):
             self._trail = []
             self._is_offered = False
             self.changed.emit()
         self._is_offered = self._is_offered and snapshot.step.is_focused
+        if self._is_first and snapshot.failure_step >= 0 and not snapshot.step.is_focused:
+            self._is_kept, self._open = True, self._count + 1
+            self._count += 1
+            self._session.request("why", self._open, snapshot.failure_step, None)
+        self._is_first = False
         self._offer_failure()
 
     def _offer_failure(self) -> None:

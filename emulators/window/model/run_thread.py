@@ -31,6 +31,7 @@ from emulators.simulation.watchdog import frame_of_thread
 from emulators.window.model.answers import answer
 from emulators.window.model.bookmarking import Bookmarking
 from emulators.window.model.comparison import avoid, compare
+from emulators.window.model.conditions import offer_conditions
 from emulators.window.model.walk import SLICE, Walk
 from emulators.window.widgets.basic import signal
 
@@ -48,7 +49,12 @@ ACTING = ("act", "act_as_typed", "act_for_form", "deliver")
 """Requests by which a person acts on the run."""
 _TO_READ = 0.7
 """Seconds for which Play stays at the step of a request or a timeout."""
-_FUNCTIONS: dict[str, Callable[..., None]] = {"compare": compare, "avoid": avoid, "why": answer}
+_FUNCTIONS: dict[str, Callable[..., None]] = {
+    "compare": compare,
+    "avoid": avoid,
+    "why": answer,
+    "offer_conditions": offer_conditions,
+}
 SLOW = 4.0
 """Steps per second up to which somebody sees what each of them changes."""
 
@@ -62,9 +68,12 @@ class RunThread(QObject):
 
     reported = signal(str, object)
 
-    def __init__(self, config: RunConfig, path: Path | None = None) -> None:
+    def __init__(
+        self, config: RunConfig, path: Path | None = None, step: int | None = None
+    ) -> None:
         super().__init__()
-        self._walk, self._path = Walk(config, self._report), path
+        self._walk = Walk(config, self._report)
+        self._opening: Request = "open", (path, "", step)
         self._bookmarking = Bookmarking(self._walk)
         self._requests: deque[Request] = deque()
         self._change = threading.Condition()
@@ -143,16 +152,17 @@ class RunThread(QObject):
     # -- in the thread of the run
 
     def _main(self) -> None:
-        request: Request | None = ("open", (self._path,))
+        request: Request | None = self._opening
         try:
             while request is not None:
                 is_possible = self._walk.is_loaded or request[0] == "open"
-                name, arguments = request if is_possible else ("open", (self._path,))
+                name, arguments = request if is_possible else self._opening
                 self._attempt(partial(self._do, name, arguments))
                 self._report_progress(self._changes_picture(name))
                 request = self._next()
         finally:
             with self._walk.output.capture():
+                self._walk.pause()  # a search has a copy of the run, which belongs to this thread
                 self._attempt(self._walk.maker.lookahead.close)
                 if self._walk.is_loaded:
                     self._attempt(self._walk.stepper.close)
@@ -160,7 +170,9 @@ class RunThread(QObject):
 
     def _changes_picture(self, name: str) -> bool:
         """Return whether the window needs a snapshot after a request, even if the run goes on."""
-        if name in ("advance", "open"):
+        if name == "open":  # not on the way to where it opens
+            return self._walk.goal is None
+        if name == "advance":
             return not self._walk.is_searching
         return self._walk.is_playing
 

@@ -46,6 +46,7 @@ class Session(QObject):
 
     `history` is the index of the events of the present branch up to where it stands; `snapshot` is
     None until the run is loaded. A `story` is played without a program, and has no `config`.
+    The run opens at its `first_step`, if it has one.
     """
 
     moved = signal(object)
@@ -65,6 +66,7 @@ class Session(QObject):
     compared = signal(object)
     asked = signal(object)
     answered = signal(object)
+    conditions_found = signal(object)
     breakpoints_changed = signal(object)
     theme_changed = signal(object)
     remote_changed = signal(bool)
@@ -73,10 +75,14 @@ class Session(QObject):
     _heard = signal(str)
 
     def __init__(
-        self, run: RunConfig | Story, path: Path | None = None, theme: str = "light"
+        self,
+        run: RunConfig | Story,
+        path: Path | None = None,
+        theme: str = "light",
+        step: int | None = None,
     ) -> None:
         super().__init__()
-        self.path = path
+        self.path, self.first_step = path, step
         self.story = run if isinstance(run, Story) else None
         self.config = None if isinstance(run, Story) else run
         self.snapshot: Snapshot | None = None
@@ -99,7 +105,7 @@ class Session(QObject):
         )
         self._doubles = DuplicateKeys()
         self._heard.connect(self._on_remote_key)
-        self._worker = StoryPlayer(run) if isinstance(run, Story) else RunThread(run, path)
+        self._worker = StoryPlayer(run) if isinstance(run, Story) else RunThread(run, path, step)
         self._worker.reported.connect(self._on_report)
         self.playback = Playback(getattr(self._worker, "allow", lambda until: None), self)
         self.playback.speed_changed.connect(self._on_speed)
@@ -288,6 +294,11 @@ class Session(QObject):
     def set_theme(self, name: str) -> None:
         """Change the color theme."""
         self._use_theme(themes.theme(name).scaled(self.theme.font_scale))
+
+    @property
+    def is_presented(self) -> bool:
+        """Whether the run is shown to a class, in the hall or on slides."""
+        return self.theme.font_scale == themes.PRESENTATION
 
     def set_presentation(self, on: bool) -> None:
         """Switch large type on or off."""

@@ -38,13 +38,17 @@ class MessageInTransit:
 
 @dataclass(frozen=True, slots=True)
 class BranchView:
-    """A branch of the run, as the tree of branches shows it."""
+    """A branch of the run, as the tree of branches shows it.
+
+    One that `is_undone` was left by Undo.
+    """
 
     number: int
     parent: int
     at: int
     steps: int
     title: str
+    is_undone: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +75,7 @@ class Snapshot:
     `captions` and `landmarks` are those of the whole branch. A story has no `bookmarks`.
     `last_action` is what the person has done last, in words. The clients may be `by_hand`. The
     run then `is_live` until it is let end, and `is_waiting` if only the person can make it go on.
+    A run that `has_work` has automatic clients, or takes requests.
     Play can follow the time of a run that `has_clock`; then `next_time` is that of the next step.
     """
 
@@ -96,6 +101,7 @@ class Snapshot:
     landmarks: tuple[Landmark, ...] = ()
     bookmarks: BookmarksView | None = None
     last_action: str = ""
+    has_work: bool = False
     by_hand: bool = False
     is_live: bool = False
     is_waiting: bool = False
@@ -106,6 +112,12 @@ class Snapshot:
     def position(self) -> int:
         """The number of the step."""
         return self.step.number
+
+    @property
+    def fails_later(self) -> bool:
+        """Whether the branch has been at a failure that comes after this step."""
+        steps = next(view.steps for view in self.branches if view.number == self.branch)
+        return self.position < self.failure_step <= steps
 
     @property
     def ended(self) -> bool:

@@ -11,7 +11,7 @@ from emulators.kernel.time_units import NEVER
 from emulators.picture.description import EventRow
 from emulators.picture.failure.chain_focus import with_chain
 from emulators.picture.lookahead import Lookahead
-from emulators.picture.sentences import names_of
+from emulators.picture.sentences import names_of, with_names
 from emulators.runs.config import OWN_CLOCKS
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
@@ -24,13 +24,14 @@ class SnapshotMaker:
     """Creates snapshots, each with the events that the one before has not had.
 
     `ends` has the position of the end of each branch that has reached one, and `chains` that of the
-    failure of each that has been explained.
+    failure of each that has been explained. `undone` are the branches that Undo has left.
     """
 
     def __init__(self) -> None:
         self.lookahead = Lookahead()
         self.ends: dict[int, int] = {}
         self.chains: dict[Branch, Why] = {}
+        self.undone: set[int] = set()
         self._rows: Sequence[EventRow] = ()
         self._count = 0
         self._texts: dict[int, str] = {}
@@ -47,15 +48,16 @@ class SnapshotMaker:
         if stepper.ended:
             self.ends[stepper.branch.number] = stepper.position
         done = [action for action in stepper.branch.actions if action.step <= stepper.position]
+        workload, names = emulator.workload(), names_of(step.devices)
         return Snapshot(
             step=step,
             round=emulator.number_of_rounds,
             synchronous=emulator.synchronous,
             kept=kept,
             events=events,
-            waiting=self._in_transit(stepper, names_of(step.devices)),
+            waiting=self._in_transit(stepper, names),
             failures=tuple(failure.text for failure in emulator.failures),
-            branches=_branches(stepper),
+            branches=_branches(stepper, self.undone, names),
             branch=stepper.branch.number,
             output=output,
             seed=stepper.branch.seed,
@@ -64,7 +66,8 @@ class SnapshotMaker:
             about=_about(config, stepper),
             failure_step=-1 if failure is None else failure.step,
             end=self.ends.get(stepper.branch.number, -1),
-            last_action=describe_action(done[-1]) if done else "",
+            last_action=with_names(describe_action(done[-1]), names) if done else "",
+            has_work=bool(workload.requests or workload.waived),
             by_hand=any(action.kind == "live" for action in done),
             is_live=stepper.is_live and not stepper.ended,
             is_waiting=stepper.is_waiting,
@@ -114,14 +117,17 @@ def _is_same(event: EventRow, other: EventRow) -> bool:
     return event == other or replace(event, line=other.line) == other
 
 
-def _branches(stepper: Stepper) -> tuple[BranchView, ...]:
+def _branches(
+    stepper: Stepper, undone: set[int], names: Mapping[int, str]
+) -> tuple[BranchView, ...]:
     return tuple(
         BranchView(
             branch.number,
             0 if branch.parent is None else branch.parent.number,
             branch.at,
             branch.steps,
-            branch.title,
+            with_names(branch.title, names),
+            branch.number in undone and branch is not stepper.branch,
         )
         for branch in stepper.branches()
     )

@@ -101,8 +101,11 @@ class StoryPlayer(QObject):
         self._go(max(self._told(forwards=False), default=self._edge(forwards=False)))
 
     def turn(self, forwards: bool) -> None:
-        """Go on or back, as a presenter remote asks."""
-        (self.step if forwards else self.back)()
+        """Go on or back, as a presenter remote asks; it stays at the last caption."""
+        if forwards and self._moment == max(self._captions, default=None):
+            self.reported.emit("noted", "The last caption; Space goes on")
+        else:
+            (self.step if forwards else self.back)()
 
     def single(self, forwards: bool) -> None:
         """Go to the next or the last step that the filter lets pass, but past no caption."""

@@ -11,14 +11,15 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import UsageError
-from emulators.network.actions import LINK
+from emulators.network.actions import LINK, Action
 from emulators.page.export_formats import FORMATS, SLIDES, check_path, write
 from emulators.page.repeated_run import run_again
 from emulators.page.run_data import data_of
 from emulators.page.saved_run import left_out_of_watch, save_run, story_of_branch
 from emulators.picture.description import Step
 from emulators.picture.lookahead import NoChange, result_so_far
-from emulators.picture.sentences import names_of
+from emulators.picture.mark_search import new_marks, seek_mark
+from emulators.picture.sentences import names_of, with_names
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.default_checks import with_promises
 from emulators.runs.program import UnknownAlgorithm
@@ -27,7 +28,7 @@ from emulators.runs.recording_reader import program_of
 from emulators.runs.results import print_results
 from emulators.runs.run import Result, RunConfig, in_steps, open_recording
 from emulators.runs.stepping.action_syntax import describe_action
-from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition
+from emulators.runs.stepping.breakpoints import BreakCondition, mark_named, parse_condition
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
 from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.runs.unpromised import beyond_model
@@ -44,7 +45,9 @@ _LONG_SLICE = 0.15
 _FLOOD = 100
 """More messages in transit than anybody can follow."""
 _WAITS = "Nothing happens until you act: right-click a device, or press Enter to end the run"
-_BY_HAND = "The run waits for you: right-click a device for what it can do"
+_BY_HAND = "The run is live: press Play, and right-click a device whenever you like"
+_LOOKED_AT = 20
+"""Steps in a slice of time at most, if a breakpoint asks for a mark."""
 
 
 @dataclass
@@ -91,6 +94,7 @@ class Walk:
         self.goal: Goal | None = None
         self.stops = StepFilter()
         self.breakpoints: dict[str, BreakCondition] = {}
+        self._marks: list[str] = []  # the breakpoints that are a role or a mark
         self.is_loaded = self.is_stopping = False
         self._held: dict[str, bool] = {}
         self._reported = False
@@ -188,6 +192,10 @@ class Walk:
 
     def run_until(self, text: str) -> None:
         """Run until a condition is true."""
+        if word := mark_named(text):
+            self.rebuild_if_closed()
+            self.goal = Goal(search=seek_mark(self.config, self.stepper, word))
+            return
         self._until(parse_condition(text), f"the run is over; `{text.strip()}` did not come true")
 
     def _until(self, condition: BreakCondition, at_end: str) -> None:
@@ -218,15 +226,19 @@ class Walk:
 
     def add_breakpoint(self, text: str) -> None:
         """Add a condition at which running stops."""
-        condition = parse_condition(text)
-        condition.check(self.stepper.emulator)
-        self.breakpoints[text] = condition
-        self.report("breakpoints_changed", tuple(self.breakpoints))
+        if word := mark_named(text):
+            self._marks += [word] * (word not in self._marks)
+        else:
+            condition = parse_condition(text)
+            condition.check(self.stepper.emulator)
+            self.breakpoints[text] = condition
+        self.report("breakpoints_changed", (*self.breakpoints, *self._marks))
 
     def remove_breakpoint(self, text: str) -> None:
         """Remove a breakpoint."""
         self.breakpoints.pop(text, None)
-        self.report("breakpoints_changed", tuple(self.breakpoints))
+        self._marks = [word for word in self._marks if word != text]
+        self.report("breakpoints_changed", (*self.breakpoints, *self._marks))
 
     def _set_goal(self, goal: Goal) -> None:
         self.rebuild_if_closed()
@@ -312,6 +324,10 @@ class Walk:
         stepper = self.stepper
         until = time.perf_counter() + (SLICE if goal.breakpoints else _LONG_SLICE)
         reached = False
+        marked, word = 0, ""
+        if goal.breakpoints and self._marks:
+            marked, word = self._next_mark(int(min(most, _LOOKED_AT)))
+            most = marked - stepper.position
 
         def there(event: Event) -> bool:
             nonlocal reached
@@ -321,12 +337,24 @@ class Walk:
 
         with self.output.capture():
             stepper.run_until(there, most if most == float("inf") else int(most))  # type: ignore[arg-type]
+        if word and stepper.position == marked:
+            reached = True
+            self.report("noted", f"Breakpoint: {word}")
         if stepper.ended:
             self._ended(goal)
         is_open = goal.target == float("inf") and not goal.is_end
         is_idle = stepper.is_idle and not goal.breakpoints and (stepper.is_waiting or is_open)
         if reached or stepper.ended or is_idle or stepper.position >= goal.target:
             self.goal = None
+
+    def _next_mark(self, steps: int) -> tuple[int, str]:
+        """Return the first of the next steps with the mark of a breakpoint, or else the last."""
+        position = self.stepper.position
+        for number in range(position + 1, position + steps + 1):
+            step = self.step_at(number)
+            if step.number == number and (found := new_marks(step).keys() & self._marks):
+                return number, min(found)
+        return position + steps, ""
 
     def _is_reached(self, goal: Goal, event: Event) -> bool:
         run = self.stepper.emulator
@@ -413,18 +441,24 @@ class Walk:
         if action.kind == "live":
             remarks.append(_BY_HAND)
         elif confirms and (stepper.position, len(stepper.trace)) == (position, events):
-            remarks.insert(0, f"Done: {describe_action(action)}")
+            remarks.insert(0, f"Done: {self._in_words(action)}")
         if any(remarks):
             self.report("noted", ". ".join(filter(None, remarks)))
 
     def undo(self) -> None:
         """Take back the last action; the run with it stays in the history."""
         self.rebuild_if_closed()
+        left = self.stepper.branch.number
         with self.output.capture():
             action = self.stepper.undo()
+        self.maker.undone = (self.maker.undone | {left}) - {self.stepper.branch.number}
         self._leave()
         self.output.truncate(self.stepper.emulator.steps)
-        self.report("noted", f"Undone: {describe_action(action)}")
+        self.report("noted", f"Undone: {self._in_words(action)}")
+
+    def _in_words(self, action: Action) -> str:
+        names = names_of(self.step_at(self.stepper.position).devices)
+        return with_names(describe_action(action), names)
 
     def inspect(self, index: int) -> None:
         """Choose the device whose attributes are updated at each step."""
@@ -438,7 +472,7 @@ class Walk:
         with self.output.capture():
             self.stepper.restart(secrets.randbits(32) if new_seed else None, live)
         if live is False:
-            self.report("noted", "The run begins again, with its automatic clients")
+            self.report("noted", "The run begins again, and is not live")
 
     def travel(self, number: int, position: int) -> None:
         """Move to a position of any branch."""
@@ -494,8 +528,8 @@ class Walk:
             data, _ = run_again(config_of_branch(self.config, stepper))
         self.report("noted", export_run(data, Path(path)))
 
-    def open(self, path: str | Path | None, program: str = "") -> None:
-        """Begin the run, or open a recorded one at its failure, or before its bookmarks.
+    def open(self, path: str | Path | None, program: str = "", step: int | None = None) -> None:
+        """Begin the run, or open a recorded one at a `step`, its failure, or before bookmarks.
 
         If that cannot be done, the present run stays. A recording whose `program` is not named, and
         cannot be found, is reported as `program_missing`.
@@ -522,9 +556,12 @@ class Walk:
             self.output.clear()
         self.config, self.stepper, self.is_loaded = config, stepper, True
         self.maker.ends = {stepper.branch.number: stepper.position} if stepper.ended else {}
+        self.maker.undone = set()
         self.report("config", config)
         failure = None if path is None else self.step_at(stepper.position).failure
-        if stepper.bookmarks.on(stepper.branch):
+        if step is not None:
+            self.go_to(step)
+        elif stepper.bookmarks.on(stepper.branch):
             self.go_to(0)
         elif failure is not None:
             self.go_to(failure.step)

@@ -90,8 +90,8 @@ class HistoryView(QWidget):
     def _lay_out(self) -> None:
         side = QVBoxLayout()
         self.button.setFixedWidth(_MINIATURE.width())
-        side.addWidget(self.miniature)
         side.addWidget(self.button)
+        side.addWidget(self.miniature)
         side.addStretch(1)
         layout = QHBoxLayout(self)
         layout.setContentsMargins(0, 0, 4, 0)

@@ -13,6 +13,7 @@ from emulators.base.input_limits import CAPTION_CHARACTERS
 from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
+from emulators.window.views.headline import largest_type
 from emulators.window.widgets.basic import (
     FlatButton,
     LineEdit,
@@ -25,19 +26,21 @@ from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, color
 
 STAR = "★"
 _LARGER, _LINE, _BELOW = 1.25, 1.26, 6
+_LEADING_LINES = 1.6
+"""Height in a presentation, in lines: a long caption has two in somewhat smaller type."""
 
 
 class CaptionStrip(QWidget):
     """Line with the caption of a step. It is as high as the longest one, so that nothing jumps.
 
-    Without `hints` it names no keys, as on a slide.
+    In a presentation and on a slide it is the largest line, and names no keys.
     """
 
     double_clicked = signal()
 
-    def __init__(self, session: Session, parent: QWidget | None = None, hints: bool = True) -> None:
+    def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self._session, self._hints = session, hints
+        self._session = session
         self.block = TextBlock((), self.font(), 0)
         self._measured: object = None
         self._is_covered = False
@@ -63,18 +66,18 @@ class CaptionStrip(QWidget):
     def spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
         """Return a caption, a question or its answer; between captions, which key goes on."""
         caption, is_answered = snapshot.caption, snapshot.is_answered
-        small = max(LEAST_TYPE, 0.75 * size)
+        small, leads = max(LEAST_TYPE, 0.75 * size), self._session.is_presented
         if caption is None:
-            return [Span(self._between(snapshot), small, theme.muted)] * self._hints
+            return [Span(self._between(snapshot), small, theme.muted)] * (not leads)
         star = Span(f"{STAR} ", size, theme.inside)
         if not caption.answer:
-            return [star, Span(caption.text, size, theme.text)]
+            return [star, Span(caption.text, size, theme.text, bold=leads)]
         title = Span("Answer: " if is_answered else "Guess first: ", size, theme.inside, bold=True)
         if is_answered:
-            return [star, title, Span(caption.answer, size, theme.text)]
+            return [star, title, Span(caption.answer, size, theme.text, bold=leads)]
         hint = f"{self._keys[0]} shows the answer".replace(" ", "\u00a0")
-        question = [star, title, Span(f"{caption.text}  ", size, theme.text)]
-        return question + [Span(hint, small, theme.muted)] * self._hints
+        question = [star, title, Span(f"{caption.text}  ", size, theme.text, bold=leads)]
+        return question + [Span(hint, small, theme.muted)] * (not leads)
 
     @property
     def _keys(self) -> tuple[str, str, str]:
@@ -90,11 +93,13 @@ class CaptionStrip(QWidget):
         return f"{on} goes to the next {where}"
 
     def _block(self, snapshot: Snapshot) -> TextBlock:
-        size = _LARGER * self.fontInfo().pixelSize()
-        width = (self.parentWidget() or self).width() - 2 * MARGIN
+        whole, size = self.parentWidget() or self, _LARGER * self.fontInfo().pixelSize()
+        if self._session.is_presented:
+            size = largest_type(whole)
+        height = _LINE * size * (_LEADING_LINES if self._session.is_presented else 2)
         return fitted(
             lambda size: self.spans(snapshot, self._session.theme, size),
-            *(size, self.font(), width, 2 * _LINE * size),
+            *(size, self.font(), whole.width() - 2 * MARGIN, height),
         )
 
     def _refresh(self) -> None:
@@ -104,7 +109,12 @@ class CaptionStrip(QWidget):
             self.hide()
             return
         self.block = self._block(snapshot)
-        room = snapshot.captions, (self.parentWidget() or self).width(), self.font()
+        room = (
+            snapshot.captions,
+            (self.parentWidget() or self).width(),
+            self.font(),
+            self._session.is_presented,
+        )
         if room != self._measured:
             self._measured = room
             blocks = (

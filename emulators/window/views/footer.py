@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from PyQt6.QtCore import QEvent, Qt
-from PyQt6.QtGui import QAction, QFont
+from PyQt6.QtCore import QEvent, Qt, QTimer
+from PyQt6.QtGui import QAction, QFont, QPainter, QPaintEvent
 from PyQt6.QtWidgets import (
-    QCompleter,
+    QApplication,
+    QGraphicsOpacityEffect,
     QHBoxLayout,
     QMenu,
     QVBoxLayout,
@@ -23,10 +24,10 @@ from emulators.window.actions import Actions
 from emulators.window.model.playback import IN_STEPS, IN_TIME
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.views.panels import condition_field
+from emulators.window.views.condition_field import ConditionField
 from emulators.window.views.timeline import TimelineRow
 from emulators.window.widgets.basic import FlatButton, changes_room
-from emulators.window.widgets.theme import MARGIN, as_tooltip, short, sized
+from emulators.window.widgets.theme import MARGIN, as_tooltip, color, short, sized
 
 _MOST_OFFERED = 30
 """Devices in the menu of the filter; any other can be selected first."""
@@ -43,18 +44,28 @@ _BUTTONS = {
     "round": "Next round",
     "run": "▶ Play",
     "why": "Why?",
-    "avoid": "A run without it (W)",
+    "avoid": "A run without the violation (W)",
     "partition": "Partition…",
     "undo": "Undo",
     "bookmark": "★ Bookmark",
     "picture": "Export ▾",
 }
-_CLIENTS = {False: "Clients: automatic ▾", True: "Clients: by hand ▾"}
+_CLIENTS = (
+    ("Clients: automatic ▾", "Automatic"),
+    ("Clients: by hand ▾", "By hand: the run waits for you"),
+)
+_ENDINGS = (
+    ("At the end: stop ▾", "Stop, and judge the run"),
+    ("At the end: wait ▾", "Wait for you: the run is live"),
+)
+"""Button and menu entry for a usual and a live run: with clients, and where there are none."""
+_LINGERING = 1200
+"""Milliseconds for which the buttons of a presentation stay after the mouse has left."""
 _ORDER = (
-    *("back", "step", "single", "change", "round", "run", "speed", "why", "avoid"),
+    *("avoid", "back", "step", "single", "change", "round", "run", "speed", "why"),
     *("partition", "clients", "undo", "filter", "until", "bookmark", "picture", "side"),
 )
-_BESIDE_SLIDER = ("until", "filter", "avoid", "round", "why")
+_BESIDE_SLIDER = ("until", "filter", "round", "why")
 """The parts that stand beside the slider where the row is full, the first to go there first."""
 _LEAST_NEEDED = ("change", "picture", "side", "bookmark", "undo", "partition", "speed", "clients")
 
@@ -118,7 +129,8 @@ class Footer(QWidget):
     """Lines at the bottom: the timeline, and the buttons to move, to act and to present.
 
     What the row has no room for stands beside the slider. In a narrow window what is needed least
-    is left out; menus and keys have all of it.
+    is left out; menus and keys have all of it. In a presentation the buttons keep their room,
+    but are seen only while the mouse is near.
     """
 
     def __init__(self, session: Session, actions: Actions, parent: QWidget | None = None) -> None:
@@ -134,8 +146,11 @@ class Footer(QWidget):
         self.clients = self._chooser("Clients", actions["clients"].toolTip(), self._offer_clients)
         self.timeline = TimelineRow(session, self)
         self.slider, self.label = self.timeline.slider, self.timeline.label
-        self.until = condition_field("Run until")
-        self.until.setPlaceholderText("Run until…")
+        self.until = ConditionField(session, "Run until")
+        self.is_folded = False
+        self._lingering = QTimer(self)
+        self._lingering.setInterval(_LINGERING)
+        self._lingering.timeout.connect(self._fold_if_left)
         self._is_asking = False
         self._fitted: object = None
         self._parts: dict[str, QWidget] = {**self.buttons, "side": self.side, "until": self.until}
@@ -151,9 +166,9 @@ class Footer(QWidget):
         self.setMinimumWidth(_LEAST_WIDTH)
         self._connect()
         self._on_speed()
-        self.clients.setText(_CLIENTS[False])
+        self.clients.setText(_CLIENTS[False][0])
         if session.story is not None:
-            self._offer_types({row.type for row in session.story.rows})
+            self.filter_menu.types |= {row.type for row in session.story.rows} - {""}
 
     def _chooser(self, name: str, tip: str, offer: Callable[[QMenu], None]) -> FlatButton:
         """Return a button with a menu, which is filled whenever it is opened."""
@@ -175,9 +190,14 @@ class Footer(QWidget):
 
     def _offer_clients(self, menu: QMenu) -> None:
         by_hand = self.session.snapshot is not None and self.session.snapshot.by_hand
-        automatic = "Automatic: the run begins again" if by_hand else "Automatic"
-        for text, choice in ((automatic, False), ("By hand: the run waits for you", True)):
+        usual, live = (entry for _, entry in self._modes)
+        for text, choice in ((usual + " (the run begins again)" * by_hand, False), (live, True)):
             _choice(menu, text, choice == by_hand, partial(self.session.set_clients, choice))
+
+    @property
+    def _modes(self) -> tuple[tuple[str, str], ...]:
+        snapshot = self.session.snapshot
+        return _CLIENTS if snapshot is None or snapshot.has_work else _ENDINGS
 
     def _button(self, name: str, text: str) -> FlatButton:
         action = self._actions[name]
@@ -199,10 +219,38 @@ class Footer(QWidget):
             lambda on: self.buttons["run"].setText("Pause" if on else _BUTTONS["run"])
         )
         session.filter_changed.connect(self._on_filter)
+        session.theme_changed.connect(lambda theme: self._fold(session.is_presented))
+
+    def _fold(self, on: bool) -> None:
+        """Make the buttons invisible, or show them; those of a presentation fold again."""
+        if self.session.is_presented and not on:
+            self._lingering.start()
+        else:
+            self._lingering.stop()
+        if on != self.is_folded:
+            self.is_folded = on
+            for part in self._parts.values():
+                effect = QGraphicsOpacityEffect(part) if on else None
+                if effect is not None:
+                    effect.setOpacity(0)
+                part.setGraphicsEffect(effect)
+            self.update()
+
+    def _fold_if_left(self) -> None:
+        if not (self.underMouse() or self.until.hasFocus() or QApplication.activePopupWidget()):
+            self._fold(True)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint three dots in place of the folded buttons."""
+        if self.is_folded:
+            with QPainter(self) as painter:
+                painter.setPen(color(self.session.theme.muted))
+                painter.drawText(self._lower.geometry(), Qt.AlignmentFlag.AlignCenter, "⋯")
 
     def ask_until(self) -> None:
         """Give the keyboard to the field for a condition."""
         self._is_asking = True
+        self._fold(False)
         self._fit()
         self.until.setFocus()
         self._is_asking = False
@@ -221,15 +269,10 @@ class Footer(QWidget):
         self.filter.setText(f"{self.filter_menu.summary} ▾")
         self._fit()
 
-    def _offer_types(self, types: set[str]) -> None:
-        known = self.filter_menu.types
-        if not types - {""} <= known:
-            known |= types - {""}
-            self.until.setCompleter(QCompleter(sorted(known), self))
-
     def _on_moved(self, snapshot: Snapshot) -> None:
-        self._offer_types({event.type for event in snapshot.events})
-        self.clients.setText(_CLIENTS[snapshot.by_hand])
+        self.filter_menu.types |= {event.type for event in snapshot.events} - {""}
+        self.clients.setText(self._modes[snapshot.by_hand][0])
+        self.buttons["avoid"].setText(f"A run without the {_avoidable(snapshot.step)} (W)")
         self.buttons["undo"].setEnabled(bool(snapshot.last_action))
         self.buttons["undo"].setToolTip(
             as_tooltip(f"Undo: {snapshot.last_action or 'nothing so far'}\nCtrl+Z")
@@ -237,19 +280,24 @@ class Footer(QWidget):
         self._fit()
 
     def event(self, event: QEvent | None) -> bool:
-        """Show what there is room for, when the width or the type changes."""
+        """Show what there is room for, when the width or the type changes, or the mouse comes."""
         if changes_room(event):
             self._fit()
+        elif event is not None and event.type() == QEvent.Type.Enter:
+            self._fold(False)
         return super().event(event)
 
     def _fit(self) -> None:
         """Show the parts that can do something here, as far as there is room."""
         offered = [name for name in _ORDER if self._is_offered(name)]
         needed = {"filter": self.filter.is_lit, "until": self._is_asking or self.until.hasFocus()}
-        state = offered, needed, self.filter.text(), self.width(), QFont(self.font())
+        texts = self.filter.text(), self.buttons["avoid"].text()
+        state = offered, needed, texts, self.width(), QFont(self.font())
         if state == self._fitted:
             return
         self._fitted, room = state, self.width() - 2 * MARGIN + _GAP
+        passing = [name for name in offered if name == "avoid"]  # takes its room from the slider
+        offered = [name for name in offered if name not in passing]
         lower = [name for name in offered if name not in _BESIDE_SLIDER]
         for pixels in range(max(_LEAST_TYPE, self.fontInfo().pixelSize()), _LEAST_TYPE - 1, -1):
             widths = self._use_type(pixels)
@@ -264,20 +312,19 @@ class Footer(QWidget):
             is_full = sum(widths[name] for name in upper) > (1 - _FOR_SLIDER) * room
             if is_full and name in upper and not needed.get(name):
                 upper.remove(name)
-        self._arrange(upper, lower)
+        self._arrange(passing + upper, lower)
 
     def _is_offered(self, name: str) -> bool:
         snapshot = self.session.snapshot
         if name == "avoid":
-            is_of_use = snapshot is not None and _can_be_avoided(snapshot.step)
+            is_of_use = snapshot is not None and bool(_avoidable(snapshot.step))
         else:
-            has_rounds = snapshot and snapshot.synchronous and not snapshot.step.is_focused
-            is_of_use = name != "round" or bool(has_rounds)
+            is_of_use = name != "round" or (snapshot is not None and snapshot.synchronous)
         return is_of_use and (name in ("speed", "filter") or self._actions[name].isVisible())
 
     def _use_type(self, pixels: int) -> dict[str, int]:
         """Give all parts letters of a size; return their widths, which no change of text alters."""
-        widest = {"run": _BUTTONS["run"], "speed": "0.05× ▾", "clients": _CLIENTS[False]}
+        widest = {"run": _BUTTONS["run"], "speed": "0.05× ▾", "clients": _CLIENTS[False][0]}
         widths = {}
         for name, part in self._parts.items():
             part.setFont(sized(self.font(), pixels))
@@ -304,8 +351,10 @@ class Footer(QWidget):
             part.setVisible(name in upper or name in lower)
 
 
-def _can_be_avoided(step: Step) -> bool:
-    """Return whether a step shows a violation or a deadlock, for which another run is sought."""
-    is_violated = any(light.holds is False for light in step.lights)
-    is_stuck = step.failure is not None and step.failure.title == DEADLOCK
-    return step.is_focused and (is_violated or is_stuck)
+def _avoidable(step: Step) -> str:
+    """Return what a step shows that another run may be without, or an empty text."""
+    if not step.is_focused:
+        return ""
+    if step.failure is not None and step.failure.title == DEADLOCK:
+        return "deadlock"
+    return "violation" * any(light.holds is False for light in step.lights)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from html import escape
 from math import ceil
@@ -11,12 +12,13 @@ from PyQt6.QtCore import QEvent, QPoint, Qt
 from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QWidget
 
-from emulators.check.judgement import BAD
+from emulators.check.judgement import BAD, GOOD
 from emulators.picture.description import Light, Part, Step
-from emulators.picture.failure.lights import Label, label_of, lines_of
+from emulators.picture.failure.lights import SIGNS, Label, label_of, lines_of
 from emulators.picture.failure.wording import headed_by_failure
 from emulators.picture.sentences import plain
 from emulators.window.model.session import Session
+from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import changes_room
 from emulators.window.widgets.text_block import Span, TextBlock, fitted, spans_of
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, sized
@@ -24,6 +26,8 @@ from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, sized
 _SMALLER = 0.62
 _ONE_LINE = 0.65
 """Share of its size down to which the headline stays in one line."""
+_BESIDE_CAPTIONS = 0.8
+"""Share of its size that the headline has in a presentation, if captions lead there."""
 _LINE = 1.35
 """Height of a line, in sizes of its letters."""
 _NAMES = "names"
@@ -31,6 +35,11 @@ _LOADING = Step(0, 0, sentence=(Part("Loading …"),))
 _NO_RUN = Step(
     0, 0, sentence=(Part("The run cannot begin"),), detail="mend it and press Space", tone=BAD
 )
+
+
+def largest_type(widget: QWidget) -> float:
+    """Return the size of the letters of the line that leads, in a widget as wide as the window."""
+    return min(64.0, max(1.5 * widget.fontInfo().pixelSize(), 0.029 * widget.width()))
 
 
 class Headline(QWidget):
@@ -73,7 +82,9 @@ class Headline(QWidget):
 
     def _lay_out(self) -> None:
         step, theme, width = self._step, self._session.theme, self.width() - 2.0 * MARGIN
-        large = min(64.0, max(1.5 * self.fontInfo().pixelSize(), 0.029 * self.width()))
+        large, snapshot = largest_type(self), self._session.snapshot
+        if self._session.is_presented and snapshot is not None and snapshot.captions:
+            large *= _BESIDE_CAPTIONS
         small = max(LEAST_TYPE, _SMALLER * large)
         height = _LINE * (large + small)
         ink = theme.muted if step.is_rule else theme.text
@@ -114,7 +125,10 @@ class Headline(QWidget):
 
 
 class Header(QWidget):
-    """Line at the top: which run this is, and its lights, which open a `listing`."""
+    """Line at the top: which run this is, and its lights, which open a `listing`.
+
+    Before a known failure it says so. A class is shown neither that, nor the seed and the arrow.
+    """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -150,7 +164,7 @@ class Header(QWidget):
 
     def open_listing(self) -> None:
         """Show all properties with what they mean, below the lights."""
-        if not self.lights.text():
+        if self._session.snapshot is None or not self._session.snapshot.lights:
             self._session.noted.emit("This run is judged by no property")
             return
         width = min(self.width() - 3 * MARGIN, _LISTING * LEAST_TYPE)
@@ -170,25 +184,28 @@ class Header(QWidget):
         snapshot, theme = self._session.snapshot, self._session.theme
         if snapshot is None:
             return
-        said = (snapshot.title, snapshot.about, snapshot.lights, snapshot.ended)
+        is_presented, warning = self._session.is_presented, self._warning(snapshot)
+        said = (snapshot.title, snapshot.about, snapshot.lights, snapshot.ended, warning)
         if self._shown == (shown := (said, theme, self.width(), self.font())):
             return
         self._shown = shown
         room = self.width() - 2 * MARGIN - self._width(f"{snapshot.title}{_GAP}", bold=True)
-        for line in lines_of(snapshot.lights, snapshot.ended):
+        for lights in lines_of(snapshot.lights, snapshot.ended):
+            line = warning + [_dimmed(label) if warning else label for label in lights]
             width = self._width(_OPENS) + sum(
                 self._width(label.text + _GAP, label.tone == BAD) for label in line
             )
             if width <= room:
                 break
-        if line and line[-1].step < 0:
+        has_arrow = bool(lights) and not is_presented
+        if has_arrow and line[-1].step < 0:
             line[-1] = line[-1]._replace(text=line[-1].text + _OPENS)
-        elif line:
+        elif has_arrow:
             line.append(Label(_OPENS, BAD))
         self.lights.setText(_GAP.join(map(self._link, line)))
-        self.lights.setToolTip("Click to see all properties" if line else "")
+        self.lights.setToolTip("Click to see all properties" if lights else "")
         self.listing.setText(self._table(snapshot.lights, snapshot.ended))
-        about = snapshot.about
+        about = re.sub(r", seed -?\d+", "", snapshot.about) if is_presented else snapshot.about
         while about and self._width(about + _GAP) > room - width:
             about = about[: max(0, about.rfind(" · "), about.rfind(", "))]
         self.title.setText(
@@ -197,9 +214,19 @@ class Header(QWidget):
         )
         self.title.setToolTip(escape(snapshot.about))
 
+    def _warning(self, snapshot: Snapshot) -> list[Label]:
+        """Return a label that leads to the failure, if that is known to come."""
+        if not snapshot.fails_later or self._session.is_presented or self._session.story:
+            return []
+        step = snapshot.failure_step
+        where = "the end" if step == snapshot.end else f"step {step}"
+        return [Label(f"{SIGNS[BAD]} this run fails at {where}", BAD, step)]
+
     def _link(self, label: Label) -> str:
         """Return a label as HTML that leads to the step of a violation, or to the listing."""
-        style = f"color:{self._session.theme.of_tone(label.tone)}; text-decoration:none"
+        theme = self._session.theme
+        ink = theme.of_tone(label.tone) if label.tone else theme.muted
+        style = f"color:{ink}; text-decoration:none"
         style += "; font-weight:bold" * (label.tone == BAD)
         target = label.step if label.step >= 0 else _NAMES
         return f"<a style='{style}' href='{target}'>{escape(label.text)}</a>"
@@ -216,6 +243,11 @@ class Header(QWidget):
     def _width(self, text: str, bold: bool = False) -> float:
         font = sized(self.font(), self.fontInfo().pixelSize(), bold)
         return QFontMetricsF(font).horizontalAdvance(text)
+
+
+def _dimmed(label: Label) -> Label:
+    """Return a label without its green, which would look like a success."""
+    return label._replace(tone="") if label.tone == GOOD else label
 
 
 _GAP = "\u00a0" * 4

@@ -15,11 +15,11 @@ from emulators.window.actions import controls_as_html, message_menu
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_tree_view import HistoryView
+from emulators.window.views.condition_field import ConditionField
 from emulators.window.views.device_menu import device_menu
 from emulators.window.views.tables import DeviceTable, EventView, TransitTable, offer_why
 from emulators.window.widgets.basic import (
     Button,
-    LineEdit,
     OutputText,
     TableView,
     TextTabs,
@@ -157,7 +157,7 @@ class BreakpointView(QWidget):
         describe_widget(self.list, "Breakpoints", "Conditions at which running stops")
         self.list.setFrameShape(QListWidget.Shape.NoFrame)
         self.setFocusProxy(self.list)
-        self.field = condition_field("Stop whenever this becomes true")
+        self.field = ConditionField(session, "Stop whenever this becomes true")
         self.field.returnPressed.connect(self.add)
         self.button = Button("Remove", self)
         self.button.setToolTip("Do not stop at the selected condition any more")
@@ -184,19 +184,3 @@ class BreakpointView(QWidget):
         item = self.list.currentItem()
         if item is not None:
             self.session.request("remove_breakpoint", item.text())
-
-
-def condition_field(title: str) -> LineEdit:
-    """Return a field for a condition over the run."""
-    field = LineEdit()
-    field.setPlaceholderText(f"{title}: round 5, Vote …")
-    describe_widget(field, title, _CONDITIONS)
-    field.setToolTip(f"{title}\n{_CONDITIONS}")
-    return field
-
-
-_CONDITIONS = (
-    "A message of a type, a round, or an expression over the devices:\n"
-    "Vote  ·  device 3  ·  round 5  ·  time 2.5  ·  failure  ·  device[2].leader == 2\n"
-    "any(one.leader == 2 for one in devices)  ·  message.text == 'hello'"
-)

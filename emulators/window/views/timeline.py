@@ -9,7 +9,7 @@ from PyQt6.QtGui import QFontMetricsF, QHelpEvent, QMouseEvent, QPainter, QPaint
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSlider, QToolTip, QWidget
 
 from emulators.picture.landmarks import ACTION, FAULT, INSIDE, REPAIR
-from emulators.picture.slider_labels import Label, first_words, placed
+from emulators.picture.slider_labels import Label, placed
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.caption import STAR
@@ -24,8 +24,8 @@ _LOOKS = {
 }
 """The sign and the color of each kind of landmark."""
 _KNOB, _TICK, _SNAP = 9, 7, 4
-_LENGTHS = (9, 14, 20, 28)
-"""Characters of a caption that its label has, as the room allows."""
+_LONGEST = 50
+"""Characters of a label at most."""
 _MOST_LABELLED = 30
 _FIRST_FAULTS = 5
 """So many faults and repairs are named before any bookmark gets its words."""
@@ -46,7 +46,8 @@ class _Pin(NamedTuple):
 class Timeline(QSlider):
     """Slider over the run, with its failure, its bookmarks, its faults and a person's actions.
 
-    A click on one of them goes there.
+    A click on one of them goes there. A label is whole, or only its star. A presentation gives
+    nothing away: of what is still to come, it shows only the stars.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
@@ -79,15 +80,25 @@ class Timeline(QSlider):
         self._lay_out()
         return self._labels
 
+    @property
+    def _last_told(self) -> int:
+        """The last step of which the slider says what happens."""
+        return self.value() if self._session.is_presented else self.maximum()
+
     def _lay_out(self) -> None:
         snapshot = self._session.snapshot
         if snapshot is None:
             return
-        wanted = (snapshot.captions, snapshot.landmarks, self.maximum(), self.width(), self.font())
-        if wanted == self._laid_out:
+        told = self._last_told
+        wanted = (snapshot.captions, snapshot.landmarks, told, self.maximum(), self.width())
+        if (wanted, self.font()) == self._laid_out:
             return
-        self._laid_out = wanted
-        self._pins = [pin for pin in _pins_of(snapshot) if pin.step <= self.maximum()]
+        self._laid_out = wanted, self.font()
+        self._pins = [
+            pin if pin.step <= told else pin._replace(text="", tip="")
+            for pin in _pins_of(snapshot)
+            if pin.step <= (self.maximum() if pin.sign == STAR else told)
+        ]
         metrics = QFontMetricsF(self.font())
         self._labels = placed(
             self._wishes(),
@@ -102,15 +113,14 @@ class Timeline(QSlider):
         others = [number for number, pin in enumerate(self._pins) if pin.sign != STAR and pin.text]
         faults = [number for number in others if self._pins[number].sign != _LOOKS[ACTION][0]]
         others = others[:: len(others) // _MOST_LABELLED + 1]
-        rounds = [(stars, 0), (faults[:_FIRST_FAULTS], _LENGTHS[2])]
-        rounds += [(stars, _LENGTHS[0]), (others, _LENGTHS[2])]
-        rounds += [(stars, length) for length in _LENGTHS[1:]]
+        named = stars * (not self._session.is_presented)  # there the caption is large already
+        rounds = [(stars, False), (faults[:_FIRST_FAULTS], True), (named, True), (others, True)]
         return [
-            Label(number, self.x_of(pin.step), f"{pin.sign} {words}".strip())
-            for numbers, length in rounds
+            Label(number, self.x_of(pin.step), f"{pin.sign} {pin.text * has_words}".strip())
+            for numbers, has_words in rounds
             for number in numbers[: 2 * _MOST_LABELLED]
             for pin in [self._pins[number]]
-            for words in [first_words(pin.text, length) if length else ""]
+            if not has_words or len(pin.text) <= _LONGEST
         ]
 
     @property
@@ -118,7 +128,7 @@ class Timeline(QSlider):
         """The step of the failure, if the slider reaches that far."""
         snapshot = self._session.snapshot
         step = -1 if snapshot is None else snapshot.failure_step
-        return step if self.minimum() <= step <= self.maximum() else None
+        return step if self.minimum() <= step <= self._last_told else None
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the labels, the line with its ticks, the knob and the cross of a failure."""

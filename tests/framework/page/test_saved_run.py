@@ -8,7 +8,7 @@ import pytest
 
 from emulators.api.scripts import RunConfig, in_steps, save_run
 from emulators.page.saved_run import story_of_file
-from emulators.picture.slider_labels import Label, first_words, placed
+from emulators.picture.slider_labels import Label, placed
 from emulators.runs.run import open_recording
 from tests.framework.commands import command, refusal
 
@@ -146,7 +146,3 @@ def test_the_terminal_sets_bookmarks_and_saves_them(run, tmp_path, monkeypatch):
 def test_labels_that_would_overlap_stand_side_by_side_and_the_last_wishes_go_without():
     wishes = [Label(number, 50, "x" * 30) for number in range(4)]
     assert [round(label.left) for label in placed(wishes, len, room=100, reach=50)] == [5, 35, 65]
-
-
-def test_a_label_has_the_first_whole_words_of_its_caption():
-    assert first_words("The old leader, at last", 15) == "The old leader…"

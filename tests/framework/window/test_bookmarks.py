@@ -56,9 +56,10 @@ def captions(shown):
 
 def test_the_clicker_goes_from_bookmark_to_bookmark_and_back_the_same_way(shown):
     there = [told(shown, Key.Key_PageDown) for _ in range(5)]
-    assert [position for position, _ in there] == [3, 8, 8, 12, 13]
+    assert [position for position, _ in there] == [3, 8, 8, 8, 8]
+    assert (there[4], "last bookmark" in shown.banner.text) == (there[2], True)
     assert (there[0][1], there[2][1]) == ("It <b>begins</b>.", "Answer: Device 1.")
-    assert [told(shown, Key.Key_PageUp) for _ in range(3)] == there[2::-1]
+    assert [told(shown, Key.Key_PageUp) for _ in range(2)] == there[1::-1]
 
 
 def test_space_takes_single_steps_between_bookmarks(shown):
@@ -141,7 +142,7 @@ def test_who_saves_on_closing_finds_the_bookmarks_again(shown, opened, tmp_path)
 
 def exported(shown, path):
     shown.export(str(path))
-    wait(lambda: path.name in shown.banner.text)
+    wait(lambda: shown.banner.text.startswith("Saved"))
     return path
 
 

@@ -1,0 +1,39 @@
+"""Conditions that fit a run, which its thread finds for the fields in which one is typed."""
+
+from __future__ import annotations
+
+import time
+
+from emulators.kernel.time_units import seconds
+from emulators.picture.mark_search import coming_steps, new_marks
+from emulators.runs.stepping.breakpoints import mark_named
+from emulators.window.model.walk import Walk
+
+_MOST_STEPS, _MOST_SECONDS = 200, 0.6
+"""How far it looks ahead."""
+
+
+def offer_conditions(walk: Walk) -> None:
+    """Report conditions with their meanings: marks and messages that come soon, and examples."""
+    walk.rebuild_if_closed()
+    stepper, until = walk.stepper, time.perf_counter() + _MOST_SECONDS
+    marks: dict[str, str] = {}
+    types = {row.type for row in walk.maker.lookahead.rows}
+    with walk.output.capture():
+        for step, rows in coming_steps(walk.config, stepper):
+            marks |= new_marks(step)
+            types |= {rows[step.event].type} if step.event >= 0 else set()
+            if step.number >= stepper.position + _MOST_STEPS or time.perf_counter() > until:
+                break
+    run = stepper.emulator
+    offers = {word: meaning for word, meaning in marks.items() if mark_named(word)}
+    for name in sorted(types - {""}):
+        text = name if name[0].isupper() else f"message.type == {name!r}"
+        offers[text] = "such a message is sent or received"
+    offers |= {"failure": "a device fails", "violated": "a property is violated"}
+    offers["device 0"] = "that device sends or receives"
+    if run.synchronous:
+        offers[f"round {run.number_of_rounds + 2}"] = "that round begins"
+    else:
+        offers[f"time {int(seconds(run.scheduler.now)) + 1}"] = "so many seconds have passed"
+    walk.report("conditions_found", offers)

@@ -1,0 +1,176 @@
+"""What the window tells a newcomer, what it offers, and what a presentation leaves out."""
+
+import pytest
+from PyQt6.QtCore import QCoreApplication, QEvent, Qt
+from PyQt6.QtTest import QTest
+from PyQt6.QtWidgets import QApplication, QMessageBox
+
+from emulators.cli.stepping.step_walk import Walk
+from emulators.runs.run import in_steps
+from emulators.runs.stepping.breakpoints import mark_named
+from emulators.window.main_window import MainWindow
+from emulators.window.model.session import Session
+from tests.framework.window.walking import TALK, Heard, config, go_to, press, settled, wait
+
+ROLES = f"""{TALK}
+    def appearance(self):
+        role = "Old hand" if self.heard > 1 else "novice"
+        return {{"role": role, "name": f"node {{self.index}}"}}
+"""
+FAILS = TALK.replace('print("device", self.index, "is done")', "1 / 0")
+
+
+def request(shown, *words):
+    shown.session.request(*words)
+    settled(shown.session)
+
+
+def roles(shown):
+    return [device.marks[0].text for device in shown.session.snapshot.devices]
+
+
+def test_what_one_can_do_is_shown_until_the_run_moves(opened):
+    shown = opened()
+    assert shown.first_steps.isVisible()
+    go_to(shown, 1)
+    assert not shown.first_steps.isVisible()
+
+
+@pytest.mark.parametrize("text", ["violated", "failure", "Vote", "not message", "round 5", "a.b"])
+def test_a_condition_with_another_meaning_names_no_mark(text):
+    assert not mark_named(text)
+
+
+def test_window_and_terminal_stop_at_the_step_that_shows_a_role(opened, tmp_path):
+    shown = opened(ROLES)
+    request(shown, "run_until", "old hand")
+    position = shown.session.snapshot.position
+    assert roles(shown).count("Old hand") == 1
+    go_to(shown, position - 1)
+    assert "Old hand" not in roles(shown)
+    walk = Walk(*in_steps(config(tmp_path, ROLES), operations=True))
+    walk.until("old hand")
+    assert walk.stepper.position == position
+    walk.close()
+
+
+def test_a_role_is_a_breakpoint(opened):
+    shown = opened(ROLES)
+    request(shown, "add_breakpoint", "old hand")
+    shown.session.run(0)
+    settled(shown.session)
+    assert (roles(shown).count("Old hand"), shown.banner.text) == (1, "Breakpoint: old hand")
+
+
+def test_a_word_that_no_device_shows_leaves_the_run_where_it_is(opened):
+    shown = opened(ROLES)
+    request(shown, "run_until", "old hnad")
+    assert shown.session.snapshot.position == 0
+    assert "did you mean old hand?" in shown.banner.text
+
+
+def test_the_field_offers_roles_and_messages_that_are_still_to_come(opened):
+    shown = opened(ROLES)
+    found = Heard(shown.session.conditions_found)
+    shown.activateWindow()
+    wait(shown.isActiveWindow)
+    press(shown, Qt.Key.Key_U)
+    assert [*found.values[0]][:3] == ["old hand", "Hello", "failure"]
+    offers = shown.footer.until.offers
+    first = offers.visualRect(offers.model().index(0, 0)).center()
+    QTest.mouseClick(offers.viewport(), Qt.MouseButton.LeftButton, pos=first)
+    settled(shown.session)
+    assert "Old hand" in roles(shown)
+
+
+def test_a_presentation_folds_the_buttons_and_the_picture_stays_when_they_return(opened):
+    shown = opened()
+    shown.actions_table["present"].setChecked(True)
+    QCoreApplication.processEvents()
+    assert shown.footer.is_folded
+    size = shown.network.size()
+    QApplication.sendEvent(shown.footer, QEvent(QEvent.Type.Enter))
+    QCoreApplication.processEvents()
+    assert (shown.footer.is_folded, shown.network.size()) == (False, size)
+
+
+def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened, tmp_path):
+    shown = opened()
+    for step in (2, 6):
+        go_to(shown, step)
+        request(shown, "keep_bookmark", shown.session.snapshot.bookmarks.here, "It ends badly", "")
+    request(shown, "act", "crash", 1)
+    request(shown, "save", str(tmp_path / "run.jsonl"))
+    shown.actions_table["present"].setChecked(True)
+    go_to(shown, 2)
+    assert [label.text for label in shown.footer.slider.labels()] == ["★", "★"]
+    assert shown.caption.block.size > shown.headline.blocks[-1].size
+    assert "seed" not in shown.header.title.text()
+    assert "▾" not in shown.header.lights.text()
+
+
+def test_a_run_that_becomes_live_says_so_and_names_its_new_speed(opened):
+    shown = opened()
+    assert shown.footer.clients.text() == "At the end: stop ▾"
+    press(shown, Qt.Key.Key_V)
+    assert shown.footer.clients.text() == "At the end: wait ▾"
+    assert shown.banner.text.endswith("simulated time")
+    assert shown.headline.text == "Nothing has happened yet"
+
+
+def test_undo_names_the_device_and_leaves_nothing_to_ask_about(opened, tmp_path):
+    shown = opened(ROLES)
+    request(shown, "save", str(tmp_path / "first.jsonl"))
+    request(shown, "save", str(tmp_path / "second.jsonl"))
+    request(shown, "act", "crash", 1)
+    request(shown, "undo")
+    assert shown.banner.text == "Undone: crash node 1"
+    shown.open_run(str(tmp_path / "first.jsonl"))
+    settled(shown.session)
+    assert not shown.findChildren(QMessageBox)
+    assert shown.windowTitle().startswith("first.jsonl")
+
+
+def test_no_button_moves_when_the_run_fails(opened):
+    shown = opened(FAILS)
+    press(shown, Qt.Key.Key_E)
+    places = [button.geometry() for button in shown.footer.buttons.values()]
+    request(shown, "finish")
+    assert shown.session.snapshot.step.is_focused
+    assert [button.geometry() for button in shown.footer.buttons.values()] == places
+
+
+@pytest.mark.slow
+def test_a_failed_run_opens_at_its_step_at_once_and_says_that_it_fails(opened, tmp_path):
+    failed, path = opened(FAILS), tmp_path / "failed.jsonl"
+    request(failed, "finish")
+    request(failed, "save", str(path))
+    shown = MainWindow(Session(failed.session.config, path, step=2))
+    seen = Heard(shown.session.moved)
+    shown.show()
+    shown.session.start()
+    wait(lambda: shown.questions.answer)
+    settled(shown.session)
+    assert {snapshot.position for snapshot in seen.values} == {2}
+    assert "this run fails at" in shown.header.lights.text()
+    go_to(shown, 3)
+    assert shown.questions.answer.why.lines
+
+
+def test_history_beside_an_answer_keeps_the_window_within_a_small_screen(opened):
+    shown = opened(FAILS)
+    shown.resize(1260, 660)
+    request(shown, "finish")
+    press(shown, Qt.Key.Key_H, Qt.Key.Key_F7)
+    for _ in range(5):  # each layout tells the one around it
+        QCoreApplication.processEvents()
+    assert (shown.answer.isVisible(), shown.height()) == (True, 660)
+
+
+@pytest.mark.slow
+def test_the_window_says_that_it_writes_slides_before_it_does(opened, tmp_path):
+    shown = opened()
+    said = Heard(shown.session.noted)
+    shown.export(str(tmp_path / "run.pdf"))
+    wait(lambda: shown.banner.text.startswith("Saved"))
+    assert said.values[0] == "Writing run.pdf …"
