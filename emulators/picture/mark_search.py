@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing
 
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.picture.description import EventRow, Step
+from emulators.picture.description import EventRow, Mark, Step
 from emulators.picture.lookahead import Lookahead
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.breakpoints import EXAMPLE, NAMES, mark_named
@@ -20,14 +20,19 @@ _MOST_STEPS = 3000
 _MEANINGS = {"role": "a device becomes {}", "holds": "a device comes to hold “{}”"}
 
 
+def _word(mark: Mark) -> str:
+    return mark.text if mark.kind == "role" else mark.name
+
+
 def new_marks(step: Step) -> dict[str, str]:
     """Return the words of the roles and marks that a step changes, each with what it means."""
     return {
-        word.lower(): _MEANINGS.get(mark.kind, "“{}” changes at a device").format(word)
+        _word(mark).lower(): _MEANINGS.get(mark.kind, "“{}” changes at a device").format(
+            _word(mark)
+        )
         for device in step.devices
         for mark in device.marks
         if mark.changed
-        for word in [mark.text if mark.kind == "role" else mark.name]
     }
 
 
@@ -47,19 +52,22 @@ def seek_mark(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | 
     Raises `UsageError` if there is none.
     """
     seen: dict[str, str] = {}
-    types: set[str] = set()
+    known: set[str] = set()
     count = 0
     for step, rows in coming_steps(config, stepper):
         seen |= new_marks(step)
         if word in seen:
             yield step.number
             return
-        types |= {rows[step.event].type} if step.event >= 0 else set()
+        known |= {_word(mark).lower() for device in step.devices for mark in device.marks}
+        known |= {rows[step.event].type} if step.event >= 0 else set()
         count += 1
         yield None
     reach = f"in the next {count:,} steps" if count == _MOST_STEPS else "from here on"
     words = [other for other in seen if mark_named(other)]
-    if hint := closest_match(word, [*words, *types, "failure", *NAMES], 0.75):
+    if word in known:
+        advice = "it stays as it is"
+    elif hint := closest_match(word, [*known, "failure", *NAMES], 0.75):
         advice = f"did you mean {hint}?"
     else:
         advice = f"try {', '.join(words)}" if words else f"write a condition, {EXAMPLE}"

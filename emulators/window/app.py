@@ -28,7 +28,6 @@ from emulators.simulation.memory import install_psutil
 from emulators.trace.recording import Recorded
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
-from emulators.window.model.snapshot import Snapshot
 from emulators.window.slides import write_slides
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.theme import settings

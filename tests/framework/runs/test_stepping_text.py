@@ -9,7 +9,7 @@ import pytest
 
 from emulators.cli import main as command_line
 from emulators.cli.stepping.step_commands import COMMANDS, KEYS
-from emulators.runs.stepping.breakpoints import NAMES, parse_condition
+from emulators.runs.stepping.breakpoints import NAMES, mark_named, parse_condition
 from emulators.stdlib.loader import PROJECT
 from tests.framework.walking import stepper
 
@@ -46,6 +46,7 @@ def test_every_condition_of_the_page_is_one():
     conditions = [condition for row in rows for condition in re.findall("`([^`]+)`", row)]
     walked = stepper()
     walked.step()
+    conditions = [text for text in conditions if not mark_named(text)]
     assert len(conditions) > 8
     assert {parse_condition(text)(walked.emulator, walked.last) for text in conditions} <= {
         True,

@@ -163,7 +163,7 @@ def test_an_action_at_the_end_is_done_a_step_before_it(shown):
 def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown):
     press(shown, Key.Key_V)
     assert "live" in shown.header.title.text()
-    assert "by hand" in shown.footer.clients.text()
+    assert "wait" in shown.footer.clients.text()
     go_to(shown, 1000)
     press(shown, Key.Key_Space)
     assert "until you act" in shown.banner.text
