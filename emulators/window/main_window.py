@@ -216,7 +216,6 @@ class MainWindow(QMainWindow):
         if not on and self.lists.isAncestorOf(self.focusWidget()):
             self.network.setFocus()
         self.lists.setVisible(on)
-        self._make_room()
 
     def switch_queue(self) -> None:
         """Show the list of messages in transit, or close it if the same key has opened it."""
@@ -359,7 +358,7 @@ class MainWindow(QMainWindow):
         config, story = self.session.config, self.session.story
         if config is not None:
             run = f"{config.heading.replace(', ', ': ', 1)}, {config.devices} devices"
-            self.setWindowTitle(" · ".join(filter(None, (self.files.name, run))))
+            self.setWindowTitle(" · ".join(filter(None, (run, self.files.name))))
         elif story is not None:
             self.setWindowTitle(f"{story.title}: {story.about}")
 
@@ -410,12 +409,11 @@ class MainWindow(QMainWindow):
     @property
     def _needs_room(self) -> bool:
         """Whether the diagram shows a failure or two branches, is shown to a hall, or has to share
-        a low window with an answer or the lists.
+        a low window with an answer.
         """
         snapshot, is_presented = self.session.snapshot, self.actions_table["present"].isChecked()
         is_focused = snapshot is not None and snapshot.step.is_focused
-        is_shared = self.questions.answer is not None or not self.lists.isHidden()
-        is_low = is_shared and self.height() < _ROOMY * LEAST_TYPE
+        is_low = self.questions.answer is not None and self.height() < _ROOMY * LEAST_TYPE
         return is_focused or self.spacetime.is_comparing or is_presented or is_low
 
     @property

@@ -128,7 +128,7 @@ def test_undo_names_the_device_and_leaves_nothing_to_ask_about(opened, tmp_path)
     shown.open_run(str(tmp_path / "first.jsonl"))
     settled(shown.session)
     assert not shown.findChildren(QMessageBox)
-    assert shown.windowTitle().startswith("first.jsonl")
+    assert shown.windowTitle().endswith("first.jsonl")
 
 
 def test_no_button_moves_when_the_run_fails(opened):
