@@ -135,7 +135,7 @@ def window(monkeypatch):
     monkeypatch.delenv("QT_QPA_PLATFORM")
     monkeypatch.setattr(display_check, "_TRY", "")  # Qt opens a window there
     monkeypatch.setattr(
-        app, "run_stepping", lambda config, recorded, step: opened.append((config, recorded)) or 0
+        app, "run_stepping", lambda config, recorded, *_: opened.append((config, recorded)) or 0
     )
     return opened
 
