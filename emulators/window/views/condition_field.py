@@ -21,9 +21,12 @@ _WAYS = {Qt.Key.Key_Down.value: 1, Qt.Key.Key_Up.value: -1}
 
 
 class ConditionField(LineEdit):
-    """Text field with a list of `offers` above it; a click on one is as if it were typed."""
+    """Text field with a list of `offers` above it; a click on one is as if it were typed.
 
-    def __init__(self, session: Session, title: str) -> None:
+    The offers come from the run of a `session`.
+    """
+
+    def __init__(self, title: str, session: Session | None = None) -> None:
         super().__init__()
         self._session = session
         self._found: Mapping[str, str] = {}
@@ -40,13 +43,15 @@ class ConditionField(LineEdit):
         self.offers.clicked.connect(self._choose)
         self.textEdited.connect(self._offer)
         self.returnPressed.connect(self.offers.hide)
-        session.conditions_found.connect(self._on_found)
+        if session is not None:
+            session.conditions_found.connect(self._on_found)
 
     def focusInEvent(self, event: QFocusEvent | None) -> None:  # noqa: N802
         """Ask the run for conditions."""
         super().focusInEvent(event)
         self._typed = ""
-        self._session.request("offer_conditions")
+        if self._session is not None:
+            self._session.request("offer_conditions")
 
     def focusOutEvent(self, event: QFocusEvent | None) -> None:  # noqa: N802
         """Put the list away."""

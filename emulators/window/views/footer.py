@@ -146,7 +146,7 @@ class Footer(QWidget):
         self.clients = self._chooser("Clients", actions["clients"].toolTip(), self._offer_clients)
         self.timeline = TimelineRow(session, self)
         self.slider, self.label = self.timeline.slider, self.timeline.label
-        self.until = ConditionField(session, "Run until")
+        self.until = ConditionField("Run until", session)
         self.is_folded = False
         self._lingering = QTimer(self)
         self._lingering.setInterval(_LINGERING)

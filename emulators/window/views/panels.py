@@ -157,7 +157,7 @@ class BreakpointView(QWidget):
         describe_widget(self.list, "Breakpoints", "Conditions at which running stops")
         self.list.setFrameShape(QListWidget.Shape.NoFrame)
         self.setFocusProxy(self.list)
-        self.field = ConditionField(session, "Stop whenever this becomes true")
+        self.field = ConditionField("Stop whenever this becomes true", session)
         self.field.returnPressed.connect(self.add)
         self.button = Button("Remove", self)
         self.button.setToolTip("Do not stop at the selected condition any more")
