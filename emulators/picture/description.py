@@ -47,7 +47,7 @@ class Mark(Struct, frozen=True):
     how many; for cells, how many are final, if some can be. The first `skipped` cells are left out.
     A mark that has `changed` in this step has the `new` devices, or the places of the new `cells`.
     The cells of one that `is_set` have no order. Where cells can be final, `newly_final` of them
-    have become so in this step, and `replaced` is the first that has had to give way to another.
+    have become so in this step, and `replaced` names those that have had to give way to others.
     `final` is the lecture's word for that.
     """
 

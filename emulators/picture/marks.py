@@ -181,13 +181,14 @@ def _compared_log(before: Mark, mark: Mark) -> Mark:
     new = tuple(place for place, cell in enumerate(mark.cells) if cell != old.get(place))
     was_final = sum(before.numbers)
     has_waited = was_final < before.skipped + len(before.cells)  # else they are only new
-    replaced = (old[place] for place in new if place in old and mark.cells[place].text)
+    replaced = [old[place] for place in new if place in old and mark.cells[place].text]
+    cut_off = [cell for place, cell in old.items() if replaced and place >= len(mark.cells)]
     return replace(
         mark,
         changed=True,
         new=tuple(place for place in new if mark.cells[place].text),
         newly_final=max(0, mark.numbers[0] - was_final) if has_waited else 0,
-        replaced=next((cell.text for cell in replaced), ""),
+        replaced=", ".join(cell.text for cell in (*replaced, *cut_off) if cell.text),
     )
 
 

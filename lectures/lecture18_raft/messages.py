@@ -135,11 +135,14 @@ class Request(MessageStub):
 
 @dataclass
 class Reply(MessageStub):
-    """To a proposer or a client. Without `ok`: ask another server."""
+    """To a proposer or a client. Without `ok`: ask another server.
+
+    A proposer only learns that its command is in the leader's log, not that it is committed.
+    """
 
     ok: bool
     result: str | None = None
 
     def __str__(self) -> str:
-        said = "ok" if self.result is None else repr(self.result)
+        said = "accepted" if self.result is None else repr(self.result)
         return _text("Reply", self, said if self.ok else "not the leader")
