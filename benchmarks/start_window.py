@@ -50,7 +50,10 @@ def think() -> None:
     before, now = None, 0.0
     while now != before:
         QTest.qWait(500)
-        before, now = now, sum(sum(one.cpu_times()[:2]) for one in psutil.Process().children(True))
+        before, now = (
+            now,
+            sum(sum(child.cpu_times()[:2]) for child in psutil.Process().children(True)),
+        )
 
 
 def first_verdict(window: StartWindow, until: Callable[[], object] = lambda: True) -> float:
@@ -74,7 +77,7 @@ def first_verdict(window: StartWindow, until: Callable[[], object] = lambda: Tru
 def rows(window: StartWindow, lecture: int, folder: Path) -> Iterator[list[str]]:
     """Return the figures of a right solution in its first and its slowest task, and a wrong one."""
     solution = current_course().solution(lecture)
-    mutant = next(one for one in mutants(lecture) if one.name == WRONG[lecture])
+    mutant = next(known for known in mutants(lecture) if known.name == WRONG[lecture])
     folder.mkdir()
     (folder / solution.name).write_bytes(solution.read_bytes())
     window.set_file(folder / solution.name)

@@ -81,7 +81,7 @@ def play(handle: Handle, step: int, line: str, tell: Tell) -> Outcome:
                 action, said = stepper.do(line), [stepper.remark]
                 stepper.follow()
             opening, shown = stepper.position, {deed.action: deed.shown for deed in handle.deeds}
-        handle.deeds = [Deed(one, shown.get(one, one.step)) for one in stepper.branch.actions]
+        handle.deeds = [Deed(done, shown.get(done, done.step)) for done in stepper.branch.actions]
         run = ActedRun(handle, opening, stepper.trace)
         if action is not None and run.effects:
             handle.deeds[-1].shown = opening = max(opening, run.effects[0].step)

@@ -171,7 +171,7 @@ def _story_in(saved: Bookmarked, path: Path) -> Story:
 
 def _captioned(story: Story, bookmarks: Iterable[Bookmark]) -> Story:
     end = story.steps[-1].number
-    return replace(story, captions=captions_of(one for one in bookmarks if one.step <= end))
+    return replace(story, captions=captions_of(mark for mark in bookmarks if mark.step <= end))
 
 
 def captions_of(bookmarks: Iterable[Bookmark]) -> tuple[Caption, ...]:

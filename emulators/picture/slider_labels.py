@@ -30,7 +30,7 @@ def placed(
         tried = granted | {wish.number: wish._replace(width=width_of(wish.text))}
         spread = _spread(sorted(tried.values(), key=lambda label: (label.x, label.number)), room)
         if spread[0].left >= 0 and all(
-            one.left - reach <= one.x <= one.left + one.width + reach for one in spread
+            label.left - reach <= label.x <= label.left + label.width + reach for label in spread
         ):
             granted, line = tried, spread
     return line

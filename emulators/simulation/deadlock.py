@@ -152,7 +152,9 @@ class DeadlockDetector:
             frame for task in scheduler.tasks if task.coroutine for frame in _frames(task.coroutine)
         ]
         code = [(id(frame.f_code), frame.f_lasti, _variables(frame)) for frame in frames]
-        own = (one for one in frames if not (is_live and is_library_file(one.f_code.co_filename)))
+        own = (
+            frame for frame in frames if not (is_live and is_library_file(frame.f_code.co_filename))
+        )
         homes = {id(frame.f_globals): frame.f_globals for frame in own}
         classes = {
             base for device in run.devices for base in type(device).__mro__ if base is not object

@@ -331,7 +331,9 @@ class Observer(CommandingDevice):
         """Keep the record of a node; with the last one of a snapshot, log its money."""
         self._records += (record,)
         snapshot = record.values[0]
-        found = {one.source: one.values for one in self._records if one.values[0] == snapshot}
+        found = {
+            record.source: record.values for record in self._records if record.values[0] == snapshot
+        }
         balances = [balance for _, _, balance, _, _ in found.values()]
         channels = [channel for *_, own, _ in found.values() for channel in own]
         amounts = [amount for _, *caught in channels for amount in caught]

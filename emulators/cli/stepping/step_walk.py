@@ -229,37 +229,41 @@ class Walk:
         if device is not None:
             self._check_device(device)
         waiting = [
-            one for one in self.stepper.waiting() if device in (None, one.envelope.destination)
+            pending
+            for pending in self.stepper.waiting()
+            if device in (None, pending.envelope.destination)
         ]
         whose = "" if device is None else f" to device {device}"
         if not waiting:
             print(f"No message is in transit{whose}")
             return
         print(f"Messages in transit{whose}: {len(waiting)}")
-        for one in waiting[:_MOST_SHOWN]:
-            origin = from_liar(one.envelope, self.stepper.emulator.liars)
-            print(f"{one.serial:6}  {safe_str(one.envelope.open())}{origin}  ({self._fate(one)})")
+        for pending in waiting[:_MOST_SHOWN]:
+            origin = from_liar(pending.envelope, self.stepper.emulator.liars)
+            print(
+                f"{pending.serial:6}  {safe_str(pending.envelope.open())}{origin}  ({self._fate(pending)})"
+            )
         if len(waiting) > _MOST_SHOWN:
             print(f"        and {len(waiting) - _MOST_SHOWN} more")
 
-    def _fate(self, one: PendingMessage) -> str:
+    def _fate(self, pending: PendingMessage) -> str:
         emulator = self.stepper.emulator
-        if emulator.ports[one.envelope.destination].ended:
+        if emulator.ports[pending.envelope.destination].ended:
             return "its device has ended"
-        if one.is_held:
+        if pending.is_held:
             return "is held back"
-        if one.ready:
+        if pending.ready:
             return "has arrived"
         if emulator.synchronous:
             return "arrives with the next round"
-        return f"arrives at {seconds(one.envelope.arrives):.6g} virtual seconds"
+        return f"arrives at {seconds(pending.envelope.arrives):.6g} virtual seconds"
 
     def first_waiting(self) -> int:
         """Return the number of the first message that can be received now."""
         living = [
-            one.serial
-            for one in self.stepper.waiting()
-            if not self.stepper.emulator.ports[one.envelope.destination].ended
+            pending.serial
+            for pending in self.stepper.waiting()
+            if not self.stepper.emulator.ports[pending.envelope.destination].ended
         ]
         if not living:
             raise UsageError("no message is in transit")
@@ -273,7 +277,9 @@ class Walk:
         """Choose a message to a device by its place in the queue, which begins with 0."""
         self._check_device(device)
         waiting = [
-            one.serial for one in self.stepper.waiting() if one.envelope.destination == device
+            pending.serial
+            for pending in self.stepper.waiting()
+            if pending.envelope.destination == device
         ]
         if place >= len(waiting):
             there = f"there are 0 to {len(waiting) - 1}" if waiting else "none is in transit"

@@ -390,7 +390,7 @@ class Stepper:
     @property
     def furthest(self) -> int:
         """The last position of the present branch that was reached, or has a bookmark."""
-        return max([self.branch.steps, *(one.step for one in self.bookmarks.on(self.branch))])
+        return max([self.branch.steps, *(mark.step for mark in self.bookmarks.on(self.branch))])
 
     def branch_of(self, bookmark: Bookmark) -> Branch:
         """Return a branch that reaches a bookmark; open one if there is none."""

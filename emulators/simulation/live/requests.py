@@ -70,8 +70,15 @@ def _not_for(
 def mistake_in(request: ClientRequest, error: Exception) -> str:
     """Return an error with its line, if the file that declares a request has raised it."""
     *_, (frame, line) = walk_tb(error.__traceback__)
-    functions = (getattr(one, "func", one) for one in (request.do, request.refuses, request.to))
-    files = (one.__code__.co_filename for one in functions if isinstance(one, FunctionType))
+    functions = (
+        getattr(function, "func", function)
+        for function in (request.do, request.refuses, request.to)
+    )
+    files = (
+        function.__code__.co_filename
+        for function in functions
+        if isinstance(function, FunctionType)
+    )
     if isinstance(error, StudentError) or (file := frame.f_code.co_filename) not in files:
         return ""
     return f"{describe(error)}, in line {line} of {shown_path(file)}"

@@ -49,9 +49,9 @@ class Bookmarking:
         if here is not None and here.answer and (self._answered != here) == forwards:
             self._answered = here if forwards else None
         elif not forwards:
-            self._answered = next((one for one in bookmarks[::-1] if one.step < now), None)
+            self._answered = next((mark for mark in bookmarks[::-1] if mark.step < now), None)
             walk.go_to(0 if self._answered is None else self._answered.step)
-        elif later := [one.step for one in bookmarks if one.step > now]:
+        elif later := [mark.step for mark in bookmarks if mark.step > now]:
             walk.go_to(later[0])
         elif here is not None:
             walk.report("noted", "The last bookmark; Space goes on")

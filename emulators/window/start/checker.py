@@ -161,7 +161,7 @@ class Checker(QObject):
         """Return the verdict on a process that is gone, with its last line in the program."""
         places = (Place(file, int(line)) for file, line in _FRAME.findall(self._errors))
         folder, own = current_course().folder, self._origin.version.contents
-        place = next((one for one in places if Path(folder, one.file) in own), None)
+        place = next((place for place in places if Path(folder, place.file) in own), None)
         last = "" if place else "".join(self._errors.strip().splitlines()[-1:])
         return Verdict(sudden_end(status), BAD, f"{WHAT_ENDS_PYTHON}\n{last[:_LONGEST]}", place)
 

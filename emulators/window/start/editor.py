@@ -53,7 +53,7 @@ class Editor(QObject):
             self._timer.start(_LOOK)
 
     def _look(self) -> None:
-        for process in [one for one in self._started if one.poll() is not None]:
+        for process in [process for process in self._started if process.poll() is not None]:
             file = self._started.pop(process)
             if process.returncode > 0:
                 self.failed.emit(file)

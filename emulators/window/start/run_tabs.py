@@ -92,7 +92,7 @@ class RunTabs(QTabWidget):
         view.run_asked.connect(self.open_run)
         view.title = f"{title} {time.strftime('%H:%M:%S')}"
         view.ended.connect(lambda status: self._on_ended(view))
-        for old in [one for one in self.views if one.status is not None][:-_MOST_ENDED]:
+        for old in [view for view in self.views if view.status is not None][:-_MOST_ENDED]:
             self.close_tab(self.indexOf(old))
         index = self.addTab(view, "")
         self.look_again()

@@ -232,7 +232,7 @@ class StartWindow(Desk):
         work.look_again()
         first, others = (
             work.in_order(names),
-            [one for one in work.outline.cases if one not in names],
+            [case for case in work.outline.cases if case not in names],
         )
         self.page.follow()
         if is_all and (first or others):
@@ -328,7 +328,9 @@ class StartWindow(Desk):
 
     def _origin(self, number: int | None = None) -> Origin | None:
         wanted = self.lecture.number if number is None else number
-        for work in (self._work_on(one) for one in self.lectures.lectures if one.number == wanted):
+        for work in (
+            self._work_on(lecture) for lecture in self.lectures.lectures if lecture.number == wanted
+        ):
             return Origin(work.program, ProgramVersion.of(work.file))
         return None
 

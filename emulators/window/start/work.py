@@ -170,11 +170,13 @@ class Work:
         if not cases:
             return None
         points, bonus = (
-            round(sum(one.result.points for one in cases.values() if one.is_bonus == is_bonus), 2)
+            round(
+                sum(case.result.points for case in cases.values() if case.is_bonus == is_bonus), 2
+            )
             for is_bonus in (False, True)
         )
-        stale = [one for name, one in cases.items() if self.is_stale(name)]
-        is_stale = len(stale) == len(cases) or any(one.result.points for one in stale)
+        stale = [case for name, case in cases.items() if self.is_stale(name)]
+        is_stale = len(stale) == len(cases) or any(case.result.points for case in stale)
         return Score(points, round(self._kept.most, 2), bonus, is_stale)
 
     def enter(self, name: str, result: CaseResult, origin: Origin, is_first_failure: bool) -> None:

@@ -118,8 +118,8 @@ class CaptionStrip(QWidget):
         if room != self._measured:
             self._measured = room
             blocks = (
-                self._block(replace(snapshot, caption=one, is_answered=told))
-                for one in snapshot.captions
+                self._block(replace(snapshot, caption=caption, is_answered=told))
+                for caption in snapshot.captions
                 for told in (False, True)
             )
             self.setFixedHeight(ceil(max(block.height for block in blocks)) + _BELOW)

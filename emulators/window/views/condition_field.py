@@ -15,7 +15,7 @@ from emulators.window.widgets.theme import MARGIN
 _CONDITIONS = (
     "A role or a mark, a message of a type, a round, or an expression over the devices:\n"
     "leader  ·  Vote  ·  device 3  ·  round 5  ·  time 2.5  ·  failure  ·  device[2].leader == 2\n"
-    "any(one.leader == 2 for one in devices)  ·  message.text == 'hello'"
+    "any(d.leader == 2 for d in devices)  ·  message.text == 'hello'"
 )
 _WAYS = {Qt.Key.Key_Down.value: 1, Qt.Key.Key_Up.value: -1}
 

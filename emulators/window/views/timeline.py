@@ -171,7 +171,7 @@ class Timeline(QSlider):
         """Return the bookmark or landmark whose label or tick is at a point."""
         x, labels = place.x(), self.labels()
         if place.y() < self.fontMetrics().height():
-            hit = (one.number for one in labels if one.left <= x <= one.left + one.width)
+            hit = (label.number for label in labels if label.left <= x <= label.left + label.width)
             if (number := next(hit, None)) is not None:
                 return self._pins[number]
         nearest = min(self._pins, key=lambda pin: abs(self.x_of(pin.step) - x), default=None)
@@ -221,9 +221,13 @@ class Timeline(QSlider):
 
 
 def _pins_of(snapshot: Snapshot) -> list[_Pin]:
-    pins = [_Pin(one.step, STAR, "inside", one.text, one.text) for one in snapshot.captions]
+    pins = [
+        _Pin(caption.step, STAR, "inside", caption.text, caption.text)
+        for caption in snapshot.captions
+    ]
     return pins + [
-        _Pin(one.step, *_LOOKS[one.kind], one.label, one.sentence) for one in snapshot.landmarks
+        _Pin(mark.step, *_LOOKS[mark.kind], mark.label, mark.sentence)
+        for mark in snapshot.landmarks
     ]
 
 

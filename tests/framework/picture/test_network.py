@@ -244,6 +244,11 @@ def test_a_log_tells_what_has_been_overwritten_and_what_has_become_final():
     assert (mark.replaced, mark.newly_final, mark.new) == ("B", 1, (1,))
 
 
+def test_a_log_names_all_entries_that_it_loses():
+    before, now = (marks_of({"cells": {"log": ([*log], 0)}}) for log in ("ADE", "AF"))
+    assert compared(before, now)[0].replaced == "D, E"
+
+
 @pytest.mark.parametrize("arrangement", ["circle", "row", "column"])
 def test_a_point_on_a_mark_tells_its_device_and_its_name(arrangement):
     looks = [
