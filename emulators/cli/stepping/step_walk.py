@@ -240,9 +240,8 @@ class Walk:
         print(f"Messages in transit{whose}: {len(waiting)}")
         for pending in waiting[:_MOST_SHOWN]:
             origin = from_liar(pending.envelope, self.stepper.emulator.liars)
-            print(
-                f"{pending.serial:6}  {safe_str(pending.envelope.open())}{origin}  ({self._fate(pending)})"
-            )
+            text = safe_str(pending.envelope.open())
+            print(f"{pending.serial:6}  {text}{origin}  ({self._fate(pending)})")
         if len(waiting) > _MOST_SHOWN:
             print(f"        and {len(waiting) - _MOST_SHOWN} more")
 
