@@ -7,7 +7,7 @@ import io
 import sys
 from collections.abc import Callable, Iterator
 from threading import get_ident
-from typing import TYPE_CHECKING, Protocol, TextIO
+from typing import TYPE_CHECKING, ClassVar, Protocol, TextIO
 
 from emulators.base.errors import Failure, SourceLocation, Unresponsive
 from emulators.simulation import watchdog
@@ -54,11 +54,18 @@ def last_words(say: Callable[[SourceLocation], object]) -> Iterator[None]:
 
 
 class OutputOfOneThread(io.TextIOBase):
-    """Output stream that accepts text of one thread and discards that of all others."""
+    """Output stream that accepts text of one thread and discards that of all others.
+
+    It is kept until the process ends. The stuck code may be in the middle of a `print` when the
+    stream is replaced, and `print` does not keep it alive: to free it would crash Python.
+    """
+
+    _kept: ClassVar[list[OutputOfOneThread]] = []
 
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
         self._thread = get_ident()
+        self._kept.append(self)
 
     def write(self, text: str) -> int:
         """Write the text if this is the right thread."""

@@ -1,16 +1,19 @@
 """Code that runs on without touching the medium is found, named by its line, and interrupted."""
 
+import io
 import os
 import re
 import sys
 import threading
 import time
+import weakref
 from typing import Any
 
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import Unresponsive
+from emulators.runs.stuck_code import OutputOfOneThread
 from emulators.simulation import watchdog
 from tests.framework import making
 from tests.framework.commands import FAILURES, process, refusal, write_exercise
@@ -152,9 +155,16 @@ def test_a_loop_that_swallows_every_exception_is_named_and_no_result_is_lost(tmp
 
 @pytest.mark.slow
 def test_what_a_loop_prints_that_cannot_be_interrupted_does_not_drown_the_results():
-    results = hopeless("LoopsAndPrintsAndCatches").stdout.partition("Results")[2]
+    done = hopeless("LoopsAndPrintsAndCatches")
+    results = done.stdout.partition("Results")[2]
+    assert done.returncode == 1, done.stderr
     assert re.findall(r"Device (\d) was here", results) == ["0", "1", "2"]
     assert results.count("noise") <= 1  # what was being printed just then
+
+
+def test_a_stream_that_stuck_code_may_be_printing_to_is_never_freed():
+    stream = weakref.ref(OutputOfOneThread(io.StringIO()))
+    assert stream() is not None
 
 
 @pytest.mark.slow
