@@ -6,7 +6,7 @@ import contextlib
 import errno
 import os
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
@@ -206,11 +206,14 @@ def _read(
     return options
 
 
-def _working() -> contextlib.AbstractContextManager[object]:
-    """Return a context manager that shows a command to be alive wherever it says no more."""
+@contextlib.contextmanager
+def _working() -> Iterator[None]:
+    """Context manager: show that a command is alive, and end it if student code is stuck."""
+    from emulators.runs.stuck_code import last_words, say
     from emulators.start.progress import Progress
 
-    return Progress("Working")
+    with last_words(say), Progress("Working"):
+        yield
 
 
 def _unknown(name: str, host: Host) -> UsageError:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import signal
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from emulators.base import input_limits
+from emulators.base.errors import SourceLocation
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.hints import used_up
@@ -38,6 +40,7 @@ from emulators.options.declaration import PathOption, option
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.program import check
 from emulators.runs.signal_handlers import handling
+from emulators.runs.stuck_code import ENDLESS, does_not_end, last_words, say
 from emulators.simulation.memory import install_psutil
 from emulators.simulation.timing.untimed import Bounds
 from emulators.start.progress import Progress
@@ -196,7 +199,7 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
     install_psutil()
     seconds = request.budget if request.schedule is None else None
     as_ctrl_c = handling({"SIGTERM": signal.default_int_handler})
-    with request.in_course(), budget.limited(seconds), as_ctrl_c:
+    with request.in_course(), budget.limited(seconds), as_ctrl_c, last_words(say):
         question = _question(request, request.record or listener.scratch)
         config = question.config
         needed = " (--type async: without)" if request.type is None else ""
@@ -205,7 +208,8 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
             f"{config.heading}: searching all orders of messages "
             f"of {config.devices} devices{rounds}"
         )
-        question, answer = _searched(question, request.schedule, seconds)
+        with last_words(partial(_give_up, request, question, listener)):
+            question, answer = _searched(question, request.schedule, seconds)
         example, recorded = answer.counterexample, None
         if example is not None:
             listener.found(ExploreResult(request, question, answer))
@@ -221,6 +225,15 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
         result = ExploreResult(request, question, answer)
         result.recorded = recorded
         return result
+
+
+def _give_up(
+    request: ExploreRequest, question: SearchOptions, listener: Listener, place: SourceLocation
+) -> None:
+    """Tell the listener of code that catches even what ends an endless loop."""
+    result = ExploreResult(request, question, Answer(VIOLATED, [does_not_end(place)]))
+    result.hint = ENDLESS
+    listener.give_up(result)
 
 
 def _searched(

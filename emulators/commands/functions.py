@@ -49,7 +49,7 @@ def _explore(request: exploring.ExploreRequest) -> exploring.ExploreResult:
 
 def _stress(request: StressRequest) -> stressing.StressResult:
     """Let an adversary cause the faults that an algorithm must survive; shrink a run that fails."""
-    return stressing.stress(request, stressing.StressListener(scratch_recording()))
+    return stressing.stress(request, Listener(scratch_recording()))
 
 
 run = call_of(RunRequest, _run)

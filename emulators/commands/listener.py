@@ -27,3 +27,7 @@ class Listener:
 
     def tell(self, line: str) -> None:
         """Hear a line of the report, as soon as it is known."""
+
+    def give_up(self, result: CommandResult) -> None:
+        """Hear the result for code that cannot be interrupted; then the process ends."""
+        print(result, flush=True)

@@ -54,10 +54,6 @@ class RunListener(Listener):
     def end(self, result: RunResult) -> None:
         """Hear the result, while the program is still loaded."""
 
-    def give_up(self, result: RunResult) -> None:
-        """Hear the result of a run whose code cannot be interrupted; then the process ends."""
-        print(result, flush=True)
-
 
 def run(request: RunRequest, listener: RunListener | None = None) -> RunResult:
     """Run an algorithm, and judge it by what it promises unless `checks` are given.
@@ -153,8 +149,13 @@ def _simulated(
         program=program,
     ) as made:
         listener.start(made)
-        stuck = speaking(made, lambda result: listener.give_up(_result(request, result, record)))
-        with interruptible(made), stuck:
+
+        def give_up(so_far: Result) -> None:
+            result = _result(request, so_far, record)
+            listener.end(result)
+            listener.give_up(result)
+
+        with interruptible(made), speaking(made, give_up):
             ended = go(made, recorded)
         if recorded is not None and ended.departure:
             check_damage(config, recorded)

@@ -88,21 +88,13 @@ class StressResult(CommandResult):
         }
 
 
-class StressListener(Listener):
-    """Hears of a search by an adversary."""
-
-    def give_up(self, result: StressResult) -> None:
-        """Hear the result for code that cannot be interrupted; then the process ends."""
-        print(result, flush=True)
-
-
-def stress(request: StressRequest, listener: StressListener | None = None) -> StressResult:
+def stress(request: StressRequest, listener: Listener | None = None) -> StressResult:
     """Let an adversary cause the faults that an algorithm must survive; shrink a run that fails.
 
     Raises `UsageError`.
     """
     request.check()
-    work = _Stress(request, listener or StressListener())
+    work = _Stress(request, listener or Listener())
     with request.in_course(), last_words(work.give_up), handling({"SIGTSTP": suspend}):
         result = work.shrink() if request.is_of_one_run else work.search()
     result.is_interrupted = work.is_interrupted
@@ -112,7 +104,7 @@ def stress(request: StressRequest, listener: StressListener | None = None) -> St
 class _Stress:
     """The work on one request. Ctrl-C ends it after the present run; a second one at once."""
 
-    def __init__(self, request: StressRequest, listener: StressListener) -> None:
+    def __init__(self, request: StressRequest, listener: Listener) -> None:
         self._request, self._listener = request, listener
         self.is_interrupted = False
 

@@ -20,6 +20,7 @@ from emulators.experiments.findings import needs_fit
 from emulators.experiments.plan import Plan, distinct
 from emulators.experiments.results import BadRun, Results
 from emulators.runs.signal_handlers import ENDINGS, handling
+from emulators.runs.stuck_code import last_words, say
 from emulators.start.bootstrap import install
 from emulators.start.file_locations import IN_BROWSER
 from emulators.start.required_packages import SetupError
@@ -93,7 +94,7 @@ def sweep(
     Without `has_files` its classes are those of this process, and no command can play a run.
     """
     is_here = not has_files or (listener is not None and listener.is_confined)
-    with request.in_course(), handling(dict.fromkeys(ENDINGS, _interrupt)):
+    with request.in_course(), last_words(say), handling(dict.fromkeys(ENDINGS, _interrupt)):
         request.check()
         plan = plan_for(request, has_files)
         if request.plot:

@@ -262,6 +262,8 @@ def verdict_line(answer: Answer) -> str:
             return f"Not implemented yet: {'; '.join(answer.todos)}"
         what = _FOUND.get(name, f"{name} is violated")
         return "; ".join(filter(None, [f"{what}: {reason}", example.unpromised]))
+    if answer.verdict == VIOLATED:  # by code that cannot be interrupted, so there is no run
+        return f"Failed: {answer.because[0]}"
     if answer.verdict == UNKNOWN:
         return f"Cannot tell: {answer.because[0]}"
     left = [*answer.left_out]

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import contextlib
-import sys
 from collections.abc import Iterable, Iterator
 from itertools import groupby
 
-from emulators.runs.stuck_code import OutputOfOneThread
+from emulators.runs.stuck_code import printing_to
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.output_capture import TextCapture
 from emulators.trace.console_and_log_files import LIAR
@@ -19,8 +17,7 @@ def printed_results(emulator: Simulation) -> Iterator[tuple[str, bool]]:
     groups = groupby(emulator.devices, lambda device: device._id in liars)
     for lies, group in groups if liars else [(False, None)]:
         printed = TextCapture()
-        is_stuck = isinstance(sys.stdout, OutputOfOneThread)  # so a device may still be printing
-        with contextlib.redirect_stdout(OutputOfOneThread(printed) if is_stuck else printed):
+        with printing_to(printed):
             emulator.print_result(*([] if group is None else [group]))
         yield from ((line, lies) for line in printed.getvalue().splitlines())
 

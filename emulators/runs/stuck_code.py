@@ -36,7 +36,7 @@ def does_not_end(place: SourceLocation) -> str:
 
 
 def say(place: SourceLocation) -> None:
-    """Print that a constructor or `print_result` does not end, and in which line."""
+    """Print that the code at a place does not end, with its line and a hint."""
     print(
         f"The run cannot go on: {does_not_end(place)}\n      {place.source}\n  try: {ENDLESS}",
         file=sys.stderr,
@@ -45,8 +45,17 @@ def say(place: SourceLocation) -> None:
 
 @contextlib.contextmanager
 def last_words(say: Callable[[SourceLocation], object]) -> Iterator[None]:
-    """Context manager: call `say` if the watchdog cannot interrupt student code."""
-    before, watchdog.on_unresponsive = watchdog.on_unresponsive, say
+    """Context manager: call `say` if the watchdog cannot interrupt student code.
+
+    It prints to the streams that are in use now, even if the output is captured by then.
+    """
+    streams = sys.stdout, sys.stderr
+
+    def speak(place: SourceLocation) -> None:
+        sys.stdout, sys.stderr = map(OutputOfOneThread, streams)
+        say(place)
+
+    before, watchdog.on_unresponsive = watchdog.on_unresponsive, speak
     try:
         yield
     finally:
@@ -80,6 +89,15 @@ class OutputOfOneThread(io.TextIOBase):
         self._stream.flush()
 
 
+@contextlib.contextmanager
+def printing_to(stream: TextIO) -> Iterator[None]:
+    """Context manager: redirect standard output, but not what stuck code prints meanwhile."""
+    is_stuck = isinstance(sys.stdout, OutputOfOneThread)
+    with contextlib.redirect_stdout(OutputOfOneThread(stream) if is_stuck else stream):
+        yield
+    stream.flush()
+
+
 def _hopeless(made: Made, place: SourceLocation) -> Failure:
     task = made.emulator.scheduler.current
     return Failure(
@@ -100,7 +118,6 @@ def speaking(
     """
 
     def speak(place: SourceLocation) -> None:
-        sys.stdout = OutputOfOneThread(sys.stdout)
         made.emulator.findings.report(_hopeless(made, place))
         finish(made.result())
 

@@ -25,7 +25,7 @@ from emulators.commands.run_result import RunResult
 from emulators.kernel.decisions import ReplayDiverged
 from emulators.runs.config import REAL, RunConfig
 from emulators.runs.prepared_run import Run
-from emulators.runs.stuck_code import OutputOfOneThread, last_words, say
+from emulators.runs.stuck_code import printing_to
 from emulators.trace.console_and_log_files import Console, colored, colored_device
 from emulators.trace.events import Observer, RawEvent
 
@@ -51,8 +51,7 @@ def present(request: RunRequest, options: argparse.Namespace) -> CommandResult |
     if options.gui or options.type == "stepping":
         from emulators.cli.stepping.step import run_stepped
 
-        with last_words(say):
-            return run_stepped(request, options)
+        return run_stepped(request, options)
     with scratch_for_page(options) as scratch:
         printer = _Printer(options, scratch)
         try:
@@ -124,12 +123,10 @@ class _Printer(Printer, RunListener):
         if not self.options.json:
             print_report(result)
 
-    def give_up(self, result: RunResult) -> None:
-        """Print all, and nothing that the stuck code prints."""
-        self.end(result)
-        if self.options.json:
-            sys.stdout = OutputOfOneThread(self._stdout)
-        conclude(result, self.options)
+    def give_up(self, result: CommandResult) -> None:
+        """Print the verdict, or the JSON."""
+        with printing_to(self._stdout if self.options.json else sys.stdout):
+            super().give_up(result)
 
 
 _WITHOUT = {

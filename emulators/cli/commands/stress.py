@@ -4,15 +4,13 @@ from __future__ import annotations
 
 import argparse
 import sys
-from pathlib import Path
 
 from emulators.cli.commands.listing import print_if_asked
 from emulators.cli.options.parser import Parser, request_from
 from emulators.cli.options.run_options import OF_ONE_RUN, add_request, check_options_of_many
 from emulators.cli.terminal.presenter import Printer, conclude, scratch_for_page
-from emulators.commands.stress import StressListener, StressResult, stress
+from emulators.commands.stress import StressResult, stress
 from emulators.commands.stress_request import StressRequest, check_writable
-from emulators.runs.stuck_code import OutputOfOneThread
 
 _REFUSED = tuple(name for name in OF_ONE_RUN if name != "replay")
 _IGNORED = ("log", "hosts", "index")
@@ -37,17 +35,6 @@ def parser() -> Parser:
     return made
 
 
-class _Printer(Printer, StressListener):
-    def __init__(self, options: argparse.Namespace, scratch: Path | None) -> None:
-        super().__init__(options, scratch)
-        self._stdout = sys.stdout
-
-    def give_up(self, result: StressResult) -> None:
-        """Print the last line, and nothing that the stuck code prints."""
-        sys.stdout = OutputOfOneThread(self._stdout)
-        conclude(result, self.options)
-
-
 def show(options: argparse.Namespace) -> StressResult | int:
     """Search for a failing run or shrink one, and print the answer."""
     if not options.list and print_if_asked(options):
@@ -57,7 +44,7 @@ def show(options: argparse.Namespace) -> StressResult | int:
     for path in filter(None, (options.html, options.json_file)):
         check_writable(path)
     with scratch_for_page(options) as scratch:
-        result = stress(request, _Printer(options, scratch))
+        result = stress(request, Printer(options, scratch))
         for line in () if options.json else result.lines(options.quiet, options.show_all):
             print(line, flush=True)
         if result.unsaved:

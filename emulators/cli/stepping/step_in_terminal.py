@@ -30,7 +30,7 @@ from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording,
 from emulators.runs.signal_handlers import interruptible
 from emulators.runs.stepping.run_in_steps import config_of_branch
 from emulators.runs.stepping.stepper import Stepper
-from emulators.runs.stuck_code import speaking
+from emulators.runs.stuck_code import printing_to, speaking
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
 from emulators.trace.recording import Recorded
@@ -79,7 +79,7 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
             result.explain = None if repetition is None else partial(explain, repetition)
             if not options.json:
                 run_summary.print_report(result)
-            with contextlib.redirect_stdout(stdout if options.json else sys.stdout):
+            with printing_to(stdout if options.json else sys.stdout):
                 conclude(result, options)
             return result
 

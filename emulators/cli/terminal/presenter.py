@@ -38,6 +38,10 @@ class Printer(Listener):
         """Print a line of the report."""
         print(line, flush=True)
 
+    def give_up(self, result: CommandResult) -> None:
+        """Print the verdict, or the JSON."""
+        conclude(result, self.options)
+
 
 @contextlib.contextmanager
 def scratch_for_page(options: argparse.Namespace) -> Iterator[Path | None]:

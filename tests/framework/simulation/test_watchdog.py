@@ -1,6 +1,7 @@
 """Code that runs on without touching the medium is found, named by its line, and interrupted."""
 
 import io
+import json
 import os
 import re
 import sys
@@ -13,8 +14,9 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import Unresponsive
-from emulators.runs.stuck_code import OutputOfOneThread
+from emulators.runs.stuck_code import OutputOfOneThread, last_words
 from emulators.simulation import watchdog
+from emulators.stdlib.output_capture import capture_output
 from tests.framework import making
 from tests.framework.commands import FAILURES, process, refusal, write_exercise
 from tests.framework.test_student_failures import line_of, report_of, run
@@ -132,11 +134,11 @@ sys.exit(main(sys.argv[1:]))
 """
 
 
-def hopeless(algorithm, *options, **patience):
+def hopeless(algorithm, *options, command="run", **patience):
     """Run a loop that cannot be interrupted, in a process of its own."""
     main = IMPATIENT_MAIN.format({**impatience(), **patience})
     given = ["--exercises", str(FAILURES), "--lecture", "0", "--algorithm", algorithm]
-    return process("-c", main, *given, "--seed", "1", *options)
+    return process("-c", main, command, *given, "--seed", "1", *options)
 
 
 @pytest.mark.slow
@@ -160,6 +162,23 @@ def test_what_a_loop_prints_that_cannot_be_interrupted_does_not_drown_the_result
     assert done.returncode == 1, done.stderr
     assert re.findall(r"Device (\d) was here", results) == ["0", "1", "2"]
     assert results.count("noise") <= 1  # what was being printed just then
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "typed", ["run", "run --type stepping --no-gui", "explore", "stress --jobs 1"]
+)
+def test_a_loop_that_prints_and_cannot_be_interrupted_is_reported_in_valid_json(typed):
+    command, *options = typed.split()
+    done = hopeless("LoopsAndPrintsAndCatches", "--json", *options, command=command)
+    assert done.returncode == 1
+    assert "cannot be interrupted" in str(json.loads(done.stdout))
+
+
+def test_last_words_are_heard_though_the_output_is_captured(capsys):
+    with last_words(print), capture_output():
+        watchdog.on_unresponsive("stuck")
+    assert capsys.readouterr().out == "stuck\n"
 
 
 def test_a_stream_that_stuck_code_may_be_printing_to_is_never_freed():
