@@ -19,6 +19,8 @@ _MOST, _MOST_WAYS, _MOST_LABELS = 300, 24, 4
 _FIRST, _LAST = 0.03, 0.97
 """The shares of its way between which a message is seen."""
 _WIDEST_LABEL = 10.0
+_KEY = 1.4
+"""Width of the sign before a text of the legend."""
 
 
 class Journey(NamedTuple):
@@ -58,8 +60,7 @@ class Traffic:
             ways[way] = Piece([line])
             share = min(_LAST, max(_FIRST, share))
             spot = way.at(share)
-            head = arrow_head(spot.towards(way.at(share + 0.02), 0.7), spot, 1.3)
-            piece = Piece([Shape("polygon", sum(head, ()), "surface", ink, width=0.06)])
+            piece = Piece([_sign(spot, way.at(share + 0.02), ink)])
             if any(mark.kind == "holds" for mark in row.marks):
                 piece = Piece(hexagon(0, 0), spot)
             messages.append(piece._replace(box=Box.around(spot, 1.3, 1.3), row=row.row))
@@ -70,20 +71,38 @@ class Traffic:
 
     def _labels(self, spots: dict[str, tuple[Point, str]]) -> Iterator[Piece]:
         """Return what the messages say, once for those that say the same, where there is room:
-        beside them, or above a table.
+        beside them, or above a table as a legend, each after the sign of its messages.
         """
         taken: list[Box] = []
+        is_legend = self._picture.is_table
         for text, ((x, y), ink) in [*spots.items()][:_MOST_LABELS]:
-            width, left = text_width(text) + 0.5, sum(box.width + 0.4 for box in taken) + 0.4
+            width = text_width(text) + 0.5 + _KEY * is_legend
+            left = sum(box.width + 0.4 for box in taken) + 0.4
             corners = [(x + 0.8, y - 0.7), (x - width - 0.8, y - 0.7)]
             corners += [(x - width / 2, y - 2.2), (x - width / 2, y + 0.8)]
-            for corner in [(left, 0.4)] if self._picture.is_table else corners:
+            for corner in [(left, 0.4)] if is_legend else corners:
                 box = Box(*corner, width, 1.4)
                 if text and self._picture.is_free(box) and not any(map(box.overlaps, taken)):
                     taken.append(box)
-                    ground = Shape("box", (*box, 0.4), ink, "surface", width=0.07)
-                    yield Piece([ground, Shape("text", box.center, ink, "", text, anchor="middle")])
+                    yield _legend(text, box, ink) if is_legend else _label(text, box, ink)
                     break
+
+
+def _sign(spot: Point, ahead: Point, ink: str) -> Shape:
+    """Return the sign of a message at a spot, which points to one `ahead`."""
+    head = arrow_head(spot.towards(ahead, 0.7), spot, 1.3)
+    return Shape("polygon", sum(head, ()), "surface", ink, width=0.06)
+
+
+def _label(text: str, box: Box, ink: str) -> Piece:
+    ground = Shape("box", (*box, 0.4), ink, "surface", width=0.07)
+    return Piece([ground, Shape("text", box.center, ink, "", text, anchor="middle")])
+
+
+def _legend(text: str, box: Box, ink: str) -> Piece:
+    x, y = box.center
+    sign = _sign(Point(x - box.width / 2 + _KEY / 2, y), box.center, ink)
+    return Piece([sign, Shape("text", (x + _KEY / 2, y), ink, "", text, anchor="middle")])
 
 
 @lru_cache(maxsize=256)
