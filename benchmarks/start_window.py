@@ -19,7 +19,7 @@ from emulators.course.catalog import current_course
 from emulators.grading.mutants import mutants
 from emulators.window.app import application, destroy_windows
 from emulators.window.start.start_window import StartWindow
-from emulators.window.start.work import names_of
+from emulators.window.start.student_work import names_of
 from emulators.window.widgets.theme import VARIABLE
 
 WRONG = {1: "stops_one_short", 12: "reply_is_not_passed_on", 18: "vote_counted_twice"}

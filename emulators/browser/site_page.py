@@ -8,7 +8,7 @@ from msgspec import Struct
 
 from emulators.page.html_page import page_of
 from emulators.picture.description import Step
-from emulators.picture.offers import Offer, offers
+from emulators.picture.device_menu import Offer, offers
 from emulators.picture.story import Story
 from emulators.why.answer import Why
 

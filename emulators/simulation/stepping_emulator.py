@@ -29,7 +29,7 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.network.actions import Action
     from emulators.simulation.faults.interventions import Interventions
     from emulators.simulation.live.live_run import LiveRun
-    from emulators.simulation.live.person import Person
+    from emulators.simulation.live.user_actions import UserActions
 
 _MOST_HELD = 10_000
 _LONGEST_HELD = 20 * ROUND
@@ -100,7 +100,7 @@ class SteppingEmulator(Simulation):
         self._held_until = 0
         self._planned = sorted(actions, key=lambda action: action.step)
         self._started = False
-        self._person: Person | None = None
+        self._user_actions: UserActions | None = None
         self._open_operations: set[int] = set()
         self._sent = _SentMessages()
         options["observers"] = [*options.get("observers", ()), self._sent]
@@ -120,7 +120,7 @@ class SteppingEmulator(Simulation):
 
     @property
     def _live_run(self) -> LiveRun | None:
-        return None if self._person is None else self._person.live_run
+        return None if self._user_actions is None else self._user_actions.live_run
 
     @property
     def is_idle(self) -> bool:
@@ -135,11 +135,11 @@ class SteppingEmulator(Simulation):
     @property
     def awaits_effect(self) -> bool:
         """Whether a request or a timeout of the person has yet to show."""
-        return self._person is not None and self._person.awaits_effect
+        return self._user_actions is not None and self._user_actions.awaits_effect
 
     def open_requests(self) -> list[tuple[int, str]]:
         """Return each device that has not finished a person's request, with its words."""
-        return [] if self._person is None else self._person.clients.open_requests()
+        return [] if self._user_actions is None else self._user_actions.clients.open_requests()
 
     # -- going on
 
@@ -243,7 +243,7 @@ class SteppingEmulator(Simulation):
         with self.active_run():
             self.scheduler.attach_to_current_greenlet()
             self._start()
-            action = self.person.completed(action) if kind == "request" else action
+            action = self.user_actions.completed(action) if kind == "request" else action
             self._do(action)
             self._events.person_acted(self.steps)
         self.is_altered = True
@@ -261,7 +261,7 @@ class SteppingEmulator(Simulation):
             if action.kind in ("pick", "deliver", "swap"):
                 getattr(self, f"_do_{action.kind}")(action.subject)
             else:
-                doer = self.person if action.kind in _OF_PERSON else self._interventions
+                doer = self.user_actions if action.kind in _OF_PERSON else self._interventions
                 getattr(doer, action.kind)(action)
             if action.kind == "end":
                 self._interventions.relent()
@@ -276,13 +276,13 @@ class SteppingEmulator(Simulation):
             self.looks_for_deadlock = False
 
     @property
-    def person(self) -> Person:
+    def user_actions(self) -> UserActions:
         """The part that carries out requests and timeouts, and keeps a live run open."""
-        if self._person is None:
-            from emulators.simulation.live.person import Person
+        if self._user_actions is None:
+            from emulators.simulation.live.user_actions import UserActions
 
-            self._person = Person(self, lambda: self.steps, self._open_operations)
-        return self._person
+            self._user_actions = UserActions(self, lambda: self.steps, self._open_operations)
+        return self._user_actions
 
     @cached_property
     def _interventions(self) -> Interventions:
@@ -462,8 +462,8 @@ class SteppingEmulator(Simulation):
         if kind == "respond":
             self._open_operations.discard(index)
         elif kind == "invoke":
-            if self._person is not None:
-                is_requested = self._person.clients.begins_operation(self.ports[index])
+            if self._user_actions is not None:
+                is_requested = self._user_actions.clients.begins_operation(self.ports[index])
             self._open_operations.add(index)
             self.has_operations = True
         super().note(index, kind, subject.within_step() if is_requested else subject)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from operator import attrgetter
 
 from PyQt6.QtCore import QEvent, Qt, QTimer
@@ -12,13 +11,10 @@ from PyQt6.QtWidgets import (
     QLabel,
     QMainWindow,
     QMenu,
-    QSplitter,
     QVBoxLayout,
     QWidget,
 )
 
-from emulators.picture.description import NOBODY
-from emulators.picture.failure.wording import raiser_of
 from emulators.picture.network.layout import LAYOUTS
 from emulators.picture.sentences import named
 from emulators.runs.run import RunConfig
@@ -35,14 +31,15 @@ from emulators.window.views.floating_banner import FloatingBanner
 from emulators.window.views.footer import Footer
 from emulators.window.views.headline import Header, Headline
 from emulators.window.views.inspector import Inspector
+from emulators.window.views.main_area import MainArea
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.panels import Panels
 from emulators.window.views.spacetime_view import CLOCKS, SpaceTimeView
 from emulators.window.views.strips import FailureStrip
 from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets import theme as themes
-from emulators.window.widgets.basic import Card, fit_to_screen
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, short
+from emulators.window.widgets.basic import fit_to_screen
+from emulators.window.widgets.theme import LEAST_TYPE, Theme, short
 
 _LOOK = 700
 """Milliseconds after which the window says what the run is busy with."""
@@ -52,17 +49,6 @@ _MOST_GROWN = 1.125
 _CONTROLS = 0.875
 """Size of the type of the buttons, which only the one at the keyboard reads."""
 _POINTS_PER_INCH = 72
-_MOST_FOR_ANSWER = 0.45
-"""Share of the height below the headline that an answer takes by itself."""
-_USUAL, _WIDE = (6, 7), (3, 2)
-"""Shares of the width for the network and the diagram; the latter if the network is crowded."""
-_LEAST_NETWORK = 14.5
-"""Lines that the network keeps beside an answer: enough for six devices in a table."""
-_USUALLY, _NO_ROOM, _AT_ERROR = "usually", "without room", "at an error"
-_LEAST_PART = 6
-"""Lines to which diagrams, answer and lists shrink, so that a window stays within its screen."""
-_ROOMY = 56
-"""Height of a window, in lines, that has room for an answer beside state and code."""
 
 
 class MainWindow(QMainWindow):
@@ -91,43 +77,37 @@ class MainWindow(QMainWindow):
         self.questions = Questions(session)
         self.why = WhyPane(session, self.questions, self.actions_table)
         self._said: tuple[str, ...] = ()
-        self._wants_side = {_USUALLY: session.story is None, _NO_ROOM: False, _AT_ERROR: True}
         self._hidden: list[QWidget] = []
         self._before_queue: tuple[bool, int] | None = None  # the lists before Tab was pressed
         self._usual = self.geometry()
         self._clocks = CLOCKS[0]
-        self._is_crowded = False
-        self._shares: tuple[int, int] = _USUAL
         self._lay_out()
         self._build_menus()
         self._look = QTimer(self)
         self._look.setInterval(_LOOK)
         self._look.timeout.connect(self._say_busy)
-        self._fitting = QTimer(self)  # waits until the pane has its width
-        self._fitting.setSingleShot(True)
-        self._fitting.timeout.connect(self._fit_answer)
         self._connect()
         fit_to_screen(self, _WIDTH, _HEIGHT)
         self._name_window()
         self.network.setFocus()
         self.banner.dress(session.theme)
-        self._make_room()
+        self.area.make_room()
 
     # -- building
 
     def _lay_out(self) -> None:
-        self.side, self.lists = Card(self.inspector), Card(self.panels)
-        diagram = Card(self.spacetime)
-        self.first_steps = FirstSteps(self.session, diagram)
-        right = _splitter(Qt.Orientation.Vertical, [diagram, self.side], [13, 7])
-        self.pictures = _splitter(Qt.Orientation.Horizontal, [Card(self.network), right], _USUAL)
-        self.answer = Card(self.why)
-        parts = [self.pictures, self.answer, self.lists]
-        self._whole = whole = _splitter(Qt.Orientation.Vertical, parts, [2, 1, 1])
-        self.answer.hide()
-        self.lists.hide()
-        for part in parts:
-            part.setMinimumHeight(_LEAST_PART * LEAST_TYPE)
+        self.area = area = MainArea(
+            self.session,
+            self.questions,
+            self.actions_table,
+            network=self.network,
+            spacetime=self.spacetime,
+            inspector=self.inspector,
+            why=self.why,
+            panels=self.panels,
+        )
+        self.side, self.lists, self.pictures = area.side, area.lists, area.pictures
+        self.first_steps = FirstSteps(self.session, area.diagram)
         self.listening = QLabel()
         self.listening.setAccessibleName("Presenter remote")
         self.listening.hide()
@@ -140,7 +120,6 @@ class MainWindow(QMainWindow):
         self.legend.setWordWrap(True)
         self.legend.setTextFormat(Qt.TextFormat.PlainText)
         self.legend.setContentsMargins(20, 4, 20, 0)
-        whole.setContentsMargins(MARGIN, 2, MARGIN, 0)
         centre = QWidget()
         layout = QVBoxLayout(centre)
         layout.setContentsMargins(0, 0, 0, 0)
@@ -148,16 +127,16 @@ class MainWindow(QMainWindow):
         above: list[QWidget] = [self.header, self.headline, self.caption, self.editor]
         above += [self.failure]
         below: list[QWidget] = [self.legend, self.busy, self.listening, self.footer]
-        for widget in (*above, whole, *below):
-            layout.addWidget(widget, int(widget is whole))
-        self.banner.float_over(whole, beside=self.network)
+        for widget in (*above, area, *below):
+            layout.addWidget(widget, int(widget is area))
+        self.banner.float_over(area, beside=self.network)
         self.setCentralWidget(centre)
 
     def _build_menus(self) -> None:
         bar = self.menuBar()
         assert bar is not None
         self.menus: dict[str, QMenu] = {}
-        for entry, action in sorted(self.actions_table, key=lambda one: _MENUS.index(one[0].menu)):
+        for entry, action in sorted(self.actions_table, key=lambda row: _MENUS.index(row[0].menu)):
             self.addAction(action)
             if entry.menu not in self.menus:
                 made = bar.addMenu(f"&{entry.menu}")
@@ -185,14 +164,9 @@ class MainWindow(QMainWindow):
         session.remote_changed.connect(self._on_remote)
         session.device_selected.connect(self._on_device)
         session.busy.connect(self._on_busy)
-        session.compared.connect(lambda found: self._make_room())
         self.caption.double_clicked.connect(self.editor.begin)
         self.editor.toggled.connect(self.caption.cover)
         self.editor.toggled.connect(lambda on: on or self.network.setFocus())
-        self.network.crowded.connect(self._on_crowded, Qt.ConnectionType.QueuedConnection)
-        self.why.more.toggled.connect(self.pictures.setHidden)
-        self.questions.changed.connect(self._on_answer)
-        self.why.laid_out.connect(self._fitting.start)
 
     # -- what actions ask for
 
@@ -208,8 +182,7 @@ class MainWindow(QMainWindow):
 
     def show_side(self, on: bool) -> None:
         """Show or hide state and code; the wish is kept for moments like this."""
-        self._wants_side[self._occasion] = on
-        self._make_room()
+        self.area.show_side(on)
 
     def show_lists(self, on: bool) -> None:
         """Show or hide the lists below the diagrams; the network takes the keyboard from them."""
@@ -287,7 +260,7 @@ class MainWindow(QMainWindow):
         for part in self._hidden:
             part.setVisible(not on)
         self.questions.keep_quiet(on)
-        self._make_room()
+        self.area.make_room()
         self.session.set_presentation(on)
         screen = self.screen()
         if on:
@@ -351,7 +324,8 @@ class MainWindow(QMainWindow):
 
     def _on_opened(self, run: RunConfig) -> None:
         self.banner.hide()
-        self._said, self._is_crowded = (), False
+        self._said = ()
+        self.area.forget_crowding()
         self._name_window()
 
     def _name_window(self) -> None:
@@ -370,10 +344,10 @@ class MainWindow(QMainWindow):
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Update the legend, and the banner with the errors of the program, for a new snapshot."""
-        legend = next((one.legend for one in snapshot.devices if one.legend), "")
+        legend = next((view.legend for view in snapshot.devices if view.legend), "")
         self.legend.setText(legend)
         self.legend.setVisible(bool(legend))
-        self._make_room()
+        self.area.make_room()
         said = () if snapshot.step.failure else snapshot.failures  # or else the strip tells them
         new = [text for text in said if text not in self._said]
         if new:
@@ -382,69 +356,9 @@ class MainWindow(QMainWindow):
             self.banner.hide()
         self._said = said
 
-    def _on_answer(self) -> None:
-        """Show the pane of an answer, or hide it."""
-        is_shown = self.questions.answer is not None
-        if not is_shown and self.answer.isAncestorOf(self.focusWidget()):
-            self.network.setFocus()
-        self._make_room()
-        self.answer.setVisible(is_shown)
-
-    def _fit_answer(self) -> None:
-        """Make the pane of an answer as high as that needs."""
-        if self.answer.isHidden() or self.pictures.isHidden():
-            return
-        pictures, answer, lists = self._whole.sizes()
-        both = pictures + answer
-        most = round(min(_MOST_FOR_ANSWER * both, both - _LEAST_NETWORK * LEAST_TYPE))
-        needed = self.why.needed_height + self.answer.height() - self.why.height()
-        height = min(most, needed)
-        self.why.more.setVisible(needed > most)
-        self._whole.setSizes([pictures + answer - height, height, lists])
-
     def _on_device(self, index: int) -> None:
         name = "the selected device" if index == NONE else f"device {index}"
         self.actions_table["next"].setText(f"Next of {name}")
-
-    @property
-    def _needs_room(self) -> bool:
-        """Whether the diagram shows a failure or two branches, is shown to a hall, or has to share
-        a low window with an answer.
-        """
-        snapshot, is_presented = self.session.snapshot, self.actions_table["present"].isChecked()
-        is_focused = snapshot is not None and snapshot.step.is_focused
-        is_low = self.questions.answer is not None and self.height() < _ROOMY * LEAST_TYPE
-        return is_focused or self.spacetime.is_comparing or is_presented or is_low
-
-    @property
-    def _occasion(self) -> str:
-        """What decides whether state and code are shown. The line of an exception is, unless an
-        answer has it.
-        """
-        snapshot, answer = self.session.snapshot, self.questions.answer
-        is_error = snapshot is not None and raiser_of(snapshot.step) != NOBODY
-        is_answered = answer is not None and any(line.is_marked for line in answer.why.lines)
-        if is_error and not is_answered and not self.spacetime.is_comparing:
-            return _AT_ERROR
-        return _NO_ROOM if self._needs_room else _USUALLY
-
-    def _make_room(self) -> None:
-        """Fold state and code away while the diagram needs their room. In a presentation, or
-        above an answer, a crowded network takes width from the diagram.
-        """
-        is_wanted = self._wants_side[self._occasion]
-        self.actions_table["side"].setChecked(is_wanted)
-        self.side.setVisible(is_wanted)
-        is_tight = self.actions_table["present"].isChecked() or self.questions.answer is not None
-        shares = _WIDE if self._is_crowded and is_tight and not is_wanted else _USUAL
-        if shares != self._shares:  # or else the person's own division stays
-            self._shares = shares
-            self.pictures.setSizes([1000 * share for share in shares])
-
-    def _on_crowded(self) -> None:
-        if not self._is_crowded:
-            self._is_crowded = True
-            self._make_room()
 
     def _on_remote(self, on: bool) -> None:
         """Show whether the keys of a presenter remote are read."""
@@ -484,7 +398,7 @@ class MainWindow(QMainWindow):
         """Adapt the type to the window."""
         super().resizeEvent(event)
         self._fit_type()
-        self._make_room()
+        self.area.make_room()
 
     def _fit_type(self) -> None:
         """Choose type for the last row; a larger window shows more, in hardly larger type."""
@@ -554,20 +468,6 @@ def _dress_application(theme: Theme) -> None:
     application = QApplication.instance()
     if isinstance(application, QApplication):
         themes.apply_theme(application, theme)
-
-
-def _splitter(
-    direction: Qt.Orientation, widgets: Sequence[QWidget], shares: Sequence[int]
-) -> QSplitter:
-    """Return a splitter that divides its space among widgets in proportion to `shares`."""
-    made = QSplitter(direction)
-    for number, (widget, share) in enumerate(zip(widgets, shares, strict=True)):
-        made.addWidget(widget)
-        made.setStretchFactor(number, share)
-    made.setSizes([1000 * share for share in shares])
-    made.setHandleWidth(8)
-    made.setChildrenCollapsible(False)
-    return made
 
 
 _MENUS = ("File", "Run", "Bookmarks", "Why", "Network", "View", "Theme", "Help")

@@ -19,8 +19,8 @@ from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.kernel.time_units import seconds
 from emulators.page.saved_run import left_out_of_watch, save_run
 from emulators.picture.description import NOBODY
+from emulators.picture.device_menu import offers
 from emulators.picture.mark_search import seek_mark
-from emulators.picture.offers import offers
 from emulators.picture.sentences import names_of, with_names
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.run import RunConfig

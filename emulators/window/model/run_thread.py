@@ -32,7 +32,8 @@ from emulators.window.model.answers import answer
 from emulators.window.model.bookmarking import Bookmarking
 from emulators.window.model.comparison import avoid, compare
 from emulators.window.model.conditions import offer_conditions
-from emulators.window.model.walk import SLICE, Walk
+from emulators.window.model.navigation import SLICE
+from emulators.window.model.walk import Walk
 from emulators.window.widgets.basic import signal
 
 Request = tuple[str, tuple[Any, ...]]

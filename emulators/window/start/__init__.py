@@ -1,8 +1,8 @@
 """The start window: a student's tasks, their checks, and the runs of the program.
 
 start_window    does what the user asks for
-desk            puts the parts in their places
-work            a lecture's tasks, with the results of one program
+window_layout   puts the parts in their places
+student_work    a lecture's tasks, with the results of one program
 checker         checks a program in a process that is kept ready
 file_watcher    tells when a program has been saved
 job_process     a process that does a job, and is ended with all that it has started

@@ -16,7 +16,7 @@ from emulators.feedback.results import CaseNews, CaseResult, Place, Verdict
 from emulators.start.bootstrap import calling_main
 from emulators.stdlib.loader import PROJECT
 from emulators.window.start.job_process import WHAT_ENDS_PYTHON, JobProcess, sudden_end
-from emulators.window.start.work import Origin, Work
+from emulators.window.start.student_work import Origin, StudentWork
 from emulators.window.widgets.basic import signal
 
 _PAUSE = 400
@@ -39,7 +39,7 @@ class Checker(QObject):
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
-        self.work: Work | None = None
+        self.work: StudentWork | None = None
         self.waiting: set[str] = set()
         self.ahead: set[str] = set()
         self.testing, self.tracing, self.total = "", "", 0
@@ -64,7 +64,7 @@ class Checker(QObject):
         self._lecture = lecture
         self._pause.start(_PAUSE)
 
-    def check(self, work: Work, cases: Sequence[str], others: Sequence[str] = ()) -> None:
+    def check(self, work: StudentWork, cases: Sequence[str], others: Sequence[str] = ()) -> None:
         """Test some cases in place of the present check; if all pass, go on to the `others`."""
         self._end()
         self._process = process = self._ready()
@@ -128,7 +128,7 @@ class Checker(QObject):
             work.problem = news.verdict
         self.changed.emit()
 
-    def _on_case(self, work: Work, news: CaseNews) -> None:
+    def _on_case(self, work: StudentWork, news: CaseNews) -> None:
         name, result = news.name, news.result
         self.testing = "" if result else name
         self.tracing = name if result and result.state == "failed" else ""

@@ -15,7 +15,7 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.course.declaration import Lecture
-from emulators.window.start.work import Score
+from emulators.window.start.student_work import Score
 from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, pen
 

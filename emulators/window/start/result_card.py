@@ -26,9 +26,9 @@ from emulators.feedback.job import Explanation
 from emulators.feedback.results import Place
 from emulators.feedback.wording import sentences
 from emulators.why.answer import Why, WhyLine
+from emulators.window.start.student_work import Origin
 from emulators.window.start.style import SIGNS, button, label
 from emulators.window.start.text_view import TextView
-from emulators.window.start.work import Origin
 from emulators.window.views.state_view import monospaced, paragraph
 from emulators.window.views.why_pane import account, listing
 from emulators.window.widgets.basic import signal

@@ -18,8 +18,8 @@ from emulators.course.catalog import current_course
 from emulators.course.roles import algorithms_and_parts, roles_in, usual_algorithm
 from emulators.runs.program import usual_type
 from emulators.runs.run import RunConfig, check
+from emulators.window.start.student_work import StudentWork
 from emulators.window.start.style import button, with_tip
-from emulators.window.start.work import Work
 from emulators.window.widgets.basic import signal
 
 TYPES = (
@@ -60,7 +60,7 @@ class RunForm(QWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        self._work: Work | None = None
+        self._work: StudentWork | None = None
         self._chosen_type = self._chosen_algorithm = self._usual_type = ""
         self.algorithm, self.type, self.devices = QComboBox(), QComboBox(), _DevicesBox()
         self.seed, self.options = QLineEdit(), QLineEdit()
@@ -103,7 +103,7 @@ class RunForm(QWidget):
 
     # -- defaults
 
-    def begin(self, work: Work) -> None:
+    def begin(self, work: StudentWork) -> None:
         """Offer the algorithm of the current task of a work."""
         if self._work is None or work.lecture.number != self._work.lecture.number:
             self.devices.setValue(_AS_NEEDED)
@@ -184,7 +184,7 @@ class RunForm(QWidget):
     def _devices(self) -> int | None:
         return None if self.devices.value() == _AS_NEEDED else self.devices.value()
 
-    def _config(self, work: Work) -> RunConfig:
+    def _config(self, work: StudentWork) -> RunConfig:
         return RunConfig(work.lecture.number, self.algorithm.currentText(), exercises=work.program)
 
     def typed(self) -> list[str]:

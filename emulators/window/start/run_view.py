@@ -16,8 +16,8 @@ from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
 from emulators.window.start.job_process import INTERRUPTED, WHAT_ENDS_PYTHON, JobProcess, sudden_end
 from emulators.window.start.output_view import OutputView
 from emulators.window.start.result_card import Finding, ResultCard
+from emulators.window.start.student_work import Origin
 from emulators.window.start.style import ProgressBar, button, label
-from emulators.window.start.work import Origin
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme
 

@@ -1,4 +1,4 @@
-"""Start window: the student's desk beside an editor, with tasks, checks and runs."""
+"""Start window: a student's tasks, checks and runs, for use beside an editor."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from emulators.runs.config import RunConfig, options_for
 from emulators.runs.recording_reader import program_of
 from emulators.stdlib.loader import PROJECT
 from emulators.window.start import editor
-from emulators.window.start.desk import Desk
 from emulators.window.start.file_watcher import FileWatcher
 from emulators.window.start.run_form import number_in, other_program
 from emulators.window.start.run_view import RunView
-from emulators.window.start.work import Origin, Work, names_of
+from emulators.window.start.student_work import Origin, StudentWork, names_of
+from emulators.window.start.window_layout import WindowLayout
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.basic import fit_to_screen
 from emulators.window.widgets.theme import settings
@@ -32,8 +32,8 @@ from emulators.window.widgets.theme import settings
 _RUNS = "Runs (*.jsonl);;All files (*)"
 
 
-class StartWindow(Desk):
-    """Does what the user asks of the desk. `work` is that on the chosen lecture, if there is one.
+class StartWindow(WindowLayout):
+    """Does what the user asks for. `work` is that on the chosen lecture, if there is one.
 
     The exercise files are those of a `folder`, but for lectures for which one file was opened.
     """
@@ -41,9 +41,9 @@ class StartWindow(Desk):
     def __init__(self) -> None:
         super().__init__()
         self.folder = self.course.exercises
-        self.work: Work | None = None
+        self.work: StudentWork | None = None
         self._files: dict[int, Path] = {}
-        self._works: dict[tuple[int, Path], Work] = {}
+        self._works: dict[tuple[int, Path], StudentWork] = {}
         self._watcher = FileWatcher(self)
         self._editor = editor.Editor(self)
         self._connect()
@@ -170,10 +170,10 @@ class StartWindow(Desk):
     def _next_lecture(self) -> None:
         self.lectures.setCurrentRow(self.lectures.currentRow() + 1)
 
-    def _work_on(self, lecture: Lecture) -> Work:
+    def _work_on(self, lecture: Lecture) -> StudentWork:
         key = lecture.number, self._files.get(lecture.number, self.folder)
         if key not in self._works:
-            self._works[key] = Work(lecture, key[1])
+            self._works[key] = StudentWork(lecture, key[1])
         return self._works[key]
 
     def _on_program(self) -> None:

@@ -10,8 +10,8 @@ from PyQt6.QtWidgets import QSizePolicy, QTabBar
 
 from emulators.check.judgement import BAD, GOOD
 from emulators.window.start.markdown_html import plain
+from emulators.window.start.student_work import StudentWork, names_of
 from emulators.window.start.style import SIGNS
-from emulators.window.start.work import Work, names_of
 from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, pen
 
@@ -37,7 +37,7 @@ class TaskBar(QTabBar):
         self.setDrawBase(False)
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
 
-    def show_work(self, work: Work, theme: Theme) -> None:
+    def show_work(self, work: StudentWork, theme: Theme) -> None:
         """Show the tasks of a work. A state from before an edit stands in parentheses."""
         tasks, self._theme, self._tabs = work.outline.tasks, theme, []
         with QSignalBlocker(self):

@@ -13,9 +13,9 @@ from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.checker import Checker
 from emulators.window.start.markdown_html import details, plain
 from emulators.window.start.result_card import Finding, ResultCard
+from emulators.window.start.student_work import Origin, StudentWork, names_of
 from emulators.window.start.style import button, label
 from emulators.window.start.text_view import CourseText
-from emulators.window.start.work import Origin, Work, names_of
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme
 
@@ -43,7 +43,7 @@ class TaskPage(QScrollArea):
     def __init__(self, checker: Checker, theme: Theme) -> None:
         super().__init__()
         self._checker, self._theme = checker, theme
-        self._work: Work | None = None
+        self._work: StudentWork | None = None
         self._task: SiteTask | None = None
         self._chosen: str | None = None
         self._follows = self.is_last = False
@@ -96,7 +96,7 @@ class TaskPage(QScrollArea):
         self._columns.setSpacing(28 if is_wide else 8)
         super().resizeEvent(event)
 
-    def show_work(self, work: Work, theme: Theme) -> None:
+    def show_work(self, work: StudentWork, theme: Theme) -> None:
         """Show the current task of a work, with what is known of its checks."""
         task = work.task
         if theme != self._theme:
@@ -152,7 +152,7 @@ class TaskPage(QScrollArea):
         self._chosen, self._follows = "" if self.cards[name].is_unfolded else name, True
         self.show_work(self._work, self._theme)
 
-    def _urgent(self, work: Work) -> str:
+    def _urgent(self, work: StudentWork) -> str:
         """Return the case to look at first: the last failure, or else what is still to do."""
         names = (name for name in work.in_order(self.cards) if name not in self._checker.ahead)
         states = {name: result.state for name in names if (result := work.result(name))}
@@ -160,7 +160,7 @@ class TaskPage(QScrollArea):
         urgent.sort(key=lambda name: (work.is_stale(name), _URGENT.index(states[name])))
         return next(iter(urgent), "")
 
-    def _finding(self, work: Work, name: str) -> Finding:
+    def _finding(self, work: StudentWork, name: str) -> Finding:
         """Return what a case shows. A failure stays to be read until its new result has come."""
         case, task, result = work.outline.cases[name], work.outline.task_of(name), work.result(name)
         of_task = f"Task {task.label}: " if task and task is not work.task else ""
@@ -178,7 +178,7 @@ class TaskPage(QScrollArea):
             *(result.place, work.explanations.get(name), work.origins.get(name)),
         )
 
-    def _doing(self, work: Work, name: str) -> str:
+    def _doing(self, work: StudentWork, name: str) -> str:
         """Return what the present check does with a case, or an empty text."""
         checker = self._checker
         if checker.work is not work or name not in (checker.testing, *checker.waiting):
@@ -187,7 +187,7 @@ class TaskPage(QScrollArea):
             return "passes so far"
         return "checking …" if name == checker.testing else "waits"
 
-    def _remark(self, work: Work, name: str, result: CaseResult) -> str:
+    def _remark(self, work: StudentWork, name: str, result: CaseResult) -> str:
         tried = f"Checked: {result.looked_at}. " * bool(result.looked_at)
         if result.state != "failed":
             return tried
@@ -197,7 +197,7 @@ class TaskPage(QScrollArea):
             return tried + "Finding out why …" * (self._checker.tracing == name)
         return tried + "This run cannot be repeated in a window." * (not explanation.recording)
 
-    def _summarize(self, work: Work) -> None:
+    def _summarize(self, work: StudentWork) -> None:
         names, problem = names_of(work.task), work.problem
         is_known = not any(self._doing(work, name) or work.is_stale(name) for name in names)
         has_passed = is_known and work.state(work.task) == "passed"
@@ -235,7 +235,7 @@ class TaskPage(QScrollArea):
         return self.text.y() + line.bottom() + 1 if line.top() < inside <= line.bottom() else height
 
 
-def _blockers(work: Work) -> list[str]:
+def _blockers(work: StudentWork) -> list[str]:
     """Return the cases of other tasks that keep those of the current one from being tested."""
     results = map(work.result, names_of(work.task))
     blockers = (result.blocker for result in results if result and result.blocker)

@@ -17,7 +17,7 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.picture.description import RequestView
-from emulators.picture.offers import with_values
+from emulators.picture.device_menu import with_values
 from emulators.picture.sentences import named
 from emulators.window.model.session import NONE, Session
 from emulators.window.widgets.basic import FlatButton, describe_widget

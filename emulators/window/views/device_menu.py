@@ -11,7 +11,7 @@ from PyQt6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
 from emulators.check import subjects
 from emulators.picture.asking.questions import subject_of_mark
 from emulators.picture.description import DeviceView, RequestView
-from emulators.picture.offers import offers
+from emulators.picture.device_menu import offers
 from emulators.picture.sentences import named
 from emulators.window.model.session import Session
 from emulators.window.views.action_forms import PartitionForm, RequestForm, verb_of

@@ -6,7 +6,7 @@ import shlex
 from emulators.browser import answer
 from emulators.browser.site_page import Playing
 from emulators.picture.description import EventRow, RequestView, Step
-from emulators.picture.offers import Offer
+from emulators.picture.device_menu import Offer
 from emulators.picture.packing import unpacked
 from emulators.picture.story import Story
 

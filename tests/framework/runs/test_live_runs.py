@@ -11,8 +11,8 @@ from emulators.api.lectures import ClientRequest, Workload
 from emulators.api.scripts import RunConfig, UsageError, in_steps, run
 from emulators.course.declaration import Algorithm
 from emulators.course.workloads import workload_of
+from emulators.picture.device_menu import offers, with_values
 from emulators.picture.lookahead import Lookahead, NoChange, result_so_far
-from emulators.picture.offers import offers, with_values
 from emulators.picture.sentences import plain
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.stepping.run_in_steps import open_recording, save_recording

@@ -5,8 +5,8 @@ from PyQt6.QtCore import QPoint, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication
 
+from emulators.picture.device_menu import offers
 from emulators.picture.network.layout import LAYOUTS
-from emulators.picture.offers import offers
 from emulators.runs.run import RunConfig
 from emulators.window.views.action_forms import PartitionForm, RequestForm
 from tests.framework.window.acting import (

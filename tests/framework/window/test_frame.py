@@ -132,7 +132,7 @@ def test_five_logs_stay_logs_in_a_small_presentation_with_a_partition_and_an_ans
         areas = shown.network.picture.mark_areas()
         assert {device for _, device, name in areas if name == "log"} == {0, 1, 2, 3, 4}
         assert shown.network.em >= 16
-    assert shown.answer.isVisible()
+    assert shown.area.answer.isVisible()
     assert shown.session.close()
 
 

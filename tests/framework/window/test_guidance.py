@@ -164,7 +164,7 @@ def test_history_beside_an_answer_keeps_the_window_within_a_small_screen(opened)
     press(shown, Qt.Key.Key_H, Qt.Key.Key_F7)
     for _ in range(5):  # each layout tells the one around it
         QCoreApplication.processEvents()
-    assert (shown.answer.isVisible(), shown.height()) == (True, 660)
+    assert (shown.area.answer.isVisible(), shown.height()) == (True, 660)
 
 
 @pytest.mark.slow

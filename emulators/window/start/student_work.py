@@ -70,7 +70,7 @@ class Score:
         return f"was {figures}" if self.is_stale else f"✓ {figures}" if self.is_full else figures
 
 
-class Work:
+class StudentWork:
     """The work on a lecture in a `program`, which is a folder of exercise files or one file.
 
     Results are kept between starts; `explanations` and `origins` of failures are not. A `problem`

@@ -1,4 +1,4 @@
-"""The start window as a student's desk: saving, checks, points, and programs that misbehave."""
+"""The start window beside an editor: saving, checks, points, and programs that misbehave."""
 
 import os
 import re
@@ -26,7 +26,7 @@ from emulators.window.start.output_view import OutputView
 from emulators.window.start.result_card import Finding
 from emulators.window.start.run_view import RunView
 from emulators.window.start.start_window import StartWindow
-from emulators.window.start.work import Origin
+from emulators.window.start.student_work import Origin
 from emulators.window.widgets.theme import settings
 from tests.framework.commands import command
 from tests.framework.feedback.small_course import RIGHT, WRONG, write_course

@@ -1,4 +1,4 @@
-"""The desk: the parts of the start window in their places, for any width from half a screen."""
+"""Layout of the start window: its parts in their places, for any width from half a screen."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from emulators.window.start.checker import Checker
 from emulators.window.start.lecture_list import LectureList, in_words
 from emulators.window.start.run_form import RunForm
 from emulators.window.start.run_tabs import RunTabs
+from emulators.window.start.student_work import Score, StudentWork, names_of
 from emulators.window.start.style import ProgressBar, ShortLabel, button, label, style_sheet
 from emulators.window.start.task_bar import TaskBar
 from emulators.window.start.task_page import TaskPage
 from emulators.window.start.text_view import CourseText
-from emulators.window.start.work import Score, Work, names_of
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.basic import Banner
 from emulators.window.widgets.theme import Theme, as_tooltip, settings
@@ -37,8 +37,8 @@ _OPENING = 2_000
 """Milliseconds."""
 
 
-class Desk(QWidget):
-    """Shows a work. One of its `pages` is visible: the task, a text, or the tabs of the runs."""
+class WindowLayout(QWidget):
+    """Shows a student's work. One of its `pages` is visible: the task, a text, or the runs."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -179,7 +179,7 @@ class Desk(QWidget):
         self.text_button.setChecked(page is self.text)
         self.output_button.setChecked(page is self.tabs)
 
-    def show_work(self, work: Work) -> None:
+    def show_work(self, work: StudentWork) -> None:
         """Show a lecture with its current task, and what can be done there."""
         lecture, checker, score = work.lecture, self.checker, work.score
         self.title.say(lecture.title)
@@ -204,7 +204,7 @@ class Desk(QWidget):
         words = str if self.width() < _NARROW else in_words
         self.points.setText(words(self._score) if self._score else "")
 
-    def _status(self, work: Work) -> str:
+    def _status(self, work: StudentWork) -> str:
         checker, names = self.checker, names_of(work.task)
         if checker.is_running and checker.work is not None:
             what = "this task" if checker.waiting & {*names} else "the other tasks"
@@ -220,7 +220,7 @@ class Desk(QWidget):
             return f"There is no file {file}"
         return f"{file}" + " · checked whenever you save it" * bool(names)
 
-    def show_score(self, row: int, work: Work) -> None:
+    def show_score(self, row: int, work: StudentWork) -> None:
         """Show the points of the lecture in a row."""
         lecture, score = work.lecture, work.score
         self.lectures.show_score(row, score)

@@ -1,4 +1,4 @@
-"""Offers: what a person can do to a device at a step. Window, site and terminal show the same."""
+"""Menu of a device: what a user can do to it at a step, in window, site and terminal alike."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Actions of a person that are no faults of the network or of a device."""
+"""Actions of a user other than faults: a request, an early timeout, and going live."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from emulators.simulation.live.timeouts import EarlyTimeouts
 from emulators.simulation.simulation import Simulation
 
 
-class Person:
+class UserActions:
     """Has a method for each such action. One that raises `UsageError` has changed nothing.
 
     `steps` and `open_operations` are those of `Clients`.
