@@ -79,6 +79,7 @@ def test_a_cluster_that_has_lost_its_scheduler_says_so(cluster):
     records = judged(jobs(20), 1, cluster.scheduler_address)
     next(records)
     cluster.sync(cluster.scheduler.close)
+    cluster.shutdown_scheduler = False  # or else the teardown waits 30 seconds for it
     with pytest.raises(UsageError, match=r"the connection to the Dask scheduler at .* is lost"):
         list(records)
 
