@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Generator
 from functools import partial
 from pathlib import Path
@@ -20,7 +21,7 @@ from emulators.grading.reports.text_and_json import text_of
 from emulators.grading.submission import Submission
 from emulators.grading.suites import lecture_of, names_for, suite
 from emulators.grading.verdict import Verdict
-from emulators.runs.stuck_code import last_words, say
+from emulators.runs.stuck_code import OutputOfOneThread, last_words, say
 
 
 class Grade(TypedDict):
@@ -102,6 +103,7 @@ def _reason(verdict: Verdict) -> str:
 def _say_past_capture(config: pytest.Config, place: SourceLocation) -> None:
     if capture := config.pluginmanager.getplugin("capturemanager"):
         capture.suspend_global_capture()
+        sys.stdout = OutputOfOneThread(sys.stdout)
     say(place)
 
 
