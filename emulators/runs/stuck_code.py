@@ -47,7 +47,7 @@ def say(place: SourceLocation) -> None:
 def last_words(say: Callable[[SourceLocation], object]) -> Iterator[None]:
     """Context manager: call `say` if the watchdog cannot interrupt student code.
 
-    It prints to the streams that are in use now, even if the output is captured by then.
+    `say` prints to the streams that were in use when the block began, not into a later capture.
     """
     streams = sys.stdout, sys.stderr
 
@@ -91,7 +91,7 @@ class OutputOfOneThread(io.TextIOBase):
 
 @contextlib.contextmanager
 def printing_to(stream: TextIO) -> Iterator[None]:
-    """Context manager: redirect standard output, but not what stuck code prints meanwhile."""
+    """Context manager: redirect standard output. What stuck code prints is still discarded."""
     is_stuck = isinstance(sys.stdout, OutputOfOneThread)
     with contextlib.redirect_stdout(OutputOfOneThread(stream) if is_stuck else stream):
         yield

@@ -1,4 +1,4 @@
-"""Opens a file in the user's editor: the one that was chosen, or else that of the system."""
+"""The user's editor, in which files are opened: the chosen one, or else that of the system."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a hand does in the network of a window."""
+"""Mouse gestures on the network of a window, for tests."""
 
 from __future__ import annotations
 
