@@ -39,6 +39,7 @@ NAMES = (
     "false_alarms",
     "laws",
     "mechanical_mutants",
+    "any_style",
 )
 
 

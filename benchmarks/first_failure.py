@@ -44,8 +44,8 @@ def write_submission(lecture: int, text: str, folder: Path) -> Path:
     return file
 
 
-def first_failure(lecture: int, text: str, cases: Sequence[str]) -> Trial:
-    """Grade a program by the named cases in their order, until it does not pass one."""
+def first_failure(lecture: int, text: str, cases: Sequence[str], first: int = 1) -> Trial:
+    """Grade a program by some cases in their order, from a `first` seed on, until one fails."""
     os.environ["PYTHONHASHSEED"] = "0"
     context: Any = multiprocessing.get_context("spawn")
     if "forkserver" in multiprocessing.get_all_start_methods():  # imports the framework only once
@@ -54,7 +54,7 @@ def first_failure(lecture: int, text: str, cases: Sequence[str]) -> Trial:
     receiver, sender = context.Pipe(duplex=False)
     with temporary_folder("mutant-") as folder, receiver:
         write_submission(lecture, text, folder)
-        arguments = (lecture, folder, cases, sender)
+        arguments = (lecture, folder, cases, first, sender)
         child = context.Process(target=_grade, args=arguments)
         child.start()
         sender.close()
@@ -78,10 +78,12 @@ def _last_report(receiver: Connection) -> Trial:
     return trial
 
 
-def _grade(lecture: int, folder: Path, names: Sequence[str], sender: Connection) -> None:
+def _grade(
+    lecture: int, folder: Path, names: Sequence[str], first: int, sender: Connection
+) -> None:
     """Report before each case what holds if the process ends in it, and at last the result."""
     LIMITS.begin()
-    judging = Judging(suite(lecture), Submission(lecture, folder, evidence=False))
+    judging = Judging(suite(lecture), Submission(lecture, folder, first=first, evidence=False))
     passed: dict[str, float] = {}
     for name in names:
         sender.send(Trial(name, OVER_LIMIT, passed, LIMITS.cpu))

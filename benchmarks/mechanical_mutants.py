@@ -115,7 +115,11 @@ def worth_points(cases: Sequence[Case]) -> list[Case]:
 
 def labels(lecture: int) -> dict[str, bool]:
     """Return for each survivor that was read whether it breaks a promise. Raises `UsageError`."""
-    file = LABELS / f"lecture{lecture}.toml"
+    return read_labels(LABELS / f"lecture{lecture}.toml")
+
+
+def read_labels(file: Path) -> dict[str, bool]:
+    """Return the labels in a file, which need not exist. Raises `UsageError`."""
     table = read_toml(file, "labels") if file.is_file() else {}
     for name, label in table.items():
         match label:

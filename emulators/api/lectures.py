@@ -12,6 +12,7 @@ if TYPE_CHECKING:
         election,
         layout,
         live,
+        mix,
         multicast,
         peek,
         textbook,
@@ -38,6 +39,7 @@ if TYPE_CHECKING:
     from emulators.inspection.readers import attribute, index_of, parts, required, table
     from emulators.kernel.time_units import ROUND, Limits, seconds, ticks
     from emulators.network.byzantine import Liar
+    from emulators.network.corners import Corner
     from emulators.network.scenario import Network
     from emulators.network.workload import ClientRequest, Workload
     from emulators.simulation.given_code import draw, observe
@@ -55,6 +57,7 @@ __all__ = [
     "ClientRequest",
     "Command",
     "Constant",
+    "Corner",
     "Declared",
     "EarlierTemplates",
     "Envelope",
@@ -87,6 +90,7 @@ __all__ = [
     "index_of",
     "layout",
     "live",
+    "mix",
     "multicast",
     "observe",
     "parts",

@@ -84,7 +84,12 @@ def config_for(
         warn(f"{config.algorithm} is {role}")
     if lack := lack_of_rounds(config):
         warn(lack)
-    return config if "devices" in given else replace(config, devices=usual_devices(config))
+    config = config if "devices" in given else replace(config, devices=usual_devices(config))
+    if not config.mix:
+        return config
+    from emulators.runs.mixed_runs import with_named_mix
+
+    return with_named_mix(config, may_resize="devices" not in given)
 
 
 def _completed(

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from emulators.check.factories import Declared
     from emulators.check.property import Property
     from emulators.Device import Device
+    from emulators.network.corners import Corner
     from emulators.network.workload import Workload
     from emulators.trace.events import Trace
     from emulators.trace.statistics import Statistics
@@ -69,6 +70,8 @@ class Assumptions(NamedTuple):
     """What is enough for such a run without faults, if less than the lecture's limits."""
     shares_files: bool = False
     """Whether all runs write to the same files, so that one process has to do them all."""
+    corners: Mapping[str, Corner] = _NOTHING
+    """The corner cases of its workload, by name. Each run draws its own mix of them."""
 
 
 class Algorithm(NamedTuple):

@@ -9,6 +9,7 @@ from typing import Any
 
 from emulators.course.declaration import Algorithm, Assumptions, Command, Lecture, Measure, Picture
 from emulators.kernel.time_units import Limits
+from emulators.network.corners import NO_MIX, Corner
 from emulators.network.fault_kinds import FAULTS
 
 Rule = tuple[Callable[[Any], bool], str]
@@ -48,6 +49,24 @@ def _is_count(value: object) -> bool:
 def _are_values(value: object) -> bool:
     return isinstance(value, Mapping) and all(
         isinstance(row, (tuple, list, range)) and row for row in value.values()
+    )
+
+
+def _are_corners(value: object) -> bool:
+    return isinstance(value, Mapping) and all(
+        isinstance(name, str) and name.isidentifier() and name != NO_MIX and _is_corner(corner)
+        for name, corner in value.items()
+    )
+
+
+def _is_corner(value: object) -> bool:
+    return (
+        isinstance(value, Corner)
+        and all(isinstance(table, Mapping) for table in (value.constants, value.network))
+        and (value.devices is None or _are_sizes((2, value.devices)))
+        and (value.limits is None or _are_limits(value.limits))
+        and type(value.share) in (int, float)
+        and 0 <= value.share <= 1
     )
 
 
@@ -112,6 +131,10 @@ _RULES: dict[str, Rule] = {
     ),
     **dict.fromkeys(("longest_outage", "faults_until"), _DURATION),
     "constants": (_are_values, 'a dictionary of tuples, as {"ENTRIES": (1, 2, 4)}'),
+    "corners": (
+        _are_corners,
+        'a dictionary, as {"long_backlog": Corner(constants={"REQUESTS": 20}, share=0.3)}',
+    ),
     "workload": (
         lambda value: callable(value) or hasattr(value, "requests"),
         "a Workload(…), or a function that returns one",

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Mapping
 
 from emulators.base.errors import devices
 from emulators.grading.graded_run import GradedRun
+from emulators.grading.stories.situations import Situations
 
 _MOST_REASONS = 3
 
@@ -26,6 +27,7 @@ class Coverage:
         self.judged: set[str] = set()
         self._unjudged: dict[str, str] = {}
         self._notes: dict[str, None] = {}
+        self._situations = Situations()
 
     def add(self, run: GradedRun) -> None:
         """Count a run."""
@@ -33,6 +35,7 @@ class Coverage:
         self._sizes.add(run.config.devices)
         self._types[run.config.type] = None
         self._exempt |= dict.fromkeys(run.exempted.items())
+        self._situations.add(run.reached)
         self.add_judgements(run.judged, run.unjudged)
         if self._on_run is not None:
             self._on_run(run)
@@ -55,6 +58,7 @@ class Coverage:
             self._runs_in_words(),
             *self._notes,
             _after("exempt in some runs: ", in_words(self._exempt)),
+            _after("not reached: ", " / ".join(self._situations.missed)),
             _after("nothing to judge: ", ", ".join(idle)),
         )
         return "; ".join(filter(None, parts))

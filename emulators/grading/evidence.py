@@ -19,6 +19,7 @@ from emulators.course.catalog import default_exercises
 from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement, Repair, graded_run
 from emulators.grading.outcome import Evidence
+from emulators.network.corners import mix_in_words
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import digest, exercise_file, options_for
 from emulators.runs.recorded_violation import finding_of
@@ -100,9 +101,10 @@ def _recorded(
 
 
 def described(config: RunConfig) -> str:
-    """Return in words which run it is: type, devices and seed."""
+    """Return in words which run it is: type, devices, seed and mix."""
     seed = f", seed {config.seed}" if config.attack is None else ""
-    return f"{config.algorithm}, {config.type}, {config.devices} devices{seed}"
+    mix = f" ({words})" if (words := mix_in_words(config.mix)) else ""
+    return f"{config.algorithm}, {config.type}, {config.devices} devices{seed}{mix}"
 
 
 def replay_of(recording: Path, config: RunConfig) -> str:

@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import count, groupby, islice
+from itertools import chain, count, groupby, islice
 from pathlib import Path
 from typing import NamedTuple
 
@@ -35,6 +35,7 @@ from emulators.grading.graded_run import (
 )
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
+from emulators.grading.stories.situations import Situations
 from emulators.runs.config import NO_CHECKS, exercise_file
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.run import RunConfig
@@ -100,22 +101,25 @@ class Runs:
         that fail are long, and the shortest is reported. After runs that do not end, others are cut
         short. Runs in which nobody sends anything fail, unless the case is about given code.
         If no run has anything to judge, the case could not run; with `each`, one idle judgement is
-        enough for that.
+        enough for that. A story that has missed a situation is told on further seeds.
         Raises `Failed`, `NotYetImplemented` or `CouldNotRun`.
         """
         for config in self.configs[:1]:  # an unknown name is the suite's mistake
             config.chosen_properties(name for name in judgements if isinstance(name, str))
         by_size = groupby(self.configs, key=lambda config: config.devices)
+        situations = Situations()
+        further = ([config] for config in situations.further_runs(self.configs))
         is_given = self.case is not None and self.case.given
         silent = self.case is not None and not is_given
         # Given code may be stuck by design in some runs: what its case has judged before counts.
         judged = self.coverage.judged & {*map(_name_of, judgements)} if is_given else set()
         unjudged: dict[str, str] = {}
         long_runs = LongRuns(len(self))
-        for _, configs in by_size:
+        for configs in chain(([*same_size] for _, same_size in by_size), further):
             same, failed, shortest = 0, 0, None
-            for run in self._done(list(configs), judgements, long_runs):
+            for run in self._done(configs, judgements, long_runs):
                 same += 1
+                situations.add(run.reached)
                 judged.update(run.judged)
                 unjudged |= run.unjudged
                 silent = silent and not run.statistics.sent

@@ -28,8 +28,10 @@ from emulators.grading.stories.story_runner import LONGEST_STORY, StoryRunner
 from emulators.grading.stress_case import Stress
 from emulators.inspection.class_source import defines, source_of
 from emulators.inspection.device_classes import find_algorithms
+from emulators.network.corners import drawn_mix
 from emulators.network.scenario import Network
 from emulators.runs.config import check_options, exercise_file
+from emulators.runs.mixed_runs import open_corners, with_mix, with_named_mix
 from emulators.runs.program import UnknownAlgorithm, constant_of
 from emulators.runs.run import RunConfig, check
 from emulators.simulation.faults.adversary import Adversary
@@ -230,6 +232,7 @@ class Submission:
         judged_apart: str = "",
         adversary: Callable[[], Adversary] | None = None,
         story: Callable[[Stage], object] | None = None,
+        mix: Sequence[str] | None = None,
         **options: Any,
     ) -> Runs:
         """Return runs with each number of devices, network type and seed.
@@ -240,6 +243,8 @@ class Submission:
         devices propose, for instance. A failure in the function `judged_apart` does not count: for
         checks of an exercise, where a property says the same. `adversary` makes one for each run.
         A `story` is told in each run instead, which lasts as long (docs/writing-suites.md).
+        Each run has the corners that `mix` names. Without it, each draws its own, unless there is a
+        story or there are decisions.
         `options` are those of a `RunConfig`: limits, latency, fifo, settings.
         Raises `NotYetImplemented` where the file has no such class, `CouldNotRun` where it cannot
         be loaded.
@@ -272,11 +277,24 @@ class Submission:
         for config in {(config.type, config.devices): config for config in configs}.values():
             check_options(config)
         self._check(configs[0])
+        if mix:
+            configs = [with_named_mix(replace(config, mix=tuple(mix))) for config in configs]
+        elif mix is None and story is None and decisions is None:
+            configs = self._mixed(configs)
         runs = Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
         attacker = None if adversary is None else lambda config: adversary()
         runs = replace(runs, pages=self.pages, evidence_of=self.evidence_of)
         runs = replace(runs, until_failure=self.until_failure)
         return replace(runs, coverage=self.coverage, adversary=attacker)
+
+    def _mixed(self, configs: Sequence[RunConfig]) -> list[RunConfig]:
+        """Return runs of which each has drawn its mix, but for the first, which stays plain."""
+        corners, case = open_corners(configs[0]), self.case.name if self.case else ""
+        mixes = (drawn_mix(corners, (case, run.type, run.devices, run.seed)) for run in configs)
+        return [
+            with_mix(config, mix, corners) if config is not configs[0] else config
+            for config, mix in zip(configs, mixes, strict=True)
+        ]
 
     def stress(
         self,
@@ -292,7 +310,7 @@ class Submission:
         `bounds` replace what the lecture declares: `faults`, `victims`, `devices`, `types`, and
         the fields of `Assumptions`. Raises `NotYetImplemented` and `CouldNotRun` as `runs` does.
         """
-        plain = self.runs(algorithm, devices=(2,), seeds=1, settings=dict(settings or {}))
+        plain = self.runs(algorithm, devices=(2,), seeds=1, settings=dict(settings or {}), mix=())
         config = replace(plain.configs[0], network=_network(network, 0, 0))
         try:
             models = models_of(config, **bounds)

@@ -40,6 +40,14 @@ class ConfigOptions:
         not_for=["explore", "stress", PROCESSES],
         column=10,
     )
+    mix: tuple[str, ...] = option(
+        (),
+        "corner cases of the workload, as long_backlog,equal_values; stress draws its own for "
+        "each run unless this is given, or none",
+        metavar="CORNER",
+        not_for=["explore", PROCESSES],
+        column=None,
+    )
     max_rounds: int | None = option(
         None,
         "stop after R rounds of 0.1 s",

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from emulators.course.declaration import Assumptions, Count
 from emulators.course.roles import devices_with_roles
+from emulators.network.corners import Corner, drawn_mix
 from emulators.runs.config import RunConfig
+from emulators.runs.mixed_runs import with_mix
 from emulators.runs.program import constant_of
 
 
@@ -17,7 +19,8 @@ class Model:
     """A configuration, with the `faults` that may happen in its runs and their bounds.
 
     The bounds are those of `Assumptions`, worked out for this number of devices. A model with a
-    lower `rank` has fewer devices, or constants that make shorter runs.
+    lower `rank` has fewer devices, or constants that make shorter runs. Each run draws its mix of
+    the `corners`; `resized` has the model for each number of devices that one of them asks for.
     """
 
     config: RunConfig
@@ -31,6 +34,23 @@ class Model:
     faults_until: float | None = None
     plausible_lies: bool = False
     rank: tuple[int, int] = (0, 0)
+    corners: Mapping[str, Corner] = field(default_factory=dict)
+    resized: Mapping[int, Model] = field(default_factory=dict)
+
+    def mixed(self, seed: int) -> Model:
+        """Return the model of the run with a seed: its configuration has the mix of that run."""
+        if not (mix := drawn_mix(self.corners, seed)):
+            return self
+        size = self.resized.get(max(self.corners[name].devices or 0 for name in mix), self)
+        return replace(
+            self,
+            config=with_mix(replace(self.config, devices=size.config.devices), mix, self.corners),
+            victims=size.victims,
+            most_crashes=size.most_crashes,
+            most_liars=size.most_liars,
+            rank=(size.config.devices, self.rank[1] + 1),
+            corners={},
+        )
 
     @property
     def is_asynchronous(self) -> bool:

@@ -8,6 +8,7 @@ from typing import Any
 
 from emulators.base.errors import SourceLocation, listed
 from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.network.corners import NO_MIX, mix_in_words
 from emulators.runs.config import NO_CHECKS
 from emulators.runs.failure_model import Model
 from emulators.stress.finds import Find
@@ -103,6 +104,7 @@ def find_lines(
     if story is not None:
         settings = (f"{name}={value!r}" for name, value in config.settings.items())
         sizes = listed([f"{config.devices} devices", *settings])
+        sizes += f" ({mix})" if (mix := mix_in_words(config.mix)) else ""
         is_told, faults = in_full or not has_chain(why), story.faults()
         steps = f"{len(story.lines):,} step{'s' * (len(story.lines) != 1)}"
         length = ":" if is_told else f", has {steps} (see --show-all)."
@@ -140,6 +142,8 @@ def tried_lines(answer: Answer) -> Iterator[str]:
         yield f"  in {tally.own_clocks:,} of them each device had its own clock"
     if model.faults:
         yield f"  faults: {', '.join(faults_in_words(tally.faults)) or 'none has happened'}"
+    if corners := sorted(tally.corners.keys() - {NO_MIX}):
+        yield "  " + mix_in_words(f"{name} in {tally.corners[name]:,}" for name in corners)
     if bounds := "; ".join(_bounds(model)):
         yield f"  bounds, with {model.config.devices} devices: {bounds}"
     for name, (runs, why) in _properties(answer).items():
@@ -210,6 +214,7 @@ def as_dict(answer: Answer) -> dict[str, Any]:
             for name, (runs, why) in _properties(answer).items()
         ],
         "todos": tally.todos,
+        "corners": {name: runs for name, runs in sorted(tally.corners.items()) if name != NO_MIX},
     }
 
 

@@ -14,6 +14,7 @@ from emulators.kernel.scheduler import active
 from emulators.network.fault_kinds import FAULTS
 from emulators.runs.config import NO_CHECKS, RunConfig, check_options
 from emulators.runs.failure_model import Model, model_of
+from emulators.runs.mixed_runs import open_corners
 from emulators.runs.program import check, constant_of, load, usual_devices
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import capture_output
@@ -41,9 +42,10 @@ def models_of(
     allowed = _known(declared.survives or () if faults is None else faults)
     config = replace(config, checks=named_checks(config))
     kinds = [*(types or (("sync",) if declared.in_rounds else ("async",)))]
+    corners = open_corners(config, assumes, may_resize=devices is None)
     if devices is None and assumes.devices is None and declared.devices is None:
-        smallest = usual_devices(config)
-        devices = range(smallest, smallest + (_MOST_SIZES if declared.requires else 3))
+        fewest = usual_devices(config)
+        devices = range(fewest, fewest + (_MOST_SIZES if declared.requires else 3))
     elif devices is None:
         low, high = assumes.devices or declared.devices or (0, 0)
         devices = range(low, high + 1 if assumes.devices else min(high + 1, low + _MOST_SIZES))
@@ -51,8 +53,16 @@ def models_of(
         _limited(replace(config, type=kind, devices=size, settings=settings), assumes)
         for size, settings, kind in product(sorted(devices), _settings(config, assumes), kinds)
     ]
-    models = (model_of(*fitting, allowed, victims, assumes) for fitting in _runnable(candidates))
-    return [replace(model, rank=(model.config.devices, at)) for at, model in enumerate(models)]
+    sizes = {corner.devices for corner in corners.values() if corner.devices}
+    models = []
+    for place, (run, kind) in enumerate(_runnable(candidates)):
+        model, *others = (
+            model_of(replace(run, devices=size), kind, allowed, victims, assumes)
+            for size in (run.devices, *sizes)
+        )
+        resized = {other.config.devices: other for other in others}
+        models.append(replace(model, rank=(run.devices, place), corners=corners, resized=resized))
+    return models
 
 
 def named_checks(config: RunConfig) -> tuple[str, ...]:

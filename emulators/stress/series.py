@@ -73,6 +73,7 @@ class Tally:
     """What some runs have had: received `messages`, and `faults` by kind.
 
     `judged` counts the runs in which each property has held of something.
+    `corners` counts the runs that have had each corner of the workload.
     `unjudged` has a reason for properties that had nothing to judge, `todos` the missing parts.
     """
 
@@ -84,6 +85,7 @@ class Tally:
     judged: Counter[str] = field(default_factory=Counter)
     unjudged: dict[str, str] = field(default_factory=dict)
     todos: list[str] = field(default_factory=list)
+    corners: Counter[str] = field(default_factory=Counter)
 
     def note(self, trial: Trial) -> None:
         """Add a run that is over."""
@@ -93,6 +95,7 @@ class Tally:
         self.sizes.add(len(emulator.ids))
         self.messages += trial.size.messages
         self.faults += trial.size.faults
+        self.corners.update(emulator.run_options.mix)
         self.todos = self.todos or emulator.todos
         for guard in emulator.properties:
             if emulator.stopped_by == "moves" and guard.judge.is_of_the_end():
@@ -110,6 +113,7 @@ class Tally:
         self.sizes |= later.sizes
         self.messages += later.messages
         self.faults += later.faults
+        self.corners += later.corners
         self.judged += later.judged
         self.unjudged = {**later.unjudged, **self.unjudged}
         self.todos = self.todos or later.todos
@@ -164,13 +168,13 @@ class Attacker:
             model = models[place]
             known = self.survey_of(model)
             if number > 1 and luck.random() < _share_of_walks(model, known):
-                trial = self._walk(
+                model, trial = self._walk(
                     model, luck, ways[place] if series.first >= _SHORT * _SHORT_ONES else None
                 )
             else:
-                adversary = TimedAdversary(
-                    model, known, luck.getrandbits(32), known.judges_progress, number == 1
-                )
+                seed = luck.getrandbits(32)
+                model = model.mixed(seed) if number > 1 else model
+                adversary = TimedAdversary(model, known, seed, known.judges_progress, number == 1)
                 trial = Trial(adversary.config, self.program, None, adversary).build()
             flaw = trial.run()
             tally.note(trial)
@@ -183,13 +187,14 @@ class Attacker:
         """Return for each run of a series what makes its adversary; the run is not cut off."""
         for number in range(series.first + 1, series.first + series.runs + 1):
             luck, place = _luck_of(series, number)
-            model = series.models[place]
-            yield partial(TimedAdversary, model, self.survey_of(model), luck.getrandbits(32), True)
+            model, seed = series.models[place], luck.getrandbits(32)
+            yield partial(TimedAdversary, model.mixed(seed), self.survey_of(model), seed, True)
 
     storms = timed_adversaries  # its name in earlier releases
 
-    def _walk(self, model: Model, luck: Random, ways: _Ways | None) -> Trial:
+    def _walk(self, model: Model, luck: Random, ways: _Ways | None) -> tuple[Model, Trial]:
         seed, first = (ways and ways.choose(luck)) or (luck.getrandbits(32), ())
+        model = model.mixed(seed)
 
         def reached(state: Constellation, steps: int) -> None:
             assert ways is not None
@@ -199,7 +204,7 @@ class Attacker:
         trial = Trial(walk.config, self.program, observers=[walk]).build()
         assert isinstance(trial.emulator.timing, StepTiming)
         trial.emulator.timing.steps = walk.steps(trial.emulator)
-        return trial
+        return model, trial
 
 
 def _luck_of(series: Series, number: int) -> tuple[Random, int]:

@@ -119,6 +119,21 @@ class Stage:
         self.tell(f"{expected}: {self.name(found)}" if is_device else expected)  # type: ignore[arg-type]
         return found
 
+    def reach(
+        self, find: Callable[[Devices], _Found | None], within: float, situation: str
+    ) -> _Found | None:
+        """Wait for a situation that the story is about, but that a right program may avoid.
+
+        Return what was found, or else None. If no run reaches the situation, further seeds are
+        tried, and then the verdict says so. With `within` 0, `find` is only asked once.
+        """
+        situation, reached = _clause(situation), self._runner.reached
+        found = self.wait(within, find)
+        reached[situation] = found is not None or reached.get(situation, False)
+        if found is not None:
+            self.tell(situation)
+        return found
+
     def throughout(
         self,
         holds: Callable[[Devices], object],

@@ -33,7 +33,7 @@ class StoryRunner(Adversary):
     """Runs a `story`, and calls it with what `stage` makes of this runner.
 
     Afterwards `violation` is what the story has found wrong, and `idle` why it had nothing to
-    judge. `is_complete` says that nothing has cut it short.
+    judge. `is_complete` says that nothing has cut it short, `reached` which situations came about.
     """
 
     def __init__(
@@ -42,6 +42,7 @@ class StoryRunner(Adversary):
         self._story, self._stage = story, stage
         self.violation: Violation | None = None
         self.idle = ""
+        self.reached: dict[str, bool] = {}
         self.is_complete = self.is_silent = self._is_over = False
         self.sent: list[Event] = []
         self.rules: list[Callable[[Event], object]] = []

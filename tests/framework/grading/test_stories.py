@@ -239,3 +239,26 @@ def test_an_attack_without_a_story_is_written_as_ever():
     assert [*Attack().plain()] == ["faults", "steps", "healed", "end"]
     attack = Attack(cues=(Cue(1, 0, "say", ("A", (1, None))),), alarms=(2,), stays_open=True)
     assert Attack.parse(json.loads(json.dumps(attack.plain()))) == attack
+
+
+def seeking(word, seeds):
+    def story(stage):
+        seeds.append(stage.random.random())
+        stage.cue(0, "say", "late" if len(seeds) > 2 else "early")
+        stage.reach(heard(1, word), 1, f"device 1 hears {word}")
+
+    return story
+
+
+def test_a_situation_that_no_run_reaches_is_named_and_costs_no_points(file):
+    said = verdict(file, seeking("nothing", []))
+    assert said.outcome is Outcome.PASSED
+    assert "not reached: device 1 hears nothing" in said.looked_at
+
+
+def test_a_story_is_told_on_further_seeds_until_it_reaches_its_situation(file):
+    seeds = []
+    said = verdict(file, seeking("late", seeds))
+    assert "not reached" not in said.looked_at
+    assert len(seeds) == 3
+    assert seeds[2] not in seeds[:2]

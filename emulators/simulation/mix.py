@@ -1,0 +1,66 @@
+"""The mix of a run, as given clients use it: they name their usual choice, and a corner changes it.
+
+In a run without that corner, each function returns the usual choice and draws nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, TypeVar
+
+from emulators.kernel.this_thread import in_this_thread
+from emulators.kernel.time_units import seconds, ticks
+from emulators.network import corners
+
+_Value = TypeVar("_Value")
+_INSTANTS = ticks(0.5)
+"""Time between the instants at which all clients act, with equal times."""
+
+
+def has(corner: str) -> bool:
+    """Return whether the mix of the present run has a corner."""
+    options = getattr(in_this_thread.active[1], "run_options", None)
+    return options is not None and corner in options.mix
+
+
+def count(usual: int, long: int) -> int:
+    """Return how many requests to make: `long` for a long backlog, and one for a short one."""
+    if has(corners.LONG_BACKLOG):
+        return long
+    return min(usual, 1) if has(corners.SHORT_BACKLOG) else usual
+
+
+def pause(usual: float) -> float:
+    """Return the seconds before the next request.
+
+    For a long backlog most pauses are 0. With equal times, a pause ends at a full half second.
+    """
+    if has(corners.LONG_BACKLOG) and _happens(9):
+        return 0.0
+    if not has(corners.EQUAL_TIMES):
+        return usual
+    now = in_this_thread.active[0].now
+    return seconds(ticks(usual) + -(now + ticks(usual)) % _INSTANTS)
+
+
+def value(usual: _Value, equal: Any = ..., empty: Any = ...) -> _Value:
+    """Return the value of a request: often the `equal` one, or the `empty` one, in these corners.
+
+    By default these are 1 and 0 for a number, and ``"a"`` and ``""`` for a text.
+    """
+    chosen: Any = usual
+    if has(corners.EMPTY_VALUES) and _happens(4):
+        chosen = type(usual)() if empty is ... else empty
+    elif has(corners.EQUAL_VALUES) and _happens(7):
+        chosen = ("a" if isinstance(usual, str) else 1) if equal is ... else equal
+    result: _Value = chosen
+    return result
+
+
+def node(usual: int, among: Sequence[int]) -> int:
+    """Return the device to ask: with one node, all clients ask the same one `among` some."""
+    return among[in_this_thread.active[1].seed % len(among)] if has(corners.ONE_NODE) else usual
+
+
+def _happens(of_ten: int) -> bool:
+    return bool(in_this_thread.active[0].choices.below(10) < of_ten)
