@@ -31,6 +31,7 @@ NAMES = (
     "grading",
     "wrong_solutions",
     "why",
+    "short_runs",
     "large_class",
     "transports",
     "explore",
