@@ -47,7 +47,9 @@ def shown_for(wrong: Wrong, is_listed: bool) -> Shown | None:
     mutant, folder = wrong.mutant, wrong.file.parent
     (case,) = (case for case in suite(mutant.lecture) if case.name == mutant.caught_by[0])
     began = time.process_time()
-    verdict = judged(case, Submission(mutant.lecture, folder, out=folder, pages=False, traces=False))
+    verdict = judged(
+        case, Submission(mutant.lecture, folder, out=folder, pages=False, traces=False)
+    )
     seconds = time.process_time() - began
     if verdict.evidence is None or verdict.evidence.recording is None:
         print(f"{mutant}: {verdict.outcome} without a recording")
@@ -98,7 +100,14 @@ def main(
             for wrong in drawn(lecture, solutions, each, seed, Path(scratch))
             if (run := shown_for(wrong, is_listed))
         ]
-    heads = ["lecture", f"at most {BAR} received", "median", "most", "median sent", "the cases take"]
+    heads = [
+        "lecture",
+        f"at most {BAR} received",
+        "median",
+        "most",
+        "median sent",
+        "the cases take",
+    ]
     report("Messages of the run that a failed case records", heads, [*rows(runs)] if runs else [])
 
 

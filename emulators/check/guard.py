@@ -45,6 +45,7 @@ from emulators.trace.events import (
 )
 
 if TYPE_CHECKING:  # what a run without properties does not need is imported where it is used
+    from emulators.check.dispatcher import Dispatcher
     from emulators.check.run_watcher import RunWatcher
     from emulators.simulation.simulation import Simulation
 
@@ -61,6 +62,13 @@ def handlers(judge: PropertyInterface, kind: str) -> list[Callable[[RawEvent], A
     """Return the methods of a property for a kind of event; `on_event` gets those of a trace."""
     names = _HANDLERS.get(kind) or (f"on_{kind}",)  # a search has kinds of its own
     return [method for name in names if (method := getattr(judge, name, None)) is not None]
+
+
+def _all_handlers(judge: PropertyInterface) -> dict[str, list[Listener]]:
+    """Return the `handlers` of each kind that has some."""
+    hears_all = hasattr(judge, "on_event")
+    kinds = [kind for kind, names in _HANDLERS.items() if hears_all or hasattr(judge, names[-1])]
+    return {kind: methods for kind in kinds if (methods := handlers(judge, kind))}
 
 
 def takes_raw_events(judge: PropertyInterface) -> bool:
@@ -156,8 +164,8 @@ class _Ear:
         self.calls, self._next_timed = 0, _NEVER if guard.allowance is None else 1
 
     def hear(self, event: object) -> None:
-        """Do the work. This is the path of every event to every property."""
-        if self._guard.fault is None and (self._judge.violation is None or not self._judge.final):
+        """Do the work."""
+        if self._guard._fault is None and (self._judge.violation is None or not self._judge.final):
             self.calls = calls = self.calls + 1
             work = self._work
             try:
@@ -167,6 +175,8 @@ class _Ear:
                     self._next_timed += allowance.timed(work, event)
             except (Exception, Exhausted, Unresponsive) as error:
                 self._guard.keep(error, self._method)
+            if self._judge.violation is not None:
+                self._guard.note_violation()
 
 
 _NEVER = 0
@@ -189,7 +199,7 @@ class SafeProperty(Observer):
     raised it. After that, and after a final violation, it is told no more. With `raises`, the end
     of the run raises the fault. `modules` have the classes that the property knows, if the devices
     have their own. One with `patience` is judged unasked: after so many seconds of work it cannot
-    tell, and it never keeps a run from beginning.
+    tell, and it never keeps a run from beginning. `on_decided` is called at a final violation.
     """
 
     def __init__(
@@ -205,7 +215,7 @@ class SafeProperty(Observer):
         self._judgement: Judgement | None = None
         self.judge = judge
         self.name = judge.name
-        self.fault: Exception | None = None
+        self._fault: Exception | None = None
         self._raises = raises
         self._translate = translation_into(modules) if modules else None
         self._is_raw, follows = takes_raw_events(judge), follows_devices(judge)
@@ -213,18 +223,25 @@ class SafeProperty(Observer):
         self._copies_events = judge.sealed or follows
         self._run: Simulation | None = None
         self._copies: DeviceCopies | None = None
+        self.on_decided: Callable[[], object] = bool
+        self._dispatcher: Dispatcher | None = None
+        self._dispatched: list[str] = []
+        self._methods = {
+            kind: methods
+            for kind, methods in _all_handlers(judge).items()
+            if not (self._is_raw and judge.ignores(kind))
+        }
         self._ears = {
             kind: [self._ear(kind, method) for method in methods]
-            for kind in _HANDLERS
-            if (methods := handlers(judge, kind)) and not (self._is_raw and judge.ignores(kind))
+            for kind, methods in self._methods.items()
         }
         self._listeners = {kind: _all_of(ears) for kind, ears in self._ears.items()}
         if QUIET in self._listeners:
             judge.awaits_quiet = True
         # The work of a watcher is charged to one allowance, and quiet is told after an event.
-        self._shares_watcher = follows and patience is None and QUIET not in self._listeners
+        self._watches_alone = follows and (patience is not None or QUIET in self._listeners)
         heard = self._listeners
-        if follows and not self._shares_watcher:
+        if self._watches_alone:
             heard = dict.fromkeys(_HANDLERS, _Ear(self, self._follow).hear)
         for kind, hear in heard.items():
             setattr(self, f"on_{kind}", hear)
@@ -248,8 +265,8 @@ class SafeProperty(Observer):
                 event = (*event[:3], private_subject(event[3], self._translate))
             before = judge.violation
             ask(judge, method, self._devices(), with_names(event))
-            if kind == CHANGE and judge.violation is not before and judge.violation is not None:
-                judge.violation = replace(judge.violation, changed=event[2])
+            if kind == CHANGE and judge.violation is not before:
+                self.note_violation(event[2])
 
         return asking
 
@@ -270,15 +287,49 @@ class SafeProperty(Observer):
         self._run = run
         self.judge.note_clocks(run)
         Setbacks.of(run)
-        if self._shares_watcher:
-            from emulators.check.run_watcher import SharedWatcher
-
-            shared = SharedWatcher.of(run)
-            shared.join(self._listeners[CHANGE], self._keep_while_listening)
-            self._watcher = shared.watcher
-        elif follows_devices(self.judge):
+        if self._watches_alone:
             run.scheduler.after_step.append(_Ear(self, self._watcher.after_step).hear)
+        elif self.allowance is None:
+            self._join_dispatcher(run)
         return self
+
+    def _join_dispatcher(self, run: Simulation) -> None:
+        """Let the dispatcher call the methods that need no more than to be called."""
+        from emulators.check.dispatcher import Dispatcher
+
+        dispatcher = self._dispatcher = Dispatcher.of(run)
+        sees_shared_devices = self.wants_names and self._translate is None
+        for kind, (method, *others) in self._methods.items():
+            if self._is_raw and not others and (kind != CHANGE or sees_shared_devices):
+                dispatcher.join(self, kind, method)
+                self._dispatched.append(kind)
+                delattr(self, f"on_{kind}")
+        if CHANGE in self._methods:
+            self._watcher = dispatcher.follow(self, getattr(self, "on_change", None))
+
+    def note_violation(self, changed: int | None = None) -> None:
+        """Note that the property has a violation, perhaps a new one in a device that `changed`."""
+        judge = self.judge
+        if judge.violation is not None and changed is not None:
+            judge.violation = replace(judge.violation, changed=changed)
+        if judge.violation is not None and judge.final:
+            self._stop_listening()
+            self.on_decided()
+
+    def _stop_listening(self) -> None:
+        if self._dispatcher is not None:
+            self._dispatcher.leave(self)
+
+    @property
+    def fault(self) -> Exception | None:
+        """What the property has raised, or why it cannot tell."""
+        return self._fault
+
+    @fault.setter
+    def fault(self, fault: Exception | None) -> None:
+        self._fault = fault
+        if fault is not None:
+            self._stop_listening()
 
     @cached_property
     def _watcher(self) -> RunWatcher:
@@ -291,7 +342,7 @@ class SafeProperty(Observer):
     def _devices(self) -> Mapping[int, Any]:
         if self._run is None:
             return {}
-        if self._copies is None or self._copies.copies:  # else nobody has looked into them
+        if self._copies is None or self._copies.was_used:
             self._copies = DeviceCopies(self._indices, self._snapshot, self._translate)
         return self._copies
 
@@ -303,10 +354,6 @@ class SafeProperty(Observer):
 
     def _follow(self, event: RawEvent) -> None:
         self._watcher.around(event, self._listeners.get(event[0]))
-
-    def _keep_while_listening(self, error: BaseException) -> None:
-        if self._is_listening:
-            self.keep(error, None)
 
     def keep(self, error: BaseException, method: object) -> None:
         """Keep what a method of the property has raised as its `fault`; None is the watcher."""
@@ -333,6 +380,7 @@ class SafeProperty(Observer):
             if self.allowance is None and not isinstance(error, CannotTell):
                 raise
             self.fault = error
+        self.note_violation()
 
     def end(self, run: Simulation) -> None:
         """Let the property check the end of the run."""
@@ -421,6 +469,8 @@ class SafeProperty(Observer):
         if looked_at or not self._is_outside:
             return HOLDS, looked_at
         calls = {kind: sum(ear.calls for ear in ears) for kind, ears in self._ears.items()}
+        if self._dispatcher is not None:
+            calls |= {kind: self._dispatcher.heard[kind] for kind in self._dispatched}
         told = [_counted(kind, calls[kind]) for kind in own_kinds(judge) if calls.get(kind)]
         if told or self._end_has_looked:
             return HOLDS, listed([*told, *(["the end of the run"] * self._end_has_looked)])
@@ -440,8 +490,8 @@ def own_kinds(judge: PropertyInterface) -> list[str]:
     """Return the kinds of events for which a property has a method of its own."""
     return [
         kind
-        for kind in _HANDLERS
-        if any(getattr(method, "__qualname__", "") != _OF_ALL for method in handlers(judge, kind))
+        for kind, methods in _all_handlers(judge).items()
+        if any(getattr(method, "__qualname__", "") != _OF_ALL for method in methods)
     ]
 
 

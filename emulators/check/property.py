@@ -18,6 +18,7 @@ from emulators.check.subjects import Subjects, as_subjects
 from emulators.check.violation import Violation
 from emulators.inspection.attributes import IMMUTABLE, variables_of
 from emulators.kernel.drifting_clock import DriftingClock
+from emulators.kernel.this_thread import in_this_thread
 from emulators.kernel.time_units import seconds
 from emulators.trace.copies import all_immutable
 from emulators.trace.events import CHANGE, QUIET, AnyEvent, RawEvent, named
@@ -81,7 +82,7 @@ class Property(PropertyInterface):
 
         It is computed once for each state of the device, however many properties ask for it.
         """
-        devices = shown_devices()
+        devices: Mapping[int, Any] = in_this_thread.active[2]  # `shown_devices`, without the call
         if isinstance(devices, DeviceCopies):
             return devices.summary(index, function)  # type: ignore[no-any-return]
         return function(devices[index])

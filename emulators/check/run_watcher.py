@@ -10,11 +10,10 @@ from collections import defaultdict
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING
 
-from emulators.base.errors import Unresponsive
 from emulators.check.rest import Rest
 from emulators.check.snapshots.plain_snapshot import Lens, PlainSnapshot
 from emulators.kernel.scheduler import Resumable, Task
-from emulators.trace.events import CHANGE, FAULTS_OF_CHANNELS, QUIET, Observer, RawEvent
+from emulators.trace.events import CHANGE, FAULTS_OF_CHANNELS, QUIET, RawEvent
 
 if TYPE_CHECKING:
     from emulators.check.snapshots.value_snapshot import Snapshot
@@ -97,11 +96,11 @@ class RunWatcher:
             self._changed(index)
 
     def _look(self, index: int) -> None:
-        before = self._snapshots.get(index)
-        now = self._lens.snapshot(index, self._run.ports[index].device)
-        if before is not now:
+        before, device = self._snapshots.get(index), self._run.ports[index].device
+        if before is None or not before.shows(device):
+            now = self._lens.snapshot(index, device)
             self._snapshots[index] = now
-            if before is None or before.key != now.key:
+            if before is None or (before is not now and before.key != now.key):
                 self._changed(index)
 
     def _changed(self, index: int) -> None:
@@ -138,54 +137,3 @@ class RunWatcher:
         return injector is not None and (
             index in injector.frozen or injector.slow.get(index, 1) > 1
         )
-
-
-class SharedWatcher(Observer):
-    """One `watcher` for all properties of a run that only ask for changes.
-
-    It hears each event before they do. What it raises is the fault of each, and ends its work.
-    """
-
-    def __init__(self, run: Simulation) -> None:
-        self.watcher = RunWatcher(run, self._changed, None)
-        self._members: list[tuple[Tell, Callable[[BaseException], object]]] = []
-
-    @classmethod
-    def of(cls, run: Simulation) -> SharedWatcher:
-        """Return that of a run, whose properties are not yet among its observers."""
-        for observer in run.observers:
-            if isinstance(observer, cls):
-                return observer
-        run.observe(shared := cls(run))
-        run.scheduler.after_step.append(shared._after_step)
-        return shared
-
-    def join(self, on_change: Tell, on_error: Callable[[BaseException], object]) -> None:
-        """Add a property."""
-        self._members.append((on_change, on_error))
-
-    def on_event(self, event: RawEvent) -> None:
-        """Look at the device of an event."""
-        if self._members:
-            try:
-                self.watcher.around(event, None)
-            except (Exception, Unresponsive) as error:
-                self._give_up(error)
-
-    on_call = on_event
-
-    def _after_step(self, item: Resumable | None) -> None:
-        if self._members:
-            try:
-                self.watcher.after_step(item)
-            except (Exception, Unresponsive) as error:
-                self._give_up(error)
-
-    def _changed(self, event: RawEvent) -> None:
-        for on_change, _ in self._members:
-            on_change(event)
-
-    def _give_up(self, error: BaseException) -> None:
-        members, self._members = self._members, []
-        for _, on_error in members:
-            on_error(error)

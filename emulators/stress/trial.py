@@ -76,7 +76,7 @@ class Trial:
         self.measure = Measure()
         self.last_device: int | None = None
         self._steps, self._began = 0, time.process_time()
-        self._is_too_slow = False
+        self._is_too_slow = self._is_decided = False
         self.scheduler = config.scheduler(choices or config.choices(Seeded(config.seed or 0)))
         self._observers, self._adversary, self._program = observers, adversary, program
 
@@ -94,17 +94,21 @@ class Trial:
                 )
         self.emulator.warns = False
         self._judges = [guard.judge for guard in self.emulator.properties]
+        for guard in self.emulator.properties:
+            guard.on_decided = self._decide
+            guard.note_violation()  # a constructor may have caused one
         self.scheduler.after_step.append(self._look)
         return self
+
+    def _decide(self) -> None:
+        self._is_decided = True
 
     def _look(self, item: Resumable | None) -> None:
         if type(item) is not Task:
             return
         self.last_device = item.owner.index
-        for judge in self._judges:
-            if judge.violation is not None and judge.final:
-                self.scheduler.stop("moves")
-        if self.emulator.findings.failures or self.emulator.findings.todos:
+        findings = self.emulator.findings
+        if self._is_decided or findings.failures or findings.todos:
             self.scheduler.stop("moves")
         self._steps += 1
         if not self._steps % _SELDOM and time.process_time() - self._began > MOST_SECONDS:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from functools import lru_cache
 from textwrap import indent
+from typing import ClassVar
 
 from emulators.api.lectures import Event, Property, about
 from lectures.lecture18_raft.given import BaseServer
@@ -21,14 +21,18 @@ _KINDS = {
 }
 
 
-@lru_cache(maxsize=256)
-def _listener(judge: type, verb: str, message: type) -> Callable[..., None] | None:
-    kind = next((_KINDS[base] for base in message.__mro__ if base in _KINDS), None)
-    return getattr(judge, f"{verb}_{kind}", None)
+class _Listeners(dict[type, Callable[..., None] | None]):
+    """The methods of a class of properties that begin with a verb, by the class of a message."""
 
+    def __init__(self, judge: type, verb: str) -> None:
+        for message, kind in _KINDS.items():
+            self[message] = getattr(judge, f"{verb}_{kind}", None)
 
-def _listens(judge: type, verb: str) -> bool:
-    return any(_listener(judge, verb, message) for message in _KINDS)
+    def __missing__(self, message: type) -> Callable[..., None] | None:
+        for base in message.__mro__:  # it is not kept: a program's classes are new in each run
+            if base in self:
+                return self[base]
+        return None
 
 
 def effects_of(*events: Event | None) -> list[about.Subject]:
@@ -49,6 +53,12 @@ class ServerProperty(Property):
 
     events_only = True
     clock_optional = True
+    _of_sent: ClassVar[_Listeners]
+    _of_got: ClassVar[_Listeners]
+
+    def __init_subclass__(cls) -> None:
+        super().__init_subclass__()
+        cls._of_sent, cls._of_got = _Listeners(cls, "sent"), _Listeners(cls, "got")
 
     def __init__(self) -> None:
         super().__init__()
@@ -56,7 +66,6 @@ class ServerProperty(Property):
         self.crashed: set[int] = set()
         self._received: dict[int, Event] = {}
         self._now = 0
-        self._reads_received = _listens(type(self), "got")
 
     @property
     def majority(self) -> int:
@@ -70,14 +79,17 @@ class ServerProperty(Property):
         """Return whether no method is there for any message that is sent."""
         if kind != "send" or type(self).on_send is not ServerProperty.on_send:
             return False
-        return not _listens(type(self), "sent")
+        return not any(self._of_sent.values())
 
     def on_change(self, event: Event) -> None:
         """Note the new state of a server."""
         if now := self.summary(event.device, _state_if_server):
-            before = now if now.device in self.crashed else self.servers.get(now.device, now)
-            self.servers[now.device], self._now = now, event.time
-            self.crashed.discard(now.device)
+            device = now.device
+            before = self.servers.get(device, now)
+            self.servers[device], self._now = now, event.time
+            if device in self.crashed:
+                self.crashed.remove(device)
+                before = now
             self.changed(before, now)
 
     def on_crash(self, event: Event) -> None:
@@ -87,21 +99,21 @@ class ServerProperty(Property):
 
     def on_send(self, event: Event) -> None:
         """Pass a message that a server sends to the method for its kind."""
-        self._pass_on("sent", event)
+        if listener := self._of_sent[event.envelope.cls]:
+            self._pass_on(listener, event)
 
     def on_receive(self, event: Event) -> None:
         """Pass a message that a server receives to the method for its kind."""
         self._received[event.device] = event
-        if self._reads_received:
-            self._pass_on("got", event)
+        if listener := self._of_got[event.envelope.cls]:
+            self._pass_on(listener, event)
 
-    def _pass_on(self, verb: str, event: Event) -> None:
-        judge: type = type(self)
-        listener = _listener(judge, verb, event.envelope.cls)
-        if listener is not None and event.device in self.servers:
-            message = object.__new__(event.envelope.cls)
-            message.__dict__ = event.envelope.fields  # only to be read, so a copy would be a waste
-            listener(self, self.servers[event.device], event, message)
+    def _pass_on(self, listener: Callable[..., None], event: Event) -> None:
+        if server := self.servers.get(event.device):
+            envelope = event.envelope
+            message = object.__new__(envelope.cls)
+            message.__dict__ = envelope.fields  # only to be read, so a copy would be a waste
+            listener(self, server, event, message)
 
     def cause(self, server: ServerState) -> Event | None:
         """Return the message that a server has received at the moment of its change, if any."""

@@ -83,18 +83,17 @@ class ProgressProperty(ServerProperty):
 
     def on_send(self, event: Event) -> None:
         """Note a message that will be late."""
-        self._note_way(event)
-        super().on_send(event)
+        envelope = event.envelope
+        if envelope.arrives - envelope.sent > _IN_TIME:
+            self.calm_since = max(self.calm_since, envelope.arrives)
+        ServerProperty.on_send(self, event)
 
     def on_receive(self, event: Event) -> None:
         """Note a message that is late."""
-        self._note_way(event)
-        super().on_receive(event)
-
-    def _note_way(self, event: Event) -> None:
-        arrives, sent = event.envelope.arrives, event.envelope.sent
-        if arrives - sent > _IN_TIME:
-            self.calm_since = max(self.calm_since, arrives)
+        envelope = event.envelope
+        if envelope.arrives - envelope.sent > _IN_TIME:
+            self.calm_since = max(self.calm_since, envelope.arrives)
+        ServerProperty.on_receive(self, event)
 
     def running(self) -> list[ServerState]:
         """Return the servers that have not crashed."""

@@ -348,12 +348,14 @@ class Persistence(AckProperty):
 
     def on_send(self, event: Event) -> None:
         """Judge a server at its first message: until then it may restore what it has stored."""
-        self._judge_restart(event)
+        if event.device in self.last_lives:
+            self._judge_restart(event)
         super().on_send(event)
 
     def on_receive(self, event: Event) -> None:
         """Judge a server at its first message."""
-        self._judge_restart(event)
+        if event.device in self.last_lives:
+            self._judge_restart(event)
         super().on_receive(event)
 
     def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
@@ -397,8 +399,6 @@ class Persistence(AckProperty):
             del self.acks[now.device]
 
     def _judge_restart(self, event: Event) -> None:
-        if event.device not in self.last_lives:
-            return
         (old, crash), now = self.last_lives.pop(event.device), self.servers[event.device]
         self.restarts += 1
         term, named = self.terms.get(now.device, (0, None))

@@ -28,6 +28,12 @@ class DeviceCopies(Mapping[int, Any]):
     ) -> None:
         self._indices, self._snapshot, self._translate = indices, snapshot, translate
         self.copies: dict[int, Any] = {}
+        self._summary: tuple[int, object, Any] | None = None
+
+    @property
+    def was_used(self) -> bool:
+        """Whether it holds anything of the devices, and so is of no use at a later moment."""
+        return bool(self.copies or self._summary)
 
     def __iter__(self) -> Iterator[int]:
         self.copies = {index: self.copies.get(index) for index in sorted(self._indices())}
@@ -46,11 +52,14 @@ class DeviceCopies(Mapping[int, Any]):
 
     def summary(self, index: int, function: Callable[[Any], Any]) -> Any:
         """Return what a function makes of a device. A snapshot keeps the last such result."""
+        if (last := self._summary) and last[0] == index and last[1] is function:
+            return last[2]
         if index not in self._indices():
             raise KeyError(f"device {index!r} has crashed, or does not exist")
         snapshot = self._snapshot(index)
         if snapshot.summary is None or snapshot.summary[0] is not function:
             snapshot.summary = function, function(snapshot.copy(self._translate))
+        self._summary = index, *snapshot.summary
         return snapshot.summary[1]
 
 

@@ -20,6 +20,8 @@ from emulators.trace.copies import all_immutable, is_frozen
 from emulators.trace.events import is_of_framework
 
 _DEEPEST = 20
+_MOST_FAILURES = 12
+"""Looks after which a device is not expected to be plain again, as when its outbox is empty."""
 _TABLES = (defaultdict, Counter)
 
 
@@ -124,10 +126,10 @@ class _Attribute:
 class PlainSnapshot:
     """A device as it was at one moment; snapshots of equal devices have the same `key`."""
 
-    __slots__ = ("_copies", "_kind", "_originals", "attributes", "key", "medium", "summary")
+    __slots__ = ("_copies", "_device", "_originals", "attributes", "key", "medium", "summary")
 
     def __init__(self, device: Any, before: PlainSnapshot | None) -> None:
-        self._kind, own = type(device), vars(device)
+        self._device, own = device, vars(device)
         self.medium: Medium = before.medium if before else snapshot_of(device._medium).copy()
         self.attributes: dict[str, _Attribute] = {}
         earlier = before.attributes if before else {}
@@ -146,13 +148,17 @@ class PlainSnapshot:
         self.key = recipes, device._finished, device._id, device._number_of_devices
 
     def shows(self, device: Any) -> bool:
-        """Return whether the device is still as it was."""
-        return self._originals == self._copies and device._finished is self.key[1]
+        """Return whether it is of a device, which is still as it was."""
+        try:
+            is_same = device is self._device and device._finished is self.key[1]
+            return is_same and self._originals == self._copies
+        except Exception:  # the `__eq__` of a student's class
+            return False
 
     def copy(self, translate: Translation | None = None) -> Any:
         """Return a new copy of the device."""
         recipes, finished, index, number_of_devices = self.key
-        made, own = object.__new__(self._kind), recipes.copy()
+        made, own = object.__new__(type(self._device)), recipes.copy()
         for name in self.attributes:
             if type(recipe := own[name]) is list:
                 own[name] = recipe[0](recipe[1])
@@ -173,21 +179,22 @@ class Lens:
 
     def __init__(self) -> None:
         self._last: dict[int, tuple[object, PlainSnapshot]] = {}
-        self._not_plain: set[type] = set()
+        self._failures: dict[type, int] = defaultdict(int)
+        """By class: how often its devices have not been plain, since one last was."""
 
     def snapshot(self, index: int, device: Any) -> Snapshot | PlainSnapshot:
         """Return a device as it is now. Raises `CannotTell` where that is not possible."""
         kind: Any = type(device)
-        if kind not in self._not_plain:
+        if self._failures[kind] < _MOST_FAILURES:
             known, last = self._last.get(index) or (None, None)
+            if last is not None and last.shows(device):
+                return last
             try:
-                if known is device and last is not None and last.shows(device):
-                    return last
                 if known is device or {*(plain_slots(kind) or ())} == {*_SLOTS}:
                     last = PlainSnapshot(device, last if known is device else None)
-                    self._last[index] = device, last
+                    self._last[index], self._failures[kind] = (device, last), 0
                     return last
             except Exception:  # it is not plain, or the `__eq__` of a student's class fails
                 pass
-            self._not_plain.add(kind)
+            self._failures[kind] += 1
         return snapshot_of(device)

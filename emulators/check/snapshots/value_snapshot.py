@@ -48,6 +48,10 @@ class Snapshot:
         self.summary: tuple[object, Any] | None = None
         self.key = (file.getvalue(), *map(_identity, writer.shared))
 
+    def shows(self, value: object) -> bool:
+        """Return False: only a new snapshot tells whether the value is still as it was."""
+        return False
+
     def copy(self, translate: Translation | None = None) -> Any:
         """Return a new copy of the value."""
         reader = _Reader(io.BytesIO(self.key[0]))  # type: ignore[arg-type]

@@ -421,3 +421,41 @@ def test_properties_with_events_only_see_changes_and_share_a_summary():
     SyncEmulator(3, PingPong, seed=1, quiet=True, properties=[Ending(), Ending()]).run()
     assert set(seen) == {False, True}
     assert len(seen) == 2 * len(summed_up)
+
+
+class Counting(Property):
+    """Counts the messages that are sent, and does something at the second one."""
+
+    events_only = True
+
+    def __init__(self, act=id):
+        super().__init__()
+        self.act, self.count = act, 0
+
+    def on_send(self, event):
+        self.count += 1
+        if self.count == 2:
+            self.act(self)
+
+
+def test_a_property_that_is_violated_or_fails_hears_no_more_while_the_others_do():
+    judges = [Counting(lambda one: one.violated("enough")), Counting(), Counting(len), Counting()]
+    emulator = SyncEmulator(3, PingPong, seed=1, quiet=True, properties=judges)
+    with pytest.raises(PropertyMistake, match="has no len"):
+        emulator.run()
+    assert [judge.count for judge in judges] == [2, emulator.sent, 2, emulator.sent]
+    assert not emulator.failures
+
+
+def test_no_property_sees_what_another_has_done_to_its_copy_of_a_device():
+    class Scribbling(Property):
+        events_only = True
+
+        def on_change(self, event):
+            if hasattr(self.device[event.device], "mark"):
+                self.violated("it has a mark")
+            self.device[event.device].mark = True
+
+    judges = [Scribbling(), Scribbling()]
+    SyncEmulator(3, PingPong, seed=1, quiet=True, properties=judges).run()
+    assert [judge.violation for judge in judges] == [None, None]

@@ -91,3 +91,12 @@ def test_a_device_that_is_no_tree_of_plain_data_is_copied_all_the_same():
     device.part.content = device
     copied = Lens().snapshot(0, device).copy()
     assert copied.part.content is copied
+
+
+def test_a_device_that_shares_a_part_for_a_moment_is_quick_to_look_at_again():
+    entry = Box(1)
+    lens, device = Lens(), holding(outbox=[entry, entry])
+    first, second = lens.snapshot(0, device).copy().outbox
+    assert first is second
+    device.outbox.clear()
+    assert isinstance(lens.snapshot(0, device), PlainSnapshot)

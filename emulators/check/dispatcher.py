@@ -1,0 +1,160 @@
+"""Dispatcher: passes the events of a run to all its properties, and does once what they all need.
+
+That is to give an event its names, and to look whether its device has changed. A property is
+called directly, as long as it listens: each call in between would cost as much as most properties.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
+
+from emulators.check.mistakes import RAISED
+from emulators.check.property_interface import PropertyInterface
+from emulators.check.run_watcher import RunWatcher
+from emulators.check.snapshots.device_copies import DeviceCopies
+from emulators.kernel.scheduler import Resumable
+from emulators.kernel.this_thread import in_this_thread
+from emulators.trace.events import CALL, CHANGE, KINDS, RawEvent, named
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+
+class Guard(Protocol):
+    """What a dispatcher needs of a `SafeProperty`."""
+
+    judge: PropertyInterface
+    wants_names: bool
+
+    def keep(self, error: BaseException, method: object) -> None:
+        """Keep what a method of the property has raised; None is the watcher."""
+
+    def note_violation(self, changed: int | None = None) -> None:
+        """Note that the property has a violation, perhaps a new one in a device that `changed`."""
+
+
+_Listeners = dict[str, list[tuple[Callable[[Any], object], PropertyInterface, Guard]]]
+
+
+class _Follower(NamedTuple):
+    """A guard that hears of changes: through `on_change`, or else its property is called."""
+
+    guard: Guard
+    on_change: Callable[[RawEvent], object] | None
+
+
+class Dispatcher:
+    """The dispatcher of a run. `heard` counts the events of each kind that it has passed on.
+
+    It looks at the device of an event before any property hears of it. What that raises is the
+    fault of each property that follows the devices.
+    """
+
+    def __init__(self, run: Simulation) -> None:
+        self._run = run
+        self.heard: dict[str, int] = {CHANGE: 0}
+        self._raw: _Listeners = defaultdict(list)
+        self._named: _Listeners = defaultdict(list)
+        self._followers: list[_Follower] = []
+        self._is_watching = False
+
+    @classmethod
+    def of(cls, run: Simulation) -> Dispatcher:
+        """Return that of a run, whose properties are not yet among its observers."""
+        for observer in run.observers:
+            if isinstance(observer, cls):
+                return observer
+        run.observe(dispatcher := cls(run))
+        return dispatcher
+
+    @cached_property
+    def watcher(self) -> RunWatcher:
+        """The one watcher for all that `follow` the devices."""
+        for kind in (*KINDS, CALL):
+            self._listen_to(kind)
+        self._is_watching = True
+        self._run.scheduler.after_step.append(self._after_step)
+        return RunWatcher(self._run, self._changed, None)
+
+    def join(self, guard: Guard, kind: str, method: Callable[[Any], object]) -> None:
+        """Call a method of a property with each event of a kind."""
+        if kind != CHANGE:
+            self._listen_to(kind)
+        (self._named if guard.wants_names else self._raw)[kind].append((method, guard.judge, guard))
+
+    def follow(self, guard: Guard, on_change: Callable[[RawEvent], object] | None) -> RunWatcher:
+        """Watch the devices for a guard; return the watcher."""
+        self._followers.append(_Follower(guard, on_change))
+        return self.watcher
+
+    def leave(self, guard: Guard) -> None:
+        """Tell a property no more. The lists are replaced, since a loop may be going over them."""
+        self._followers = [other for other in self._followers if other.guard is not guard]
+        for listeners in (self._raw, self._named):
+            for kind, some in listeners.items():
+                listeners[kind] = [other for other in some if other[2] is not guard]
+
+    def _listen_to(self, kind: str) -> None:
+        if kind not in self.heard:
+            self.heard[kind] = 0
+            self._run.observers.listeners[kind].append(self._hear)
+
+    def _hear(self, event: RawEvent) -> None:
+        if self._is_watching:
+            try:
+                self.watcher.around(event, None)
+            except RAISED as error:
+                self._give_up(error)
+        kind = event[0]
+        self.heard[kind] += 1
+        listeners = self._raw[kind]
+        if self._named[kind]:  # a named event is a tuple, too
+            event, listeners = named(event), listeners + self._named[kind]
+        for method, judge, guard in listeners:
+            try:
+                method(event)
+            except RAISED as error:
+                guard.keep(error, method)
+            if judge.violation is not None:
+                guard.note_violation()
+
+    def _after_step(self, item: Resumable | None) -> None:
+        if self._is_watching:
+            try:
+                self.watcher.after_step(item)
+            except RAISED as error:
+                self._give_up(error)
+
+    def _changed(self, event: RawEvent) -> None:
+        self.heard[CHANGE] += 1
+        for _, on_change in self._followers:
+            if on_change is not None:
+                on_change(event)
+        before = in_this_thread.active
+        try:
+            self._show_change(named(event))
+        finally:
+            in_this_thread.active = before
+
+    def _show_change(self, event: RawEvent) -> None:
+        """Call the properties with the devices and no run. None gets the copies of another."""
+        devices = None
+        for method, judge, guard in self._named[CHANGE]:
+            if devices is None or devices.copies:
+                devices = DeviceCopies(self.watcher.indices, self.watcher.snapshot)
+                in_this_thread.active = None, None, devices
+            violation = judge.violation
+            try:
+                method(event)
+            except RAISED as error:
+                guard.keep(error, method)
+            if judge.violation is not violation:
+                guard.note_violation(event[2])
+
+    def _give_up(self, error: BaseException) -> None:
+        self._is_watching = False
+        for guard, _ in self._followers:
+            guard.keep(error, None)
