@@ -25,7 +25,13 @@ from emulators.check.judgement import HOLDS, Judgement, exempt_in_words
 from emulators.check.violation import Violation
 from emulators.kernel.time_units import seconds
 from emulators.trace.console_and_log_files import DEVICE_EVENTS, from_liar, groups_as_text, marked
-from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent, open_envelope
+from emulators.trace.events import (
+    MESSAGE_KINDS,
+    InventedEnvelope,
+    Observer,
+    RawEvent,
+    open_envelope,
+)
 
 __all__ = [
     "SourceLocations",
@@ -49,7 +55,12 @@ _VERBS = {
     "end": "ends",
     **DEVICE_EVENTS,
 }
-_OF_PERSON = {"request": "{who} is asked to {text}", "idle": "{text}"}
+_OF_INVENTIONS = {"send": "makes up", "corrupt": "will get a made-up"}
+_WITH_TEXT = {
+    "request": "{who} is asked to {text}",
+    "idle": "{text}",
+    "switch": "{who} switches threads: {text}",
+}
 _OF_GROUPS = {"partition": "a partition begins", "heal": "the partition heals"}
 
 
@@ -62,6 +73,7 @@ def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
     verb = _VERBS.get(kind, kind)
     who = "the run" if device is None else f"device {marked(device, liars)}"
     if kind in MESSAGE_KINDS:
+        verb = _OF_INVENTIONS.get(kind, verb) if isinstance(subject, InventedEnvelope) else verb
         origin = "" if device == subject[2] else from_liar(subject, liars)
         return f"{who} {verb} {describe_message(subject)}{origin}"
     if kind == "call":
@@ -69,8 +81,8 @@ def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
         return f"{who} calls {name}({safe_str(repr(value))})"
     if kind == "log":
         return f"{who} logs: {safe_str(subject)}"
-    if kind in _OF_PERSON:
-        return _OF_PERSON[kind].format(who=who, text=safe_str(subject))
+    if kind in _WITH_TEXT:
+        return _WITH_TEXT[kind].format(who=who, text=safe_str(subject))
     if kind == "todo":
         return f"not implemented yet: {safe_str(subject[0])}"
     if kind == "cut":

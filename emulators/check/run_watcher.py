@@ -20,6 +20,8 @@ if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 Tell = Callable[[RawEvent], object]
+_WITHOUT_LOOK = FAULTS_OF_CHANNELS | {"switch"}
+"""A thread that is switched out may be in the middle of a change."""
 
 
 class RunWatcher:
@@ -61,7 +63,7 @@ class RunWatcher:
             self._has_news = True
             if kind == "crash":
                 self._snapshots.pop(index, None)
-            elif kind not in FAULTS_OF_CHANNELS and (index in self._snapshots or kind == "restart"):
+            elif kind not in _WITHOUT_LOOK and (index in self._snapshots or kind == "restart"):
                 self._look(index)
                 if self._listens:
                     self._rests[index].stir()
@@ -83,7 +85,7 @@ class RunWatcher:
             return
         index = item.owner.index
         is_stepped = scheduler.interrupted and item in scheduler.ready
-        if index in self._snapshots and not is_stepped:
+        if index in self._snapshots and not is_stepped and item.owner not in scheduler.switched:
             self._look(index)
             if self._listens:
                 self._rests[index].note_wait(item, self._is_blocked(item) or self._is_held(index))
@@ -117,6 +119,8 @@ class RunWatcher:
 
     def _is_quiet(self) -> bool:
         run = self._run
+        if run.scheduler.switched:
+            return False
         for task in run.scheduler.tasks:
             is_over = task.owner.ended or self._is_blocked(task)
             if not is_over and not self._rests[task.owner.index].all_poll([task]):

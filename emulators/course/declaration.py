@@ -72,6 +72,8 @@ class Assumptions(NamedTuple):
     """Whether all runs write to the same files, so that one process has to do them all."""
     corners: Mapping[str, Corner] = _NOTHING
     """The corner cases of its workload, by name. Each run draws its own mix of them."""
+    liars_keep_turn: bool = False
+    """Whether a liar sends no kind of message but when its own code does."""
 
 
 class Algorithm(NamedTuple):

@@ -162,6 +162,10 @@ class Scheduler:
         self.numbered: dict[Any, int] = {}
         """By owner: how many objects have got a number as their hash."""
         self.after_step: list[Callable[[Resumable | None], None]] = []
+        self.at_switch_point: Callable[[Task, str], None] | None = None
+        """If set, it is called where a thread may let others run first, with what it does next."""
+        self.switched: list[Any] = []
+        """The owners of the tasks that stand still at such a point, in the middle of their work."""
         self.stopped = ""
         self.interrupted = False
         self._halt = False

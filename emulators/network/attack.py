@@ -24,11 +24,27 @@ class MessageName(NamedTuple):
     number: _Count
 
 
+class Invention(NamedTuple):
+    """A message of a `kind` that a liar makes up: its `parts` are the fields, each with its value.
+
+    One that is `like` a message of the run has the fields of that, but for these `parts`, and for
+    the lists that are `shortened` by their last item.
+    """
+
+    sender: _Count
+    destination: _Count
+    kind: str
+    parts: tuple[tuple[Path, Word], ...] = ()
+    like: MessageName | None = None
+    shortened: tuple[Path, ...] = ()
+
+
 class Fault(NamedTuple):
     """One fault. It happens `at` a time in ticks, or else when its `message` is sent.
 
     After `lasts` ticks a held message goes on, a partition heals, a crashed device restarts.
     ``change`` puts a `value` into the part at `path`; ``shorten`` drops the last item of that part.
+    ``invent`` sends an `invention`. ``switch`` happens at a switch `point` of the device's threads.
     """
 
     kind: _Kind
@@ -39,6 +55,18 @@ class Fault(NamedTuple):
     groups: tuple[tuple[_Count, ...], ...] = ()
     path: Path = ()
     value: Word = None
+    invention: Invention | None = None
+    point: _Count = 0
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether it says when it happens, and to what."""
+        if self.kind == "invent":
+            return self.at is not None and self.invention is not None
+        if self.kind == "switch":
+            return self.point > 0
+        is_timed = self.at is not None and not OF_ATTACK[self.kind].hits_message
+        return is_timed or self.message is not None
 
 
 class Step(NamedTuple):
@@ -47,6 +75,8 @@ class Step(NamedTuple):
     ``receive``: the `messages` arrive, by their numbers; one that has arrived before is repeated.
     ``wake``: the wait is over as soon as the device does something.
     With `sends`, the device crashes right after it has sent so many messages.
+    An `invention` is sent first, and arrives before the `messages`. Each of the `switches` between
+    threads has its switch point, counted from the beginning of the step, and the ticks it lasts.
     """
 
     kind: Literal["receive", "wake", "crash", "restart"]
@@ -54,6 +84,8 @@ class Step(NamedTuple):
     wait: _Count = 0
     messages: tuple[_Count, ...] = ()
     sends: _Count = 0
+    invention: Invention | None = None
+    switches: tuple[tuple[_Count, _Count], ...] = ()
 
 
 class Cue(NamedTuple):
@@ -68,8 +100,9 @@ class Cue(NamedTuple):
 class Attack(NamedTuple):
     """The `faults` of a run with one clock, or all `steps` of a run with a clock for each device.
 
-    At `healed` all faults end, but for crashes without a restart. At `end` the run is cut off;
-    one that `stays_open` does not end before. At the `alarms` nothing happens, but rounds go on.
+    At `healed` all faults end, but for lies and for crashes without a restart. At `end` the run is
+    cut off; one that `stays_open` does not end before. At the `alarms` nothing happens, but rounds
+    go on.
     """
 
     faults: tuple[Fault, ...] = ()
@@ -82,8 +115,9 @@ class Attack(NamedTuple):
 
     def plain(self) -> dict[str, Any]:
         """Return this attack as values for a recording."""
-        fields = self._asdict().items()
-        return {name: value for name, value in fields if value or name not in _ONLY_IF_SET}
+        fields = self._asdict() | {"faults": tuple(map(_trimmed, self.faults))}
+        fields["steps"] = self.steps and tuple(map(_trimmed, self.steps))
+        return {name: value for name, value in fields.items() if value or name not in _ONLY_IF_SET}
 
     @classmethod
     def parse(cls, plain: dict[str, Any]) -> Attack:
@@ -98,9 +132,16 @@ class Attack(NamedTuple):
         named = [step.device for step in self.steps or ()] + [cue.device for cue in self.cues]
         for fault in self.faults:
             named += [fault.device, *(device for group in fault.groups for device in group)]
-            if fault.message is None and (fault.at is None or OF_ATTACK[fault.kind].hits_message):
-                return False
-        return max(named, default=0) < number_of_devices
+        for part in (*self.faults, *(self.steps or ())):
+            named += part.invention[:2] if part.invention else ()
+        is_complete = all(fault.is_complete for fault in self.faults)
+        return is_complete and max(named, default=0) < number_of_devices
+
+
+def _trimmed(part: Fault | Step) -> tuple[Any, ...]:
+    """Return a fault or a step without its last fields, if it has nothing in them."""
+    usual = part._fields.index("invention")
+    return part if any(part[usual:]) else part[:usual]
 
 
 _ONLY_IF_SET = ("cues", "alarms", "stays_open")

@@ -27,6 +27,8 @@ class FaultKind(NamedTuple):
     """The move of a search."""
     hits_message: bool = False
     """Whether it happens to single messages, and not to devices."""
+    is_normal: bool = False
+    """Whether it is a part of any real run, so that no algorithm may assume its absence."""
 
 
 # fmt: off
@@ -44,14 +46,16 @@ FAULT_KINDS = {kind.name: kind for kind in (
     FaultKind("restart", "a restart", "restarts", "restarts",
               ("restart",), ("restart",), ("restart",), "restart"),
     FaultKind("byzantine", "a lie", "lies", "liars",
-              ("corrupt",), ("change", "shorten"), ("change",), hits_message=True),
+              ("corrupt",), ("change", "shorten", "invent"), ("change",), hits_message=True),
     FaultKind("pause", "a pause", "pauses", "pauses", ("pause", "resume"), actions=("pause",)),
     FaultKind("timeout", "an early timeout", "early timeouts", "early timeouts",
               ("timeout",), actions=("timeout",)),
+    FaultKind("switch", "a thread switch", "thread switches", "thread switches",
+              ("switch",), ("switch",), is_normal=True),
 )}
 # fmt: on
 
-FAULTS = tuple(kind.name for kind in FAULT_KINDS.values() if kind.attacks)
+FAULTS = tuple(kind.name for kind in FAULT_KINDS.values() if kind.attacks and not kind.is_normal)
 """What an algorithm can be asked to survive: all that an adversary can cause."""
 MOVES = tuple(kind.move for kind in FAULT_KINDS.values() if kind.move)
 """The faults of a search."""

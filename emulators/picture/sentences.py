@@ -40,6 +40,7 @@ SENTENCES = {
     "restart": "{device} starts again",
     "pause": "{device} stands still",
     "resume": "{device} goes on",
+    "switch": "{device} switches threads: {text}",
     "partition": "the network is cut: {text}",
     "heal": "the network is mended: {text}",
     "round": "{text}",
@@ -51,6 +52,9 @@ SENTENCES = {
     "idle": "{text}",
 }
 """By kind of event. A `{device}` is the one at which it happens; a failure is that of all."""
+
+MADE_UP = "{message} from {from} to {to} is made up"
+"""What is said of a message that a liar sends without its code."""
 
 DEEDS = {
     "request": "{text}",

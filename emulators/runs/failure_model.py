@@ -36,6 +36,7 @@ class Model:
     rank: tuple[int, int] = (0, 0)
     corners: Mapping[str, Corner] = field(default_factory=dict)
     resized: Mapping[int, Model] = field(default_factory=dict)
+    liars_keep_turn: bool = False
 
     def mixed(self, seed: int) -> Model:
         """Return the model of the run with a seed: its configuration has the mix of that run."""
@@ -101,4 +102,5 @@ def model_of(
         assumes.longest_outage,
         assumes.faults_until,
         assumes.plausible_lies,
+        liars_keep_turn=assumes.liars_keep_turn,
     )

@@ -96,6 +96,8 @@ def _faults_of_attack(
         if fault.kind == "crash":
             back = (later.device for later in faults[place:] if later.kind == "restart")
             yield "crash" if fault.lasts is None and fault.device not in back else "restart"
+        elif OF_ATTACK[fault.kind].is_normal:
+            continue
         elif fault.message is None or fault.message.sender not in liars:
             yield OF_ATTACK[fault.kind].name
     if config.has_own_clocks:  # such a run may end before a device is back

@@ -141,6 +141,10 @@ class Building(MediumCalls, Reporting):
         self._adversary: _Attacker[Self] | None = adversary
         if adversary is not None or attack is not None:
             self._let_attack(attack)
+        if self.run_options.thread_switches:
+            from emulators.simulation.faults.thread_switches import ThreadSwitches
+
+            ThreadSwitches.of(self).probability = self.run_options.thread_switches
         console.liars = self.liars
         self.graph = self.fault_injector.graph if self.fault_injector else None
         self.serializer = None

@@ -82,6 +82,15 @@ def release(waiters: Waiters) -> bool:
     return False
 
 
+def switch_point(deed: str) -> None:
+    """Let other threads run before this one does a `deed`, in a run in which threads switch."""
+    scheduler = active_scheduler()
+    if scheduler is not None and scheduler.at_switch_point is not None:
+        task = scheduler.task()
+        if task is not None and task.alive:
+            scheduler.at_switch_point(task, deed)
+
+
 def current_task() -> object:
     """Return the running task, or one fixed value for all code outside tasks."""
     scheduler = active_scheduler()
@@ -92,6 +101,7 @@ class Lock:
     """Mutual exclusion lock; `release` hands it to the task that has waited longest."""
 
     _waits_for = "a lock"
+    _has_switch_points = True
 
     def __init__(self) -> None:
         self._locked = False
@@ -101,6 +111,8 @@ class Lock:
         """Acquire the lock, waiting if necessary; return whether it was acquired."""
         if timeout != -1 and (timeout < 0 or not blocking):
             raise ValueError(_NO_TIMEOUT if timeout >= 0 else "timeout value must be positive")
+        if self._has_switch_points and not self._locked:
+            switch_point("takes a lock")
         if not self._locked:
             self._locked = True
             return True
@@ -113,6 +125,8 @@ class Lock:
         if not self._locked:
             raise RuntimeError("release unlocked lock")
         self._locked = release(self._waiters)
+        if self._has_switch_points:
+            switch_point("goes on after releasing a lock")
 
     def locked(self) -> bool:
         """Return whether a task holds the lock."""
@@ -198,6 +212,8 @@ class Semaphore:
         if not blocking and timeout is not None:
             raise ValueError(_NO_TIMEOUT)
         if self._value > 0:
+            switch_point("takes a semaphore")
+        if self._value > 0:
             self._value -= 1
             return True
         return blocking and block(self._waiters, timeout, "a semaphore")
@@ -209,6 +225,7 @@ class Semaphore:
         for _ in range(n):
             if not release(self._waiters):
                 self._value += 1
+        switch_point("goes on after releasing a semaphore")
 
     def __enter__(self) -> bool:
         return self.acquire()
@@ -282,6 +299,7 @@ def _condition(waits_for: str) -> Any:
 
     class Notification(Lock):
         _waits_for = waits_for
+        _has_switch_points = False
 
         def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
             """Wait for the notification; without `blocking`, let other tasks run once."""

@@ -10,6 +10,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
+from emulators.base.blame import calls_program
 from emulators.kernel.scheduler import Scheduler, Task, active_scheduler
 from emulators.stdlib.synchronization import (
     Barrier,
@@ -24,6 +25,7 @@ from emulators.stdlib.synchronization import (
     copy_class,
     current_task,
     release,
+    switch_point,
 )
 
 
@@ -102,8 +104,14 @@ class Thread(Numbered):
             self.__real.start()
             return
         self.__main = main_thread()
-        self.__task = scheduler.spawn(self.run, self.name, _owner(scheduler))
+        self.__task = scheduler.spawn(self.__begin, self.name, _owner(scheduler))
         _by_task[self.__task] = self
+        switch_point("goes on after starting a thread")
+
+    @calls_program
+    def __begin(self) -> None:
+        switch_point("begins")
+        self.run()
 
     def run(self) -> None:
         """Call the target; a subclass may override this method."""

@@ -17,10 +17,11 @@ Place = tuple[Hashable, ...]
 """The class of a message and the way to a part of it, with all items of a list as one."""
 
 
-def _places(envelope: RawEnvelope) -> Iterator[tuple[Place, Path, Any]]:
-    for _, (path, value) in zip(range(_MOST_PARTS), parts_of(envelope[5]), strict=False):
+def places_of(kind: str, fields: dict[str, Any]) -> Iterator[tuple[Place, Path, Any]]:
+    """Return the parts of a message, each with its place and the way to it."""
+    for _, (path, value) in zip(range(_MOST_PARTS), parts_of(fields), strict=False):
         names = (key if isinstance(key, str) else None for key in path)
-        yield (envelope[4].__name__, *names), path, value
+        yield (kind, *names), path, value
 
 
 class Vocabulary(dict[Place, list[Word]]):
@@ -28,11 +29,22 @@ class Vocabulary(dict[Place, list[Word]]):
 
     def learn(self, envelope: RawEnvelope) -> None:
         """Add the words of a message."""
-        for place, _, value in _places(envelope):
+        for place, _, value in places_of(envelope[4].__name__, envelope[5]):
             if type(value) in WORDS:
                 known = self.get(place, [])
                 if len(known) < _MOST_WORDS and value not in known:
                     self[place] = [*known, value]
+
+    def words_for(self, place: Place, value: Any, plausible: bool) -> list[Word]:
+        """Return what a liar may put into a place, the true value perhaps among it."""
+        if type(value) is bool:
+            return [False, True]
+        if type(value) not in WORDS:
+            return []
+        known = self.get(place, [value])
+        if plausible or len(known) > 1 or value is None:
+            return known
+        return [value, f"{value}?" if type(value) is str else value - 1 if value > 0 else value + 1]
 
 
 class _Lie(NamedTuple):
@@ -86,9 +98,9 @@ class Lies:
     def _changed(self, name: MessageName, envelope: RawEnvelope, salt: int) -> Iterator[Fault]:
         """Change one place in each class of messages, the same throughout a run."""
         parts: dict[Place, list[tuple[Path, Any]]] = {}
-        for place, path, value in _places(envelope):
+        for place, path, value in places_of(name.kind, envelope[5]):
             is_list = isinstance(value, (list, tuple)) and value and not self._plausible
-            if is_list or len(self._words_for(place, value)) > 1:
+            if is_list or len(self.words.words_for(place, value, self._plausible)) > 1:
                 parts.setdefault(place, []).append((path, value))
         if not parts:
             return
@@ -99,18 +111,7 @@ class Lies:
         for path, value in chosen if salt % 3 == 0 else [chosen[salt // 3 % len(chosen)]]:
             if isinstance(value, (list, tuple)):
                 yield Fault("shorten", message=name, path=path)
-            elif words := self._words_for(place, value):
+            elif words := self.words.words_for(place, value, self._plausible):
                 word = words[salt // 64 % len(words)]
                 if word != value:
                     yield Fault("change", message=name, path=path, value=word)
-
-    def _words_for(self, place: Place, value: Any) -> list[Word]:
-        """Return what may stand in a place, the true value perhaps among it."""
-        if type(value) is bool:
-            return [False, True]
-        if type(value) not in WORDS:
-            return []
-        known = self.words.get(place, [value])
-        if self._plausible or len(known) > 1 or value is None:
-            return known
-        return [value, f"{value}?" if type(value) is str else value - 1 if value > 0 else value + 1]

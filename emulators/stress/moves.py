@@ -12,11 +12,13 @@ from collections.abc import Hashable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.kernel.time_units import ticks
-from emulators.network.attack import Step
+from emulators.network.attack import Invention, Step
 from emulators.runs.failure_model import Model
+from emulators.simulation.faults.inventor import Inventor
+from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.stress.draws import Drawn, KeptDraws
 from emulators.stress.novelty import kind_of
-from emulators.trace.events import Observer, RawEnvelope, RawEvent
+from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -124,6 +126,7 @@ class Move(NamedTuple):
     """A `Step` with its `number`, its draws, and at most one message.
 
     One that is `joined` has a message that arrives together with that of the move before.
+    In place of a message that a liar has changed or made up, it has an `invention`.
     """
 
     number: int
@@ -134,6 +137,8 @@ class Move(NamedTuple):
     message: Origin | None = None
     is_joined: bool = False
     sends: int = 0
+    invention: Invention | None = None
+    switches: tuple[tuple[int, int], ...] = ()
 
 
 class _Origins:
@@ -158,6 +163,9 @@ class Transcript(Observer):
         self._clocks: dict[int, int] = defaultdict(int)
         self._latest: dict[int, int] = {}
         self._sends, self._last = 0, ""
+        self._lies: dict[int, Invention] = {}
+        self._points: Counter[int] = Counter()  # switch points of each device, in its moves so far
+        self._first_points: dict[int, int] = {}
         self._run: Simulation | None = None
 
     def watch(self, run: Simulation) -> None:
@@ -166,6 +174,13 @@ class Transcript(Observer):
         injector = run.fault_injector
         self._delays_self = injector is None or injector.network.delay_self
         run.scheduler.after_step.append(self._after_step)
+        self._liars, self._switches = run.liars, ThreadSwitches.of(run)
+        self._switches.on_planned.append(self._switched)
+
+    def _switched(self, device: int, point: int, lasts: int) -> None:
+        self._act(device)
+        move, switch = self.moves[-1], (point - self._first_points[device], lasts)
+        self.moves[-1] = move._replace(switches=(*move.switches, switch))
 
     def _after_step(self, item: Any) -> None:
         """Give a device's draws to its move, if that is at this very time."""
@@ -176,6 +191,8 @@ class Transcript(Observer):
             self._begin("wake", device)
         elif self._time() == self._clocks[device]:
             self._draws.move_to(self.moves[self._latest[device]].drawn, device)
+        if self._switches.points and self._time() == self._clocks[device]:
+            self._points[device] = self._switches.points[device]
         self._last = ""
 
     def _time(self) -> int:
@@ -187,6 +204,7 @@ class Transcript(Observer):
         wait, self._clocks[device] = now - self._clocks[device], now
         is_joined = bool(message) and self._last == "receive" and moves[-1].device == device
         self._latest[device], self._sends = len(moves), 0
+        self._first_points[device] = self._points[device]
         moves.append(Move(len(moves), kind, device, wait, {}, message, is_joined and not wait))
         self._draws.move_to(moves[-1].drawn, device)
 
@@ -196,6 +214,9 @@ class Transcript(Observer):
         if self._run is None:  # in a constructor
             if kind == "send":
                 self._names[subject[1]] = self._origins.of(subject, -1)
+            return
+        if self._liars and self._is_lie(event):
+            self._last = kind if kind == "receive" else self._last
             return
         if kind == "duplicate":
             self._names[subject[1]] = self._names[subject.original]
@@ -213,6 +234,22 @@ class Transcript(Observer):
         else:
             return
         self._last = kind if kind != "duplicate" else self._last
+
+    def _is_lie(self, event: RawEvent) -> bool:
+        """Return whether an event is about a changed or a made-up message, and note it if so."""
+        kind, _, device, subject = event
+        if type(subject) is InventedEnvelope and kind in ("send", "corrupt"):
+            self._lies[subject[1]] = subject.invention
+        elif kind == "corrupt" and subject[2] in self._liars:
+            self._lies[subject[1]] = Inventor.of(self._run).invention_of(subject)
+        elif kind == "duplicate" and subject.original in self._lies:
+            self._lies[subject[1]] = self._lies[subject.original]
+        elif kind == "receive" and subject[1] in self._lies:
+            self._begin(kind, device)
+            self.moves[-1] = self.moves[-1]._replace(invention=self._lies[subject[1]])
+        else:
+            return False
+        return True
 
     def _act(self, device: int) -> None:
         is_last = self._latest.get(device, -2) == len(self.moves) - 1
@@ -244,6 +281,8 @@ class Player(Observer):
 
     def on_send(self, event: RawEvent) -> None:
         """Name a new message."""
+        if type(event[3]) is InventedEnvelope:
+            return
         origin = self._origins.of(event[3], self._move)
         self._sent[origin] = event[3]
         self._alike[origin[:3]].append(event[3])
@@ -262,7 +301,7 @@ class Player(Observer):
                 continue
             serials = [serial for move in together if (serial := self._arriving(move))]
             may_crash = channels.may_crash(first.device)
-            if (first.kind == "receive" and not serials) or (
+            if (first.kind == "receive" and not (serials or first.invention)) or (
                 first.kind == "crash" and not may_crash
             ):
                 continue
@@ -271,7 +310,9 @@ class Player(Observer):
             wait = max(first.wait, self._longest_wait) if is_patient else first.wait
             self._move = last.number
             self._draws.give(first.device, [move.drawn for move in together])
-            yield Step(first.kind, first.device, wait, tuple(serials), last.sends * may_crash)
+            step = Step(first.kind, first.device, wait, tuple(serials), last.sends * may_crash)
+            switches = tuple(switch for move in together for switch in move.switches)
+            yield step._replace(invention=first.invention, switches=switches)
 
     def _arriving(self, move: Move) -> int:
         """Return the number of the message of a move; 0 if it has none, or that cannot arrive."""

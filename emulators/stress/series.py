@@ -28,6 +28,7 @@ from emulators.stress.survey import Survey, survey
 from emulators.stress.timed_adversary import TimedAdversary
 from emulators.stress.trial import Flaw, Trial
 from emulators.stress.walk import Walk
+from emulators.stress.walk_extras import WalkExtras
 
 _SHORT, _SHORT_ONES = 16, 12
 """Runs of a series that learns nothing, and how many of these come first."""
@@ -200,10 +201,13 @@ class Attacker:
             assert ways is not None
             ways.note(state, seed, walk.taken, steps)
 
-        walk = Walk(model, self.survey_of(model), seed, luck, first, reached if ways else None)
-        trial = Trial(walk.config, self.program, observers=[walk]).build()
+        known = self.survey_of(model)
+        extras = WalkExtras() if first else WalkExtras.drawn(model, known, seed)
+        is_kept = ways and not extras  # a way has only the steps of the walk itself
+        walk = Walk(extras.model_of(model), known, seed, luck, first, reached if is_kept else None)
+        trial = Trial(walk.config, self.program, observers=[walk, *extras.observers]).build()
         assert isinstance(trial.emulator.timing, StepTiming)
-        trial.emulator.timing.steps = walk.steps(trial.emulator)
+        trial.emulator.timing.steps = extras.steps(walk.steps(trial.emulator), trial.emulator)
         return model, trial
 
 

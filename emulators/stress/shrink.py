@@ -269,6 +269,9 @@ def _simpler(moves: list[Move]) -> Iterator[list[Move]]:
             back = next((later for later in after if later.device == move.device), None)
             rest = [later for later in after if later is not back]
             yield [*before, *([move._replace(sends=0)] if move.sends else []), *rest]
+        for switch in move.switches:
+            others = tuple(other for other in move.switches if other != switch)
+            yield [*before, move._replace(switches=others), *after]
         for length in (2, 3, 5):
             if place + length < len(moves):
                 yield [*moves[:place], *moves[place + length :]]

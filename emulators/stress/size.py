@@ -88,6 +88,10 @@ class Measure(Observer):
         """Count a partition."""
         self._faults["partition"] += 1
 
+    def on_switch(self, event: RawEvent) -> None:
+        """Count a thread switch."""
+        self._faults["switch"] += 1
+
     def on_crash(self, event: RawEvent) -> None:
         """Count a crash."""
         self._faults["crash"] += 1

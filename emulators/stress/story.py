@@ -15,6 +15,7 @@ from emulators.kernel.scheduler import Resumable, Task
 from emulators.kernel.time_units import seconds
 from emulators.network.attack import Attack
 from emulators.picture.marks import marks_of
+from emulators.picture.telling.student_calls import beside_run
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.stdlib.loader import Program
@@ -22,7 +23,7 @@ from emulators.stdlib.output_capture import capture_output
 from emulators.stress.moves import MOMENT
 from emulators.stress.trial import MOST_SECONDS, Trial
 from emulators.trace.console_and_log_files import marked
-from emulators.trace.events import Observer, RawEnvelope, RawEvent
+from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -123,6 +124,7 @@ class _Narrator(Observer):
         self._steps: list[_Step] = []
         self._round = 0
         self._begun: set[int] = set()
+        self._ran_at: dict[int, int] = {}
         self._clocks: dict[int, int] = {}
         self._woken: int | None = None
         self._states: dict[int, str] = {}
@@ -143,7 +145,8 @@ class _Narrator(Observer):
         assert self._run is not None
         try:
             subject = self._run.device_at(device)
-            looks = {} if self._is_mute or subject is None else subject.appearance()
+            with beside_run(self._run.scheduler):
+                looks = {} if self._is_mute or subject is None else subject.appearance()
             return _one_line(safe_str(looks.get("text") or _in_words(looks)))
         except (Exception, Unresponsive) as error:  # the window says what is wrong with it
             self._is_mute = isinstance(error, Unresponsive)
@@ -154,14 +157,18 @@ class _Narrator(Observer):
             self._note_state(item.owner.index, self._run.scheduler.now)
             self._woken = item.owner.index
             self._begun.add(item.owner.index)
+            self._ran_at[item.owner.index] = self._run.scheduler.now
 
     def _note_state(self, device: int, time: int) -> None:
         if (state := self._state_of(device)) != self._states[device]:
             self._states[device] = self._step_of(device, time).state = state
 
-    def _begin(self, device: int | None, time: int, *deeds: str) -> _Step:
+    def _when(self, time: int) -> str:
         when = f"round {self._round}" if self._round else f"{seconds(time):.3f} s"
-        self._steps.append(_Step(time, "" if self._has_own_clocks else when, device, [*deeds]))
+        return "" if self._has_own_clocks else when
+
+    def _begin(self, device: int | None, time: int, *deeds: str) -> _Step:
+        self._steps.append(_Step(time, self._when(time), device, [*deeds]))
         if self._has_own_clocks and self._run is not None and device is not None:
             before, self._clocks[device] = (
                 self._clocks.get(device, 0),
@@ -178,6 +185,8 @@ class _Narrator(Observer):
             if last.device == device and time - last.time <= _AT_ONCE:
                 return last
         cause = "times out" if device in self._begun else "begins"
+        if self._ran_at.get(device) == time:  # another of its threads
+            cause = "goes on"
         return self._begin(device, time, *([] if self._round else [cause]))
 
     def on_event(self, event: RawEvent) -> None:
@@ -190,10 +199,6 @@ class _Narrator(Observer):
             text, notes = self._reception(subject)
             step = self._begin(device, time, text + f" ({'; '.join(notes)})" * bool(notes))
             step.has_fault = bool(notes)
-        elif kind == "send":
-            step = self._step_of(device, time)
-            step.deeds.append(subject)
-            self._sent[subject[1]] = subject, step.when
         elif kind == "duplicate":
             self._originals[subject[1]] = self._original(subject.original)
         elif kind == "lose":
@@ -209,6 +214,23 @@ class _Narrator(Observer):
         elif kind == "fail" and device is not None:
             self._step_of(device, time).deeds.append(f"fails: {_one_line(subject.problem)}")
 
+    def on_send(self, event: RawEvent) -> None:
+        """Add a message to the step of its sender; a made-up one is told where it arrives."""
+        _, time, device, envelope = event
+        if type(envelope) is InventedEnvelope:
+            self._sent[envelope[1]] = envelope, self._when(time)
+            return
+        step = self._step_of(device, time)
+        step.deeds.append(envelope)
+        self._sent[envelope[1]] = envelope, step.when
+
+    def on_switch(self, event: RawEvent) -> None:
+        """Add a switch between threads to the step of their device, with its line."""
+        assert self._run is not None
+        step, place = self._step_of(event[2], event[1]), self._run.findings.present_line()
+        step.deeds.append(_deed(event) + (f" (line {place.line})" if place else ""))
+        step.has_fault = True
+
     def _original(self, serial: int) -> int:
         return self._originals.get(serial, serial)
 
@@ -220,6 +242,7 @@ class _Narrator(Observer):
         notes = [
             *["again"] * (serial in self._received),
             *[f"a copy, of {when}" if when else "a copy"] * is_first_copy,
+            *["a lie: made up"] * (type(sent) is InventedEnvelope),
             *_lies(sent[5], envelope[5]),
             *[f"late: sent {'in' if self._round else 'at'} {when}"] * self._is_held(serial),
         ]

@@ -7,7 +7,7 @@ message arrives shows how long the devices wait before they try again: their tim
 from __future__ import annotations
 
 from collections import defaultdict
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from statistics import median
 from typing import Any
@@ -16,9 +16,11 @@ from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import Model
 from emulators.simulation.faults.adversary import Adversary
+from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.stdlib.loader import Program
 from emulators.stress.lies import Vocabulary
 from emulators.stress.novelty import shape_of
+from emulators.stress.repertoire import Repertoire
 from emulators.stress.trial import Trial
 from emulators.trace.events import RawEvent
 
@@ -50,6 +52,9 @@ class Survey:
     crashes: int
     judges_progress: bool
     judges_safety: bool
+    repertoire: Repertoire = field(default_factory=Repertoire)
+    switch_points: int = 0
+    """How often a thread of the calm run could have let another one run."""
 
     def wait_of(self, device: object) -> float:
         """Return after how many seconds a device has acted by itself, if it ever does."""
@@ -65,7 +70,7 @@ def length_of(config: RunConfig) -> float:
 def survey(model: Model, program: Program) -> Survey:
     """Return the survey of an algorithm. Raises `UsageError` if it cannot be run."""
     config = replace(model.config, seed=0)
-    calm, deaf = _Calm(), _Deaf()
+    calm, deaf = _Calm("byzantine" in model.faults), _Deaf()
     judged = Trial(config, program).build()
     unjudged = replace(config, checks=(), max_messages=_MOST_MESSAGES)
     trial = Trial(unjudged, program, adversary=calm).build()
@@ -99,6 +104,8 @@ def survey(model: Model, program: Program) -> Survey:
         crashes=len(injector.network.crashes),
         judges_progress=judged.judges_progress,
         judges_safety=judged.judges_safety,
+        repertoire=calm.repertoire,
+        switch_points=ThreadSwitches.of(trial.emulator).contested,
     )
 
 
@@ -108,9 +115,10 @@ def _gaps(times: list[int]) -> list[float]:
 
 
 class _Calm(Adversary):
-    """Adversary that only watches."""
+    """Adversary that only watches; `for_liars` also which kinds of messages there are."""
 
-    def __init__(self) -> None:
+    def __init__(self, for_liars: bool) -> None:
+        self._for_liars, self.repertoire = for_liars, Repertoire()
         self.last = 0
         self.ways: list[int] = []
         self.words: dict[str, set[Any]] = defaultdict(set)
@@ -119,6 +127,8 @@ class _Calm(Adversary):
     def on_send(self, event: RawEvent) -> None:
         self.last = event[1]
         self.vocabulary.learn(event[3])
+        if self._for_liars:
+            self.repertoire.learn(event[3], self.run)
         for name, value in shape_of(self.run.device_at(event[2])).items():
             if type(value) in (str, bool):
                 self.words[name].add(value)

@@ -14,14 +14,16 @@ from math import ceil, inf
 from random import Random
 
 from emulators.kernel.time_units import ROUND, seconds, ticks
-from emulators.network.byzantine import Byzantine
 from emulators.network.fault_kinds import FAULT_KINDS, FAULTS
-from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import Model
 from emulators.simulation.faults.adversary import Adversary
+from emulators.simulation.faults.thread_switches import ThreadSwitches
+from emulators.stress.conspiracy import Conspiracy, with_liars
+from emulators.stress.liars import OF_TIMED_RUNS, TimedLiars
 from emulators.stress.lies import Lies
 from emulators.stress.novelty import Shape, changes, kind_of, shape_of
+from emulators.stress.races import Races
 from emulators.stress.survey import Survey, length_of
 from emulators.trace.events import RawEvent
 
@@ -49,6 +51,10 @@ class TimedAdversary(Adversary):
         self._length = min(wanted, length_of(model.config))
         self._liars = self._draw_liars()
         self._lies = Lies(luck, survey.words, model.config.devices, model.plausible_lies)
+        self._conspiracy = None if calm else Conspiracy.drawn(model, survey, seed, OF_TIMED_RUNS)
+        self._liars = self._conspiracy.liars if self._conspiracy else self._liars
+        self._conspirators: TimedLiars | None = None
+        self._races = None if calm else Races.drawn(model, survey, seed)
         self._draw_style()
         self._rules: dict[Hashable, tuple[str, float, float]] = {}
         self._shapes: dict[int, Shape] = {}
@@ -57,7 +63,7 @@ class TimedAdversary(Adversary):
         self._held: dict[int, list[RawEvent]] = defaultdict(list)
         self._down: set[int] = set()
         self._losses, self._struck, self._busy = 0, -inf, 0
-        self._is_over = False
+        self._is_over, self._healed = False, 0
         self.config = self._configured(seed)
 
     def _draw_liars(self) -> list[int]:
@@ -82,13 +88,7 @@ class TimedAdversary(Adversary):
 
     def _configured(self, seed: int) -> RunConfig:
         """Return the configuration with the liars, and with its whole limit after the faults."""
-        config = replace(self._model.config, seed=seed)
-        if self._liars:  # they tell the truth but for what this adversary does
-            network = config.network or Network()
-            liars = [Byzantine(device, "silent", probability=0.0) for device in self._liars]
-            config = replace(
-                config, network=replace(network, byzantine=(*network.byzantine, *liars))
-            )
+        config = with_liars(replace(self._model.config, seed=seed), self._liars)
         if not self._faults:
             return config
         limits = config.limits
@@ -107,6 +107,11 @@ class TimedAdversary(Adversary):
 
     def begin(self) -> None:
         """Plan the end of the faults, and perhaps let a device be down from the start."""
+        if self._races is not None:
+            ThreadSwitches.of(self.run).choose = self._races.choose
+        if self._conspiracy is not None:
+            timeout = self._survey.timeout
+            self._conspirators = TimedLiars(self._conspiracy, self.run, self._injector, timeout)
         if not self._faults:
             return
         self._heal_at(ticks(self._length))
@@ -146,7 +151,9 @@ class TimedAdversary(Adversary):
     def on_send(self, event: RawEvent) -> None:
         """Decide on the fate of a message, and on what follows from it."""
         _, now, sender, envelope = event
-        if self._liars:
+        if self._conspirators is not None:
+            self._conspirators.on_send(event)
+        elif self._liars and self._conspiracy is None:
             self._lie(event)
         if not self._may_begin:
             return
@@ -168,7 +175,8 @@ class TimedAdversary(Adversary):
             self._lies.words.learn(envelope)
         elif name is not None and name.destination != name.sender:
             for fault in self._lies.faults(name, envelope):
-                self._injector.plan(fault)
+                if event[1] <= self._healed:
+                    self._injector.plan(fault)
 
     # -- messages
 

@@ -100,7 +100,7 @@ class Console(Observer):
             self.on_round = self._on_round
             self.on_partition = self.on_heal = self._on_groups
             self.on_swap = self._on_swap
-            self.on_cut = self._on_cut
+            self.on_cut, self.on_switch = self._on_cut, self._on_switch
 
     def _who(self, device: int) -> str:
         return f"Device {marked(device, self.liars)}"
@@ -132,6 +132,9 @@ class Console(Observer):
 
     def _on_cut(self, event: RawEvent) -> None:
         _say(event[2], f"{self._who(event[2])} records its state for snapshot {event[3]}")
+
+    def _on_switch(self, event: RawEvent) -> None:
+        _say(event[2], f"{self._who(event[2])} switches threads: {event[3]}")
 
     def _on_round(self, event: RawEvent) -> None:
         print(colored(f"## ROUND {event[3]} ##", "bold", sys.stdout))

@@ -113,6 +113,13 @@ def copied_envelope(envelope: RawEnvelope, serial: int) -> RawEnvelope:
     return made
 
 
+class InventedEnvelope(Envelope):
+    """Envelope of a message that a liar has made up, at the moment when it is sent."""
+
+    reason = "made up"
+    invention: Any
+
+
 def open_envelope(envelope: RawEnvelope) -> MessageStub:
     """Return the message in an envelope as a new object of the student's class."""
     message: MessageStub = new(envelope[4])
@@ -157,10 +164,11 @@ KINDS = (
 lose               the envelope, perhaps with a `reason`
 duplicate          the envelope of the copy
 delay              the envelope
-corrupt            the envelope, with the field that was replaced
+corrupt            the envelope, with the field that was replaced; or that of a made-up message
 partition, heal    the groups of devices
 pause              how slow the device is, or None if it stands still
 timeout            None
+switch             which threads of the device run before which, in words
 """
 CALL = "call"
 """Kind of a method call of a device that a property wants to see, as `Observer.on_call` gets it.

@@ -9,7 +9,7 @@ from emulators.check import subjects
 from emulators.kernel.time_units import seconds
 from emulators.network.fault_kinds import OF_EVENT
 from emulators.trace.console_and_log_files import DEVICE_EVENTS, groups_as_text
-from emulators.trace.events import MESSAGE_KINDS, RawEnvelope
+from emulators.trace.events import MESSAGE_KINDS, InventedEnvelope, RawEnvelope
 from emulators.why.answer import MOST_STEPS, WhyStep
 from emulators.why.dependences import Graph
 from emulators.why.executions import BATCH, MESSAGE, OUTSIDE, RESUME, START, TIMER, Cause, Execution
@@ -67,6 +67,13 @@ def event_text(happening: Happening) -> str:
 def fault_text(happening: Happening) -> str:
     """Return a fault as a sentence without its full stop."""
     kind, _, device, subject = happening.event
+    if kind == "switch":
+        line = f" (line {happening.execution.statement.lines[0]})" if happening.execution else ""
+        return f"Device {device} switches threads: {subject}{line}"
+    if kind == "corrupt" and isinstance(subject, InventedEnvelope):
+        return (
+            f"Device {subject.sender} lies: it makes up {message_text(subject)} for device {device}"
+        )
     if kind in MESSAGE_KINDS:
         return f"{_with_route(subject)} {_FATES[kind]}"
     if kind in ("partition", "heal"):

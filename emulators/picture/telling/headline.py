@@ -19,7 +19,7 @@ _ASKS = "{device} asks {to} to let it enter: {message}"
 _HANDLES = "while it handles {message} from {from}"
 _RESUMES = "it takes {message} from {from} out of its queue"
 _FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
-OUTCOMES = (*_FAULTS, "enter", "respond", "cut", "todo", "swap")
+OUTCOMES = (*_FAULTS, "switch", "enter", "respond", "cut", "todo", "swap")
 """Events that make the headline of a step, if they follow its message."""
 _OF_NETWORK = ("partition", "heal")
 _CUTS_OFF = ("crash", "restart", "partition")

@@ -16,11 +16,18 @@ from emulators.course.layout import Layout
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.picture.description import EventRow, Mark
-from emulators.picture.sentences import event_text, shown
+from emulators.picture.sentences import MADE_UP, event_text, shown
 from emulators.picture.telling.looks import Looks
 from emulators.picture.telling.student_calls import StudentCalls
 from emulators.trace.copies import copy_message_fields
-from emulators.trace.events import MESSAGE_KINDS, RawEnvelope, RawEvent, is_step, open_envelope
+from emulators.trace.events import (
+    MESSAGE_KINDS,
+    InventedEnvelope,
+    RawEnvelope,
+    RawEvent,
+    is_step,
+    open_envelope,
+)
 
 
 class EventRows:
@@ -97,6 +104,8 @@ class EventRows:
         to = int(to) if isinstance(to, int) or (isinstance(to, float) and to.is_integer()) else None
         where = len(self.rows), kind, time, device, step
         row = EventRow(*where, text, line, serial, sender, to, cls.__name__, marks)
+        if kind == "corrupt" and isinstance(envelope, InventedEnvelope):
+            row = replace(row, wording=MADE_UP)
         if before is None:
             self._sent[serial] = row
             if self._layout.picture.chain is not None:

@@ -12,15 +12,17 @@ from functools import partial
 from typing import Any
 
 from emulators.kernel.time_units import NEVER, ROUND, ticks
-from emulators.network.attack import Attack, Cue, Fault, MessageName
+from emulators.network.attack import Attack, Cue, Fault, Invention, MessageName
 from emulators.network.message_parts import with_part
 from emulators.simulation.faults import cues
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.faults.held_messages import HeldMessages
+from emulators.simulation.faults.inventor import Inventor
+from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.port import Port
-from emulators.trace.events import RawEnvelope
+from emulators.trace.events import InventedEnvelope, RawEnvelope
 
-_HARMLESS = ("hold", "repeat")
+_HARMLESS = ("hold", "repeat", "switch")
 """After any other fault, devices may need their timeouts before a quiet network means anything."""
 _LAST = 1 << 40
 """Rank of what comes after all faults of the same moment."""
@@ -52,6 +54,9 @@ class AttackInjector:
         self._settled = 0
         self._cues: list[Cue] = []
         self._alarms: list[int] = []
+        self._inventor = Inventor.of(self._simulation) if self._simulation.liars else None
+        self._switches = ThreadSwitches.of(self._simulation)
+        self._switches.on_planned.append(self._switched)
         for fault in attack.faults:
             self.plan(fault)
         for cue in attack.cues:
@@ -99,7 +104,9 @@ class AttackInjector:
         self.faults.append(fault)
         if fault.kind in ("hold", "cut"):
             self._open[number] = None
-        if fault.at == 0:
+        if fault.kind == "switch":
+            self._switches.planned[fault.device, fault.point] = fault.lasts or 0
+        elif fault.at == 0:
             self._at_first.append(number)
         elif fault.at is not None:
             self._scheduler.call_first_at(fault.at, 2 * number, partial(self._happen, number))
@@ -161,7 +168,8 @@ class AttackInjector:
 
     def _begin(self, number: int, end: Callable[[], object] | None = None) -> None:
         self._began[number] = self._scheduler.now
-        if self._attack.healed is not None and self.faults[number].kind not in _HARMLESS:
+        is_to_heal = self._attack.healed is not None and not self._is_over
+        if is_to_heal and self.faults[number].kind not in _HARMLESS:
             self._settled = NEVER
         if end is not None:
             self._ends[number] = end
@@ -184,6 +192,8 @@ class AttackInjector:
 
     def _happen(self, number: int) -> None:
         fault = self.faults[number]
+        if fault.invention is not None:
+            self._invent(number, fault.invention)
         if self._is_over:
             return
         port = self._simulation.ports[fault.device]
@@ -201,14 +211,30 @@ class AttackInjector:
             self._begin(number)
             self._repeat(self._sent[fault.message])
 
+    def _switched(self, device: int, point: int, lasts: int) -> None:
+        self.faults.append(Fault("switch", lasts=lasts or None, device=device, point=point))
+        self._begin(len(self.faults) - 1)
+
     # -- messages
+
+    def _invent(self, number: int, invention: Invention) -> None:
+        """Send a made-up message. Its name is set first: the latency is drawn for that."""
+        if self._inventor is not None and (made := self._inventor.envelope_of(invention)):
+            self._begin(number)
+            self.sending = self._next_name(*invention[:2], f"made-up {invention.kind}")
+            self._inventor.send(invention, made, self._simulation.timing.latency())
+
+    def _next_name(self, sender: int, destination: int, kind: str) -> MessageName:
+        key = sender, destination, kind
+        self._counts[key] = count = self._counts[key] + 1
+        return MessageName(sender, destination, kind, count)
 
     def on_send(self, event: Any) -> None:
         """Give a name to a message."""
-        envelope = event[3]
-        key = envelope[2], int(envelope[3]), envelope[4].__name__
-        self._counts[key] = count = self._counts[key] + 1
-        self.sending = name = self.names[envelope[1]] = MessageName(*key, count)
+        envelope, name = event[3], self.sending
+        if name is None or type(envelope) is not InventedEnvelope:
+            name = self._next_name(envelope[2], int(envelope[3]), envelope[4].__name__)
+        self.sending = self.names[envelope[1]] = name
         self._sent[name] = envelope
 
     def on_duplicate(self, event: Any) -> None:
@@ -218,7 +244,7 @@ class AttackInjector:
     def transmit(self, target: Port, envelope: RawEnvelope) -> None:
         """Pass a message on to its channel, after the faults that are planned for it."""
         name = self.sending
-        if name in self._at_send and not self._is_over:
+        if name in self._at_send and (not self._is_over or name.sender in self._simulation.liars):
             self._attacked(name, envelope)
         elif self._held.queues:
             self._held.pass_on(envelope)

@@ -15,6 +15,8 @@ from typing import TYPE_CHECKING, Any
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, Timer
 from emulators.network.attack import Step
+from emulators.simulation.faults.inventor import Inventor
+from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.port import Port
 from emulators.simulation.timing.event_timing import EventTiming
 from emulators.trace.events import RawEnvelope, RawEvent
@@ -108,6 +110,8 @@ class StepTiming(EventTiming):
         self._events = self._sends_left = 0
         injector = simulation.fault_injector
         self._delays_self = injector is None or injector.network.delay_self
+        self._inventor = Inventor.of(simulation) if simulation.liars else None
+        self._switches = ThreadSwitches.of(simulation)
         simulation.observe(self)
 
     def on_event(self, event: RawEvent) -> None:
@@ -160,6 +164,11 @@ class StepTiming(EventTiming):
                 continue
             self.taken.append(step)
             self._sends_left, events = step.sends, self._events
+            if step.switches or self._switches.planned:
+                passed = self._switches.points[port.index]
+                self._switches.planned = {
+                    (port.index, passed + point): lasts for point, lasts in step.switches
+                }
             scheduler.give_turn(port)
             yield True
             if step.kind == "wake":
@@ -192,7 +201,8 @@ class StepTiming(EventTiming):
         elif step.kind == "restart":
             self.simulation.lifecycle.restart(port)
         elif not port.ended:
-            for place, serial in enumerate(step.messages, -len(step.messages)):
+            serials = (*self._invent(step), *step.messages) if step.invention else step.messages
+            for place, serial in enumerate(serials, -len(serials)):
                 self._arrive(port, serial, place)
             port.wake()
         yield True
@@ -200,6 +210,14 @@ class StepTiming(EventTiming):
             if not (port.inbox and self.scheduler.timers and step.kind == "receive") or port.ended:
                 break
             yield False
+
+    def _invent(self, step: Step) -> Iterator[int]:
+        """Send the made-up message of a step, if that is possible; return its number."""
+        invention, inventor = step.invention, self._inventor
+        if invention and inventor and (made := inventor.envelope_of(invention)):
+            sends_left, self._sends_left = self._sends_left, 0
+            yield inventor.send(invention, made, 0)
+            self._sends_left = sends_left
 
     def _arrive(self, port: Port, serial: int, place: int) -> None:
         """Put a message into an inbox; on a FIFO channel, those that it would overtake are lost."""

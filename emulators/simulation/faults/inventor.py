@@ -1,0 +1,135 @@
+"""Inventor: sends the messages that liars make up, which no line of their code has sent."""
+
+from __future__ import annotations
+
+import sys
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
+
+from emulators.MessageStub import MessageStub
+from emulators.network.attack import Invention, MessageName
+from emulators.network.message_parts import parts_of, with_part
+from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+_LARGEST_NUMBER, _LONGEST_TEXT = 10_000, 12
+"""What is larger may be a signature or a digest, which a liar cannot guess."""
+
+
+def is_guessable(value: object) -> bool:
+    """Return whether a liar can come up with a value that no message of its run has had."""
+    if type(value) is str:
+        return len(value) <= _LONGEST_TEXT and sum(map(str.isdigit, value)) < 3
+    return value is None or (isinstance(value, int) and _is_small(value))
+
+
+def _is_small(number: int) -> bool:
+    return type(number) in (bool, int) and abs(number) <= _LARGEST_NUMBER
+
+
+def from_scratch(envelope: RawEnvelope) -> Invention | None:
+    """Return the invention of a message that needs no other one; None if it cannot be guessed."""
+    parts = tuple(parts_of(envelope[5]))
+    if not all(is_guessable(value) for _, value in parts):
+        return None
+    return Invention(envelope[2], int(envelope[3]), envelope[4].__name__, parts)
+
+
+class Inventor(Observer):
+    """Observer that keeps the messages of a run with liars, to make others like them."""
+
+    def __init__(self, run: Simulation) -> None:
+        self._run = run
+        self._counts: Counter[tuple[int, int, str]] = Counter()
+        self._sent: dict[MessageName, RawEnvelope] = {}
+        self._names: dict[int, MessageName] = {}
+        self._classes: dict[str, type[MessageStub]] = {}
+
+    @classmethod
+    def of(cls, run: Any) -> Inventor:
+        """Return the inventor of a run. It knows the messages from the first such call on."""
+        for observer in run.observers:
+            if isinstance(observer, cls):
+                return observer
+        run.observe(inventor := cls(run))
+        return inventor
+
+    def on_send(self, event: RawEvent) -> None:
+        """Keep a message that a device has really sent."""
+        envelope = event[3]
+        if not isinstance(envelope, InventedEnvelope):
+            key = envelope[2], int(envelope[3]), envelope[4].__name__
+            self._counts[key] += 1
+            name = self._names[envelope[1]] = MessageName(*key, self._counts[key])
+            self._sent[name], self._classes[name.kind] = envelope, envelope[4]
+
+    def invention_of(self, envelope: RawEnvelope) -> Invention:
+        """Return how to make up a message of this run, which may have been changed on its way."""
+        if (invention := from_scratch(envelope)) is not None:
+            return invention
+        name = self._names[envelope[1]]
+        before, parts, shortened = dict(parts_of(self._sent[name][5])), [], []
+        for path, value in parts_of(envelope[5]):
+            old = before.get(path, value)
+            if isinstance(value, (list, tuple)) and len(value) < len(old):
+                shortened.append(path)
+            elif value is not old and (value is None or type(value) in (bool, int, float, str)):
+                parts.append((path, value))
+        return Invention(*name[:3], tuple(parts), name, tuple(shortened))
+
+    def envelope_of(self, invention: Invention) -> RawEnvelope | None:
+        """Return a made-up message without its times and its number; None if it is not possible."""
+        run, sender = self._run, self._run.ports[invention.sender]
+        if sender.index not in run.liars or sender.main is None:
+            return None
+        kind, fields = self._class_named(invention.kind), self._fields(invention)
+        if kind is None or fields is None or invention.destination not in sender.reachable:
+            return None
+        return 0, 0, sender.index, invention.destination, kind, fields, False, 0
+
+    def send(self, invention: Invention, made: RawEnvelope, latency: int) -> int:
+        """Send the message that `envelope_of` has made of an invention; return its number."""
+        run, now = self._run, self._run.scheduler.now
+        run.sent += 1
+        envelope = InventedEnvelope(now + latency, run.sent, *made[2:7], now)
+        envelope.invention = invention
+        run.observers.emit("send", invention.sender, envelope)
+        run.observers.emit("corrupt", invention.destination, envelope)
+        run.transmit(run.ports[invention.destination], (*envelope,))  # type: ignore[arg-type]
+        run.stepped(None)
+        return envelope.serial
+
+    def _fields(self, invention: Invention) -> dict[str, Any] | None:
+        route = {"_source": invention.sender, "_destination": invention.destination}
+        if invention.like is None:
+            own = {str(path[0]): value for path, value in invention.parts if len(path) == 1}
+            return {**route, **own, **route}
+        try:
+            fields = self._sent[invention.like][5]
+            for path, word in invention.parts:
+                fields = with_part(fields, path, lambda _, word=word: word)  # type: ignore[misc]
+            for path in invention.shortened:
+                fields = with_part(fields, path, lambda part: part[:-1])
+            return {**fields, **route}
+        except (KeyError, TypeError):  # this run has no such message, or no such part of it
+            return None
+
+    def _class_named(self, name: str) -> type[MessageStub] | None:
+        """Return a class of messages that was sent, or that the files of the devices have."""
+        if name not in self._classes:
+            kinds = (kind for device in self._run.devices for kind in type(device).__mro__)
+            for value in _values_named(name, dict.fromkeys(kind.__module__ for kind in kinds)):
+                if isinstance(value, type) and issubclass(value, MessageStub):
+                    return self._classes.setdefault(name, value)
+        return self._classes.get(name)
+
+
+def _values_named(name: str, modules: Iterable[str]) -> Iterator[object]:
+    """Return what a name means in some modules, and in the modules that they have imported."""
+    for module in filter(None, map(sys.modules.get, modules)):
+        imported = (value for value in vars(module).values() if isinstance(value, ModuleType))
+        yield from (vars(known).get(name) for known in (module, *imported))

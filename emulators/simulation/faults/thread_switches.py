@@ -1,0 +1,103 @@
+"""Thread switches: a thread lets the others of its device run, although it could go on.
+
+That can happen at each switch point: where a thread begins, starts another one, or takes or
+releases a lock or a semaphore. Conditions, events, queues and executors are made of those.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+from emulators.base.errors import listed
+from emulators.kernel.scheduler import Task
+from emulators.kernel.time_units import seconds
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+Choose = Callable[[int, bool], int | None]
+"""Gets a device, and whether another thread of it could run now. Returns for how many ticks the
+running thread stands still: 0 until the others wait, None not at all."""
+
+
+class ThreadSwitches:
+    """The switch points of a run. `points` counts those that each device has passed.
+
+    A switch happens where one is `planned`, or where `choose` says so, and then `on_planned` is
+    told of it. Any other happens with the `probability`, as a random decision of the run.
+    """
+
+    def __init__(self, run: Simulation) -> None:
+        self._run, self._scheduler = run, run.scheduler
+        self.points: Counter[int] = Counter()
+        self.planned: dict[tuple[int, int], int] = {}
+        self.choose: Choose = lambda device, has_rival: None
+        self.on_planned: list[Callable[[int, int, int], object]] = []
+        self.probability = 0.0
+        self.contested = 0
+        """The points that were passed while their device had another thread."""
+        self._numbers: dict[int, dict[Task, int]] = defaultdict(dict)
+
+    @classmethod
+    def of(cls, run: Any) -> ThreadSwitches:
+        """Return the switch points of a run, which are counted from the first such call on."""
+        if not isinstance(run.scheduler.at_switch_point, cls):
+            run.scheduler.at_switch_point = cls(run)
+        switches: ThreadSwitches = run.scheduler.at_switch_point
+        return switches
+
+    def __call__(self, task: Task, deed: str) -> None:
+        """Let the running task pass a switch point; `deed` says what it does next."""
+        device, scheduler = task.owner.index, self._scheduler
+        self.points[device] = point = self.points[device] + 1
+        own = [other for other in scheduler.tasks if other.owner is task.owner]
+        if len(own) < 2 or task.owner.ended:
+            return
+        self.contested += 1
+        numbers = self._numbers[device]
+        for thread in (other for other in own if other is not task.owner.main):
+            numbers.setdefault(thread, len(numbers) + 1)
+        rivals = [other for other in own if other in scheduler.ready or self._is_due(other)]
+        lasts = self.planned.pop((device, point), None)
+        lasts = self.choose(device, bool(rivals)) if lasts is None else lasts
+        if lasts is not None and (lasts or rivals):
+            for tell in self.on_planned:
+                tell(device, point, lasts)
+        elif not (rivals and self.probability and scheduler.choices.random() < self.probability):
+            return
+        scheduler.switched.append(task.owner)
+        try:
+            self._run.observers.emit("switch", device, self._words(task, deed, rivals, lasts or 0))
+            self._stand_still(task, rivals, lasts or 0)
+        finally:
+            scheduler.switched.remove(task.owner)
+
+    def _is_due(self, task: Task) -> bool:
+        """Return whether the sleep of a task ends at this very time."""
+        now, timers = self._scheduler.now, self._scheduler.timers
+        return bool(timers and timers[0][0] <= now) and any(
+            item is task and time <= now for time, _, item in timers
+        )
+
+    def _stand_still(self, task: Task, rivals: list[Task], lasts: int) -> None:
+        scheduler = self._scheduler
+        ready = [item for item in scheduler.ready if item in rivals]
+        if lasts or len(ready) < len(rivals):
+            scheduler.pause(lasts)
+            return
+        for item in ready:
+            scheduler.ready.remove(item)
+        scheduler.ready.extendleft([task, *reversed(ready)])  # no other device comes between
+        scheduler.suspend()
+
+    def _words(self, task: Task, deed: str, rivals: list[Task], lasts: int) -> str:
+        numbers = self._numbers[task.owner.index]
+        own, *others = (
+            f"thread {numbers[thread]}" if thread in numbers else "the main thread"
+            for thread in (task, *rivals)
+        )
+        if lasts:
+            return f"{own} stands still for {seconds(lasts):.3g} s before it {deed}"
+        return f"{listed(others)} run{'s' * (len(others) == 1)} before {own} {deed}"

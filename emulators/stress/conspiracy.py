@@ -1,0 +1,209 @@
+"""Conspiracy: the liars of a run act together, and follow one strategy from beginning to end.
+
+They put the honest devices into one order. The first few hear one story; the others hear a second
+story, both, or nothing. How many are the first few may differ between kinds of messages. So some
+devices get just enough votes for a threshold, and others stay just below it.
+
+Some conspiracies also speak out of turn: before anybody else does, whenever an honest device says
+something new, or a while after that.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator, Sequence
+from dataclasses import replace
+from random import Random
+from typing import TYPE_CHECKING, Any
+
+from emulators.network.actions import Word
+from emulators.network.attack import Invention, Path
+from emulators.network.byzantine import Byzantine
+from emulators.network.message_parts import parts_of
+from emulators.network.scenario import Network
+from emulators.runs.config import RunConfig
+from emulators.runs.failure_model import Model
+from emulators.simulation.faults.inventor import Inventor
+from emulators.stress.lies import Vocabulary, places_of
+from emulators.stress.repertoire import role_of, topic_of
+from emulators.stress.survey import Survey
+from emulators.trace.events import RawEnvelope
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+Version = dict[Path, Word]
+"""What is changed in a message; nothing for the truth."""
+Stories = tuple[int, ...]
+"""Which of the two stories a device hears, in which order."""
+_FIRST, _SECOND, _SILENCE, _BOTH = (0,), (1,), (), (0, 1)
+_STRATEGIES = ("two faces", "two faces", "whisper", "whisper", "whisper", "both", "both", "any")
+_MOST_OCCASIONS = 24
+"""Messages of honest devices in one run that the liars answer out of turn."""
+
+
+def with_liars(config: RunConfig, liars: Sequence[int]) -> RunConfig:
+    """Return a configuration with liars, which tell the truth but for what an adversary does."""
+    if not liars:
+        return config
+    network = config.network or Network()
+    added = [Byzantine(device, "silent", probability=0.0) for device in liars]
+    return replace(config, network=replace(network, byzantine=(*network.byzantine, *added)))
+
+
+class Conspiracy:
+    """The strategy of the `liars` of one run. Out of turn they speak `at_first`, or `after` others.
+
+    `after` is the share of the usual timeout that they let pass; None if they do not.
+    """
+
+    def __init__(self, model: Model, survey: Survey, luck: Random, liars: Sequence[int]) -> None:
+        self._model, self._repertoire, self.luck = model, survey.repertoire, luck
+        self._words, self.liars = Vocabulary(survey.words), sorted(liars)
+        honest = [device for device in range(model.config.devices) if device not in liars]
+        self._order = luck.sample(honest, len(honest))
+        self._order.sort(key=lambda device: device not in model.victims)
+        self._voters = max(1, sum(device in model.victims for device in honest))
+        self._sides = {device: luck.random() for device in self._order[self._voters :]}
+        self._strategy = luck.choice(_STRATEGIES)
+        self._is_fixed = luck.random() < 0.7
+        self._audiences: dict[Hashable, tuple[int, Stories, Stories]] = {}
+        self._ranks: dict[Hashable, float] = {}
+        self._stories: dict[Hashable, list[Word]] = {}
+        self._occasions: set[Hashable] = set()
+        self._is_chosen: dict[str, bool] = {}
+        is_eager = not model.liars_keep_turn and luck.random() < 0.5
+        self.at_first = is_eager and luck.random() < 0.6
+        self.after = luck.choice((0, 0, 0, luck.random())) if is_eager else None
+        self._share = luck.choice((0.5, 1, 1))
+
+    @classmethod
+    def drawn(cls, model: Model, survey: Survey, seed: int, share: float) -> Conspiracy | None:
+        """Return the conspiracy of the run with a seed, if it is among the `share` that has one."""
+        honest = [device for device in model.victims if device not in survey.liars]
+        room = min(model.most_liars - len(survey.liars), len(honest))
+        if "byzantine" not in model.faults or room <= 0:
+            return None
+        luck = Random(f"conspiracy {seed}")
+        if luck.random() >= share:
+            return None
+        luck.shuffle(honest)
+        if luck.random() < 0.6:
+            honest.sort(key=survey.repertoire.leaders(model.victims).__contains__, reverse=True)
+        return cls(model, survey, luck, honest[:room])
+
+    # -- who hears what
+
+    def versions(self, kind: str, fields: dict[str, Any], destination: int) -> list[Version]:
+        """Return what a device hears in place of a message of a liar, perhaps nothing."""
+        if destination in self.liars:
+            return [{}]
+        name, parts = self._target(kind, fields)
+        topic = topic_of(kind, parts_of(fields), parts[0][0] if parts else ())
+        if topic not in self._audiences:
+            self._audiences[topic] = self._audience()
+        size, few, others = self._audiences[topic]
+        place = self._order.index(destination)
+        if destination in self._sides:
+            place = int(self._sides[destination] * self._voters)
+        return [
+            {
+                path: word
+                for path, value, words in parts
+                if (word := self._word(name, story, value, words)) != value
+            }
+            for story in (few if place < size else others)
+        ]
+
+    def _audience(self) -> tuple[int, Stories, Stories]:
+        """Return for a new kind of message how many are the few, and what each side hears."""
+        luck, voters, liars = self.luck, self._voters, len(self.liars)
+        most, half = max(1, voters - liars), (voters + luck.randrange(2)) // 2
+        last = next(reversed(self._audiences.values()), None)
+        if self._strategy == "two faces":
+            return last or (luck.choice((half, half, half, most, 0)), _FIRST, _SECOND)
+        if self._strategy == "whisper":
+            sizes = (most, most, most, voters, half) if last is None else (1, last[0], last[0])
+            return luck.choice((*sizes, luck.randint(1, voters))), _FIRST, _SILENCE
+        if self._strategy == "both" and last is None:
+            return half, _BOTH, _BOTH[::-1]
+        size = luck.choice((1, half, most, luck.randint(0, voters)))
+        few = luck.choice((_FIRST, _FIRST, _BOTH))
+        return size, few, luck.choice((_SILENCE, _SECOND, _SECOND, _BOTH[::-1]))
+
+    def _target(
+        self, kind: str, fields: dict[str, Any]
+    ) -> tuple[Hashable, list[tuple[Path, Any, list[Word]]]]:
+        """Return the name of what a message lies about, and each such part with its words.
+
+        Fields with one name are one thing in all classes, so that a story is consistent.
+        """
+        spared = {path for path, _ in self._repertoire.index_fields(kind, fields)}
+        found: dict[Hashable, list[tuple[Path, Any, list[Word]]]] = {}
+        for place, path, value in places_of(kind, fields):
+            words = self._words.words_for(place, value, self._model.plausible_lies)
+            if len(words) > 1 and path not in spared:
+                found.setdefault(place[1:], []).append((path, value, words))
+                self._ranks.setdefault(place[1:], self.luck.random())
+        name = max(found, key=self._ranks.__getitem__, default=None)
+        return name, found.get(name, [])
+
+    def _word(self, name: Hashable, story: int, value: Word, words: list[Word]) -> Word:
+        """Return what a story has in a place: always the same word, or the truth and another."""
+        if name not in self._stories:
+            self._stories[name] = self.luck.sample(words, len(words))
+            if self.luck.random() < 0.6:
+                self._stories[name].sort(key=lambda word: word != value)
+        told = self._stories[name]
+        if not self._is_fixed:
+            told = [value, *(word for word in (*told, *words) if word != value and word in words)]
+        return told[story] if told[story] in words else value
+
+    # -- out of turn
+
+    def first_inventions(self, run: Simulation) -> Iterator[Invention]:
+        """Return what the liars say before anybody has sent a message."""
+        for pattern in self._repertoire.patterns.values() if self.at_first else ():
+            yield from self._like(
+                pattern, {str(path[0]): word for path, word in pattern.parts}, run
+            )
+
+    def hear(self, envelope: RawEnvelope, run: Simulation) -> list[Invention]:
+        """Learn from the message of an honest device; return what the liars say out of turn."""
+        self._words.learn(envelope)
+        if self.after is None or len(self._occasions) >= _MOST_OCCASIONS:
+            return []
+        kind, fields = envelope[4].__name__, envelope[5]
+        varying = {path for path, _ in self._repertoire.index_fields(kind, fields)}
+        content = [
+            value
+            for path, value in parts_of(fields)
+            if type(value) in (int, str) and len(path) == 1 and path not in varying
+        ]
+        topic = topic_of(kind, parts_of(fields))
+        occasion = (topic, run.number_of_rounds) if run.in_rounds else (topic, *content)
+        if occasion in self._occasions:
+            return []
+        self._occasions.add(occasion)
+        return [*self._like(Inventor.of(run).invention_of(envelope), fields, run)]
+
+    def _like(
+        self, pattern: Invention, fields: dict[str, Any], run: Simulation
+    ) -> Iterator[Invention]:
+        """Return a message as each liar sends it to each honest device, by the strategy."""
+        kind, repertoire = pattern.kind, self._repertoire
+        if not self._is_chosen.setdefault(kind, self.luck.random() < self._share):
+            return
+        indices = [*repertoire.index_fields(kind, fields)]
+        for liar in self.liars:
+            role = role_of(run, liar) * self._model.plausible_lies
+            for destination in sorted(self._order):
+                if repertoire.has_route(kind, role, role_of(run, destination)):
+                    own = {path: (liar, destination)[end] for path, end in indices}
+                    sent = pattern._replace(sender=liar, destination=destination)
+                    for version in self.versions(kind, fields, destination):
+                        yield changed(sent, {**own, **version})
+
+
+def changed(invention: Invention, version: Version) -> Invention:
+    """Return an invention with other words in some of its parts."""
+    return invention._replace(parts=tuple({**dict(invention.parts), **version}.items()))

@@ -1,0 +1,96 @@
+"""Liars: a conspiracy at work, in a run with one clock or in a walk."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING
+
+from emulators.kernel.time_units import ROUND, ticks
+from emulators.network.attack import Fault, Invention, Step
+from emulators.simulation.faults.attack_injector import AttackInjector
+from emulators.simulation.faults.inventor import Inventor
+from emulators.stress.conspiracy import Conspiracy, changed
+from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+OF_TIMED_RUNS, OF_WALKS = 0.6, 0.8
+"""The share of runs that have a conspiracy, where devices may lie."""
+
+
+class TimedLiars:
+    """Turns the strategy of a conspiracy into faults; `timeout` is the usual one, in seconds."""
+
+    def __init__(
+        self, conspiracy: Conspiracy, run: Simulation, injector: AttackInjector, timeout: float
+    ) -> None:
+        self._conspiracy, self._run, self._injector = conspiracy, run, injector
+        self._delay = ticks((conspiracy.after or 0) * timeout)
+        self._invent(conspiracy.first_inventions(run), 0)
+
+    def on_send(self, event: RawEvent) -> None:
+        """Change or omit the message of a liar, or answer that of an honest device."""
+        conspiracy, name, envelope = self._conspiracy, self._injector.sending, event[3]
+        if name is None or type(envelope) is InventedEnvelope:
+            return
+        if name.sender not in conspiracy.liars:
+            delay = ROUND if self._delay and self._run.in_rounds else self._delay
+            self._invent(conspiracy.hear(envelope, self._run), delay)
+            return
+        versions = conspiracy.versions(name.kind, envelope[5], name.destination)
+        if not versions:
+            self._injector.plan(Fault("lose", message=name))
+            return
+        for path, word in versions[0].items():
+            self._injector.plan(Fault("change", message=name, path=path, value=word))
+        if versions[1:]:
+            pattern = Inventor.of(self._run).invention_of(envelope)
+            self._invent((changed(pattern, version) for version in versions[1:]), 0)
+
+    def _invent(self, inventions: Iterable[Invention], delay: int) -> None:
+        time = self._run.scheduler.now + 1 + delay
+        for invention in inventions:
+            self._injector.plan(Fault("invent", time, invention=invention))
+
+
+class WalkingLiars(Observer):
+    """Observer that puts the lies of a conspiracy into the steps of a walk."""
+
+    def __init__(self, conspiracy: Conspiracy) -> None:
+        self._conspiracy = conspiracy
+        self._of_liars: dict[int, RawEnvelope] = {}
+        self._heard: list[RawEnvelope] = []
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note a message that a device has really sent."""
+        envelope = event[3]
+        if event[2] not in self._conspiracy.liars:
+            self._heard.append(envelope)
+        elif type(envelope) is not InventedEnvelope:
+            self._of_liars[envelope[1]] = envelope
+
+    def steps(self, steps: Iterable[Step], run: Simulation) -> Iterator[Step]:
+        """Return the steps with lies in place of what liars send, and with others out of turn."""
+        conspiracy, luck = self._conspiracy, self._conspiracy.luck
+        unsaid, haste = [*conspiracy.first_inventions(run)], 0.2 if conspiracy.after else 0.9
+        begun: set[int] = set()
+        for step in steps:
+            begun.add(step.device)
+            yield from self._told(step, run)
+            while self._heard:
+                unsaid += conspiracy.hear(self._heard.pop(0), run)
+            while unsaid and unsaid[0].destination in begun and luck.random() < haste:
+                yield Step("receive", unsaid[0].destination, invention=unsaid.pop(0))
+
+    def _told(self, step: Step, run: Simulation) -> Iterator[Step]:
+        envelope = self._of_liars.get(step.messages[0]) if len(step.messages) == 1 else None
+        if envelope is None:
+            yield step
+            return
+        for version in self._conspiracy.versions(envelope[4].__name__, envelope[5], step.device):
+            if version:
+                invention = changed(Inventor.of(run).invention_of(envelope), version)
+                yield step._replace(messages=(), invention=invention)
+            else:
+                yield step
