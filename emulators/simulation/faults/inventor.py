@@ -6,7 +6,7 @@ import sys
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.MessageStub import MessageStub
 from emulators.network.attack import Invention, MessageName
@@ -14,7 +14,26 @@ from emulators.network.message_parts import parts_of, with_part
 from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.Device import Device
+    from emulators.kernel.scheduler import Scheduler
+    from emulators.simulation.observers import Observers
+    from emulators.simulation.port import Port, Transmit
+
+    class _RunWithLiars(Protocol):
+        """What an inventor needs of a run."""
+
+        scheduler: Scheduler
+        observers: Observers
+        ports: dict[Any, Port]
+        transmit: Transmit
+        sent: int
+
+        @property
+        def liars(self) -> set[int]: ...
+        @property
+        def devices(self) -> list[Device]: ...
+        def stepped(self, receiver: Port | None) -> None: ...
+
 
 _LARGEST_NUMBER, _LONGEST_TEXT = 10_000, 12
 """What is larger may be a signature or a digest, which a liar cannot guess."""
@@ -42,7 +61,7 @@ def from_scratch(envelope: RawEnvelope) -> Invention | None:
 class Inventor(Observer):
     """Observer that keeps the messages of a run with liars, to make others like them."""
 
-    def __init__(self, run: Simulation) -> None:
+    def __init__(self, run: _RunWithLiars) -> None:
         self._run = run
         self._counts: Counter[tuple[int, int, str]] = Counter()
         self._sent: dict[MessageName, RawEnvelope] = {}

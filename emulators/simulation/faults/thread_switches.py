@@ -8,14 +8,12 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from emulators.base.errors import listed
-from emulators.kernel.scheduler import Task
+from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import seconds
-
-if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+from emulators.simulation.observers import Observers
 
 Choose = Callable[[int, bool], int | None]
 """Gets a device, and whether another thread of it could run now. Returns for how many ticks the
@@ -29,8 +27,8 @@ class ThreadSwitches:
     told of it. Any other happens with the `probability`, as a random decision of the run.
     """
 
-    def __init__(self, run: Simulation) -> None:
-        self._run, self._scheduler = run, run.scheduler
+    def __init__(self, scheduler: Scheduler, observers: Observers) -> None:
+        self._scheduler, self._observers = scheduler, observers
         self.points: Counter[int] = Counter()
         self.planned: dict[tuple[int, int], int] = {}
         self.choose: Choose = lambda device, has_rival: None
@@ -44,7 +42,7 @@ class ThreadSwitches:
     def of(cls, run: Any) -> ThreadSwitches:
         """Return the switch points of a run, which are counted from the first such call on."""
         if not isinstance(run.scheduler.at_switch_point, cls):
-            run.scheduler.at_switch_point = cls(run)
+            run.scheduler.at_switch_point = cls(run.scheduler, run.observers)
         switches: ThreadSwitches = run.scheduler.at_switch_point
         return switches
 
@@ -69,7 +67,7 @@ class ThreadSwitches:
             return
         scheduler.switched.append(task.owner)
         try:
-            self._run.observers.emit("switch", device, self._words(task, deed, rivals, lasts or 0))
+            self._observers.emit("switch", device, self._words(task, deed, rivals, lasts or 0))
             self._stand_still(task, rivals, lasts or 0)
         finally:
             scheduler.switched.remove(task.owner)
