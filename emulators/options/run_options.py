@@ -54,7 +54,6 @@ class ConfigOptions:
         values.probability,
         "P",
         not_for=["explore", PROCESSES],
-        column=None,
     )
     max_rounds: int | None = option(
         None,

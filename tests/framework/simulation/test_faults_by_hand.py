@@ -249,7 +249,7 @@ def test_a_paused_device_goes_on_when_it_is_resumed_also_after_a_swap():
 
 
 def test_a_person_has_the_word_of_a_story_for_each_fault():
-    words = {kind.attacks[0] for kind in FAULT_KINDS.values() if kind.attacks}
+    words = {FAULT_KINDS[name].attacks[0] for name in FAULTS}
     assert {*words, "heal", "release", "cue"} <= {*ACTIONS} == {*SYNTAX}
     assert all(hasattr(StoryRunner, word) for word in words)
 
