@@ -44,6 +44,9 @@ class PropertyInterface(Observer):
     awaits_quiet = False
     """Whether it has `on_quiet`, and the network of its run has not been quiet so far."""
 
+    has_own_clocks = False
+    """Whether each device of its run has its own clock, so that no deadline can be judged."""
+
     number_of_devices = 0
     violation: Violation | None = None
     _blocked_because = ""
@@ -57,6 +60,8 @@ class PropertyInterface(Observer):
         """Keep the clocks of a run for `clock_of`."""
         if run.clocks:
             self._drifting_clocks = run.clocks
+        if run.scheduler.has_own_clocks:
+            self.has_own_clocks = True
 
     def begin(self, number_of_devices: int) -> None:
         """Prepare for a run with this number of devices, before its first event."""

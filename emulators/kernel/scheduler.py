@@ -131,6 +131,8 @@ class Scheduler:
 
     clock_read_duration = ticks(0.001)
     """Ticks that pass when a task reads the clock."""
+    has_own_clocks = False
+    """Whether the clock of an owner stands still while others run."""
 
     def __init__(self, choices: DecisionSource) -> None:
         self.choices = choices

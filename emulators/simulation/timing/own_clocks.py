@@ -34,6 +34,8 @@ class OwnClocks(Scheduler):
     `now` is the sum of all their times. The others' timers are kept with the time they have left.
     """
 
+    has_own_clocks = True
+
     def __init__(self, choices: DecisionSource) -> None:
         super().__init__(choices)
         self.turn: Any = None
