@@ -72,12 +72,21 @@ class StressRequest(ProgramRequest):
         values.devices,
         "I,I…",
     )
+    cut_clients: bool = option(
+        False, "a partition may also cut the links of devices that are no victims"
+    )
     most_crashes: int | None = option(
         None, "victims that are down at one time", values.natural_number, "N"
     )
     most_liars: int | None = option(None, "victims that lie", values.natural_number, "N")
     longest_delay: float | None = option(
         None, "how long a message may be held back, in virtual time", values.seconds, "SECONDS"
+    )
+    longest_outage: float | None = option(
+        None,
+        "how long a device may be cut off, or down before it restarts, in virtual time",
+        values.seconds,
+        "SECONDS",
     )
     runs: int | None = option(None, "at most N runs", values.positive_number, "N")
     budget: float | None = option(
@@ -136,7 +145,8 @@ class StressRequest(ProgramRequest):
 
     def bounds(self) -> dict[str, Any]:
         """Return the faults and bounds that are given, as `models_of` takes them."""
-        names = ("faults", "victims", "most_crashes", "most_liars", "longest_delay")
+        names = {"faults", "victims", "cut_clients", "most_crashes", "most_liars"}
+        names |= {"longest_delay", "longest_outage"}
         return {name: value for name, value in self.given().items() if name in names}
 
     def check(self) -> None:

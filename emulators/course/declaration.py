@@ -57,7 +57,7 @@ class Assumptions(NamedTuple):
     """How long a message is held back, perhaps by constants of the exercise. Without a bound,
     clocks may also differ in any way."""
     longest_outage: float | None = None
-    """How long a partition lasts, and how long a device is down before it restarts."""
+    """How long a partition lasts, a link is dead, or a device is down before it restarts."""
     faults_until: float | None = None
     """The time after which no fault begins."""
     plausible_lies: bool = False
@@ -74,6 +74,8 @@ class Assumptions(NamedTuple):
     """The corner cases of its workload, by name. Each run draws its own mix of them."""
     liars_keep_turn: bool = False
     """Whether a liar sends no kind of message but when its own code does."""
+    cut_clients: bool = False
+    """Whether a partition may also cut the links of devices that are no victims."""
 
 
 class Algorithm(NamedTuple):

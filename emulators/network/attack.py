@@ -42,7 +42,8 @@ class Invention(NamedTuple):
 class Fault(NamedTuple):
     """One fault. It happens `at` a time in ticks, or else when its `message` is sent.
 
-    After `lasts` ticks a held message goes on, a partition heals, a crashed device restarts.
+    After `lasts` ticks a held message goes on, a partition heals, a crashed device restarts;
+    with `NEVER`, that happens when the attack has healed. ``time_out`` is at most `lasts` early.
     ``change`` puts a `value` into the part at `path`; ``shorten`` drops the last item of that part.
     ``invent`` sends an `invention`. ``switch`` happens at a switch `point` of the device's threads.
     """
@@ -102,7 +103,8 @@ class Attack(NamedTuple):
 
     At `healed` all faults end, but for lies and for crashes without a restart. At `end` the run is
     cut off; one that `stays_open` does not end before. At the `alarms` nothing happens, but rounds
-    go on.
+    go on. Until it has healed, each message takes the same `latency`, if that is set. The run
+    reaches its limit of time `recovery` ticks after that, unless its own limit comes sooner.
     """
 
     faults: tuple[Fault, ...] = ()
@@ -112,6 +114,8 @@ class Attack(NamedTuple):
     cues: tuple[Cue, ...] = ()
     alarms: tuple[_Count, ...] = ()
     stays_open: bool = False
+    latency: _Count = 0
+    recovery: _Count = 0
 
     def plain(self) -> dict[str, Any]:
         """Return this attack as values for a recording."""
@@ -144,4 +148,4 @@ def _trimmed(part: Fault | Step) -> tuple[Any, ...]:
     return part if any(part[usual:]) else part[:usual]
 
 
-_ONLY_IF_SET = ("cues", "alarms", "stays_open")
+_ONLY_IF_SET = ("cues", "alarms", "stays_open", "latency", "recovery")

@@ -49,14 +49,14 @@ FAULT_KINDS = {kind.name: kind for kind in (
               ("corrupt",), ("change", "shorten", "invent"), ("change",), hits_message=True),
     FaultKind("pause", "a pause", "pauses", "pauses", ("pause", "resume"), actions=("pause",)),
     FaultKind("timeout", "an early timeout", "early timeouts", "early timeouts",
-              ("timeout",), actions=("timeout",)),
+              ("timeout",), ("time_out",), ("timeout",), is_normal=True),
     FaultKind("switch", "a thread switch", "thread switches", "thread switches",
               ("switch",), ("switch",), is_normal=True),
 )}
 # fmt: on
 
 FAULTS = tuple(kind.name for kind in FAULT_KINDS.values() if kind.attacks and not kind.is_normal)
-"""What an algorithm can be asked to survive: all that an adversary can cause."""
+"""What an algorithm can be asked to survive: the faults that a model may allow."""
 MOVES = tuple(kind.move for kind in FAULT_KINDS.values() if kind.move)
 """The faults of a search."""
 OF_EVENT = {event: kind for kind in FAULT_KINDS.values() for event in kind.events}

@@ -47,7 +47,7 @@ SENTENCES = {
     "pick": "{message} from {from} to {to} comes next",
     "swap": "the network is {text} from here on",
     "request": "you ask {device} to {text}",
-    "timeout": "you let {device} time out",
+    "timeout": "{device} times out early",
     "live": "{text}",
     "idle": "{text}",
 }

@@ -37,6 +37,7 @@ class Model:
     corners: Mapping[str, Corner] = field(default_factory=dict)
     resized: Mapping[int, Model] = field(default_factory=dict)
     liars_keep_turn: bool = False
+    cut_clients: bool = False
 
     def mixed(self, seed: int) -> Model:
         """Return the model of the run with a seed: its configuration has the mix of that run."""
@@ -103,4 +104,5 @@ def model_of(
         assumes.faults_until,
         assumes.plausible_lies,
         liars_keep_turn=assumes.liars_keep_turn,
+        cut_clients=assumes.cut_clients,
     )

@@ -30,9 +30,9 @@ def unpromised(
     happened |= {*_faults_of_attack(config, statistics, liars)}
     late = {OF_EVENT[kind].name for kind in too_late if kind in OF_EVENT}
     late.discard("byzantine")  # a liar may have lied before without changing a message
-    happened -= {*(declared.survives or ()), *late}
-    if "timeout" in actions - late and _needs_timely_messages(declared):
-        happened.add("timeout")
+    happened = (happened | actions & {"timeout"}) - {*(declared.survives or ()), *late}
+    if not _needs_timely_messages(declared):
+        happened.discard("timeout")
     words = [kind.cause for name, kind in FAULT_KINDS.items() if name in happened]
     parts = [f"is not meant to survive {listed(words)}"] if words else []
     in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)

@@ -154,6 +154,8 @@ def _bounds(model: Model) -> Iterator[str]:
     faults = model.faults
     if faults & {"partition", "crash", "restart", "byzantine"}:
         yield f"victims {','.join(map(str, model.victims)) or 'none'}"
+    if "partition" in faults and model.cut_clients and len(model.victims) < model.config.devices:
+        yield "partitions also cut the links of the others"
     if faults & {"crash", "restart"}:
         yield f"at most {model.most_crashes} down at a time"
     if "byzantine" in faults:
@@ -162,7 +164,7 @@ def _bounds(model: Model) -> Iterator[str]:
         yield f"at most {model.most_losses} lost in a run"
     if faults & {"delay", "duplicate"} and model.longest_delay is not None:
         yield f"delays up to {model.longest_delay:g} s"
-    if faults & {"partition", "restart"} and model.longest_outage is not None:
+    if faults & {"loss", "partition", "restart"} and model.longest_outage is not None:
         yield f"outages up to {model.longest_outage:g} s"
     if faults and model.faults_until is not None:
         yield f"no fault after {model.faults_until:g} s"

@@ -11,6 +11,7 @@ from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import ticks
 from emulators.network.attack import Invention, Step
 from emulators.runs.failure_model import Model
@@ -189,18 +190,22 @@ class Transcript(Observer):
             return
         if device not in self._latest:
             self._begin("wake", device)
-        elif self._time() == self._clocks[device]:
+        elif self._time(device) == self._clocks[device]:
             self._draws.move_to(self.moves[self._latest[device]].drawn, device)
         if self._switches.points and self._time() == self._clocks[device]:
             self._points[device] = self._switches.points[device]
         self._last = ""
 
-    def _time(self) -> int:
+    def _time(self, device: int) -> int:
+        """Return the time on the clock of a device, which an early timeout has put forward."""
         assert self._run is not None
-        return self._run.scheduler.local_time()
+        scheduler = self._run.scheduler
+        if not scheduler.clocks:
+            return scheduler.local_time()
+        return scheduler.clocks.get(self._run.ports[device], DriftingClock()).reading(scheduler.now)
 
     def _begin(self, kind: str, device: int, message: Origin | None = None) -> None:
-        now, moves = self._time(), self.moves
+        now, moves = self._time(device), self.moves
         wait, self._clocks[device] = now - self._clocks[device], now
         is_joined = bool(message) and self._last == "receive" and moves[-1].device == device
         self._latest[device], self._sends = len(moves), 0
@@ -253,12 +258,12 @@ class Transcript(Observer):
 
     def _act(self, device: int) -> None:
         is_last = self._latest.get(device, -2) == len(self.moves) - 1
-        if not is_last or self._time() != self._clocks[device]:
+        if not is_last or self._time(device) != self._clocks[device]:
             self._begin("wake", device)
 
     def close(self, device: int | None) -> None:
         """End with the device that has run last: it may have changed without any event."""
-        if device is not None and self._time() > self._clocks[device]:
+        if device is not None and self._time(device) > self._clocks[device]:
             self._begin("wake", device)
 
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 import gc
 from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
 from random import Random
@@ -24,6 +24,7 @@ from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 from emulators.stdlib.loader import Program
 from emulators.stress.constellations import Constellation
+from emulators.stress.long_outage import timed_adversary
 from emulators.stress.survey import Survey, survey
 from emulators.stress.timed_adversary import TimedAdversary
 from emulators.stress.trial import Flaw, Trial
@@ -175,7 +176,7 @@ class Attacker:
             else:
                 seed = luck.getrandbits(32)
                 model = model.mixed(seed) if number > 1 else model
-                adversary = TimedAdversary(model, known, seed, known.judges_progress, number == 1)
+                adversary = timed_adversary(model, known, seed, known.judges_progress, number == 1)
                 trial = Trial(adversary.config, self.program, None, adversary).build()
             flaw = trial.run()
             tally.note(trial)
@@ -185,11 +186,15 @@ class Attacker:
                 gc.collect(0 if number % 128 else 2)  # what was in use then has become old
 
     def timed_adversaries(self, series: Series) -> Iterator[Callable[[], TimedAdversary]]:
-        """Return for each run of a series what makes its adversary; the run is not cut off."""
+        """Return for each run of a series what makes its adversary.
+
+        The run is not cut off, and has no early timeout: whatever judges it may read the clock.
+        """
         for number in range(series.first + 1, series.first + series.runs + 1):
             luck, place = _luck_of(series, number)
             model, seed = series.models[place], luck.getrandbits(32)
-            yield partial(TimedAdversary, model.mixed(seed), self.survey_of(model), seed, True)
+            known = replace(self.survey_of(model), bears_early_timeouts=False)
+            yield partial(timed_adversary, model.mixed(seed), known, seed, True)
 
     storms = timed_adversaries  # its name in earlier releases
 

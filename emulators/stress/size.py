@@ -92,6 +92,10 @@ class Measure(Observer):
         """Count a thread switch."""
         self._faults["switch"] += 1
 
+    def on_timeout(self, event: RawEvent) -> None:
+        """Count an early timeout."""
+        self._faults["timeout"] += 1
+
     def on_crash(self, event: RawEvent) -> None:
         """Count a crash."""
         self._faults["crash"] += 1

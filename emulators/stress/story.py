@@ -38,7 +38,7 @@ _LOST, _HELD = " (lost)", " (held back)"
 _LONG_WAIT = 200 * MOMENT
 """A device with its own clock that gets a message after so long may have been waiting for it."""
 _DEEDS = frozenset({"ask", "enter", "leave", "cut", "invoke", "respond", "undeliverable", "end"})
-_OF_NETWORK = frozenset({"partition", "heal", "pause", "resume", "restart"})
+_OF_NETWORK = frozenset({"partition", "heal", "pause", "resume", "restart", "timeout"})
 
 
 class Line(NamedTuple):

@@ -55,6 +55,7 @@ class Survey:
     repertoire: Repertoire = field(default_factory=Repertoire)
     switch_points: int = 0
     """How often a thread of the calm run could have let another one run."""
+    bears_early_timeouts: bool = False
 
     def wait_of(self, device: object) -> float:
         """Return after how many seconds a device has acted by itself, if it ever does."""
@@ -106,6 +107,7 @@ def survey(model: Model, program: Program) -> Survey:
         judges_safety=judged.judges_safety,
         repertoire=calm.repertoire,
         switch_points=ThreadSwitches.of(trial.emulator).contested,
+        bears_early_timeouts=judged.bears_early_timeouts,
     )
 
 

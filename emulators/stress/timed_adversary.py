@@ -25,6 +25,7 @@ from emulators.stress.lies import Lies
 from emulators.stress.novelty import Shape, changes, kind_of, shape_of
 from emulators.stress.races import Races
 from emulators.stress.survey import Survey, length_of
+from emulators.stress.traits import Impatience, equal_latency, luck_of
 from emulators.trace.events import RawEvent
 
 _OF_MESSAGES = [name for name in FAULTS if FAULT_KINDS[name].hits_message and name != "byzantine"]
@@ -64,6 +65,9 @@ class TimedAdversary(Adversary):
         self._down: set[int] = set()
         self._losses, self._struck, self._busy = 0, -inf, 0
         self._is_over, self._healed = False, 0
+        self._latency = 0 if calm else equal_latency(model, seed)
+        self._impatience = None if calm else Impatience.drawn(model, survey, seed)
+        self._luck_of_clients = luck_of("cut clients", seed) if model.cut_clients else None
         self.config = self._configured(seed)
 
     def _draw_liars(self) -> list[int]:
@@ -89,7 +93,7 @@ class TimedAdversary(Adversary):
     def _configured(self, seed: int) -> RunConfig:
         """Return the configuration with the liars, and with its whole limit after the faults."""
         config = with_liars(replace(self._model.config, seed=seed), self._liars)
-        if not self._faults:
+        if not (self._faults or self._latency):
             return config
         limits = config.limits
         return replace(
@@ -112,15 +116,19 @@ class TimedAdversary(Adversary):
         if self._conspiracy is not None:
             timeout = self._survey.timeout
             self._conspirators = TimedLiars(self._conspiracy, self.run, self._injector, timeout)
-        if not self._faults:
+        if not (self._faults or self._latency):
             return
-        self._heal_at(ticks(self._length))
+        self._injector.level_latencies(self._latency)
+        self._plan_healing()
         if self._echo:
             self.after(0.9 * self._length, self._remind_the_silent)
         if self._strikes and self._luck.random() < 0.15:
             self._strike(self._luck.choice(self._model.victims), self._luck.choice(self._strikes))
         if self._strikes and self._luck.random() < 0.6:
             self.after(self._luck.random() * min(self._scale, self._length), self._stir)
+
+    def _plan_healing(self) -> None:
+        self._heal_at(ticks(self._length))
 
     def _heal_at(self, time: int) -> None:
         self._healed = time
@@ -163,6 +171,8 @@ class TimedAdversary(Adversary):
         kind = kind_of(envelope)
         if sender != envelope[3]:
             self._decide_fate(event, kind)
+        if self._impatience is not None:
+            self._impatience.after_send(self, sender, kind)
         self._busy = sender if sender in self._model.victims else self._busy
         if self._strikes and sender == self._busy and self._luck.random() < self._blind:
             self._strike(sender, self._luck.choice(self._strikes))
@@ -260,22 +270,46 @@ class TimedAdversary(Adversary):
             self._struck = now
             self._cut_off(device, longest * luck.uniform(0.3, 1))
             return
-        faulty = len(self._down) + len(self._liars) + self._survey.crashes
-        is_up = device not in self._down and not self.run.ports[device].ended
-        if is_up and faulty < model.most_crashes:
+        if self._may_crash(device):
             self._struck = now
             self._down.add(device)
             outage = longest * luck.choice((0, luck.random()))
             self.crash(device, outage if fault == "restart" else None)
 
+    def _may_crash(self, device: int) -> bool:
+        faulty = len(self._down) + len(self._liars) + self._survey.crashes
+        is_up = device not in self._down and not self.run.ports[device].ended
+        return is_up and faulty < self._model.most_crashes
+
     def _cut_off(self, device: int, duration: float) -> None:
         """Cut off a minority of victims around a device, in place of the last partition."""
-        luck, victims = self._luck, self._model.victims
-        others = [victim for victim in victims if victim != device]
-        minority = [device, *luck.sample(others, luck.randrange(max(1, len(victims) // 2)))]
-        majority = [victim for victim in victims if victim not in minority]
+        minority = self._minority(device, self._luck)
+        if self._make_way_for_partition():
+            self.cut(*self._sides(minority, self._luck), heal_after=duration)
+
+    def _make_way_for_partition(self) -> bool:
+        """End the last partition, unless one after another would be a longer one than allowed."""
         if self._model.longest_outage is not None and self._injector.open("cut"):
-            return  # one partition after another would be a longer one
+            return False
         self.heal()
-        sides = [minority, majority] if majority and luck.random() < 0.7 else [minority]
-        self.cut(*sides, heal_after=duration)
+        return True
+
+    def _minority(self, device: int, luck: Random) -> list[int]:
+        victims = self._model.victims
+        others = [victim for victim in victims if victim != device]
+        return [device, *luck.sample(others, luck.randrange(max(1, len(victims) // 2)))]
+
+    def _sides(self, minority: list[int], luck: Random) -> list[list[int]]:
+        """Return who is cut off from whom. Clients, which are no victims, mostly reach both sides.
+
+        Where the model allows it, they reach only the majority, or some go with the minority.
+        """
+        model = self._model
+        majority = [victim for victim in model.victims if victim not in minority]
+        if majority and (luck.random() < 0.7 or not model.cut_clients):
+            return [minority, majority]
+        clients = [device for device in self.run.ids if device not in model.victims]
+        if self._luck_of_clients is not None and clients and majority:
+            count = self._luck_of_clients.randint(1, max(1, len(clients) - 1))
+            minority = minority + self._luck_of_clients.sample(clients, count)
+        return [minority, [device for device in self.run.ids if device not in minority]]

@@ -173,6 +173,12 @@ class Trial:
         )
 
     @property
+    def bears_early_timeouts(self) -> bool:
+        """Whether each property that judges by the clock has an `on_timeout`, to allow for one."""
+        timed = (judge for judge in self._judges if judge.needs_clock or judge.needs_pace)
+        return all(hasattr(judge, "on_timeout") for judge in timed)
+
+    @property
     def judges_safety(self) -> bool:
         """Whether a property can be violated in the middle of any run."""
         return any(not (judge.is_of_the_end() or _needs_one_clock(judge)) for judge in self._judges)

@@ -25,7 +25,7 @@ DEVICE_EVENTS = {
     "restart": "starts again",
     "pause": "stands still",
     "resume": "goes on",
-    "timeout": "times out",
+    "timeout": "times out early",
 }
 """What a device does at events that concern no message."""
 

@@ -167,7 +167,7 @@ delay              the envelope
 corrupt            the envelope, with the field that was replaced; or that of a made-up message
 partition, heal    the groups of devices
 pause              how slow the device is, or None if it stands still
-timeout            None
+timeout            who causes it, or None for a person
 switch             which threads of the device run before which, in words
 """
 CALL = "call"

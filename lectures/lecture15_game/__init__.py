@@ -35,6 +35,7 @@ def _workload() -> Workload:
 
 _ANY_DELAY = Assumptions(
     victims=lambda devices, constant: range(1 + constant("NUMBER_OF_CLIENTS", 3), devices),
+    cut_clients=True,
     most_crashes=1,
     devices=(7, 9),
     # With one client, no later write hides what has become of an earlier one.

@@ -65,7 +65,11 @@ LECTURE = Lecture(
     },
     promises=(*_ENTRY, "coteries", "oldest_first"),
     survives=("delay",),
-    assumes=Assumptions(devices=(3, 6), limits=Limits(rounds=100, time=10.0, messages=10_000)),
+    assumes=Assumptions(
+        longest_outage=1.0,  # a channel may wait longer and longer before it sends again
+        devices=(3, 6),
+        limits=Limits(rounds=100, time=10.0, messages=10_000),
+    ),
     devices=(2, 64),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,

@@ -59,6 +59,7 @@ LECTURE = Lecture(
             survives=(*_OF_MESSAGES, "crash"),
             assumes=Assumptions(
                 victims=("StoreServer",),
+                cut_clients=True,
                 most_crashes=2,
                 longest_delay=5.0,  # one clock: with one for each device, hardly a call is answered
                 devices=(6, 7),

@@ -69,7 +69,7 @@ _REPLICATION = (*_ELECTION, "append_rules", "commit_rule", *_LOG, "agreement")
 _PERSISTENCE = ("persistence", *_REPLICATION)
 _STORE = (*_PERSISTENCE, "linearizable=store", "termination")
 _NETWORK = ("loss", "duplicate", "delay", "partition")
-_SERVERS = Assumptions(victims=("BaseServer",))
+_SERVERS = Assumptions(victims=("BaseServer",), cut_clients=True)
 _WITH_PROPOSER = _SERVERS._replace(devices=(4, 6))
 _WITH_CLIENTS = _SERVERS._replace(devices=(5, 7))
 

@@ -198,6 +198,12 @@ class Stage:
             self._runner.restart(_index(device))
         self._do(devices, "starts again", "start again")
 
+    def time_out(self, *devices: Who) -> None:
+        """Let the timeouts of some devices end early: time passes for each alone, until it acts."""
+        for device in devices:
+            self._runner.time_out(_index(device))
+        self._do(devices, "times out early", "time out early")
+
     def cut(self, *groups: Iterable[Who]) -> None:
         """Lose all messages between groups of devices; one group is cut off from all others."""
         sides = [[*map(_index, group)] for group in groups]

@@ -49,7 +49,8 @@ class EventRows:
         """Add an event of a step, which has happened at a line, perhaps while a person acts."""
         self._add(event, step, line)
         is_sequel = event[0] == "lose" and hasattr(event[3], "reason")  # of a crash or a partition
-        if event[0] in ("request", "timeout") or (is_acting and not is_sequel):
+        is_asked = event[0] == "request" or (event[0] == "timeout" and event[3] is None)
+        if is_asked or (is_acting and not is_sequel):
             self.rows[-1] = replace(self.rows[-1], by_person=True)
 
     def _add(self, event: RawEvent, step: int, line: int) -> None:

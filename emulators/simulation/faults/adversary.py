@@ -75,6 +75,15 @@ class Adversary(Observer):
         for number in self._injector.open("cut"):
             self._injector.shorten(number, self._soon)
 
+    def time_out(self, device: int, at_most: float | None = None) -> None:
+        """Let time pass for one device alone, until it does something: its timeout ends early.
+
+        Its clock is ahead from then on, by `at_most` so many seconds more, or 30. Nothing happens
+        to a device that is down, or whose wait would not end by then.
+        """
+        lasts = None if at_most is None else duration_in_ticks(at_most)
+        self._injector.plan(Fault("time_out", self._soon, lasts, device=self._device(device)))
+
     def cue(
         self, device: int, method: str, *arguments: Any, on_return: Callable[[Any], object] = id
     ) -> None:

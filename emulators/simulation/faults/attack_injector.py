@@ -8,13 +8,14 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Callable
-from functools import partial
+from functools import cached_property, partial
 from typing import Any
 
-from emulators.kernel.time_units import NEVER, ROUND, ticks
+from emulators.kernel.time_units import NEVER, ROUND, seconds, ticks
 from emulators.network.attack import Attack, Cue, Fault, Invention, MessageName
 from emulators.network.message_parts import with_part
 from emulators.simulation.faults import cues
+from emulators.simulation.faults.early_timeouts import EarlyTimeouts
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.faults.held_messages import HeldMessages
 from emulators.simulation.faults.inventor import Inventor
@@ -130,9 +131,20 @@ class AttackInjector:
         self._attack = self._attack._replace(stays_open=True)
         self._simulation.lifecycle.expect_restart()
 
+    def level_latencies(self, latency: int) -> None:
+        """Let each message take the same ticks, from the beginning until the attack has healed."""
+        self._attack = self._attack._replace(latency=latency)
+
+    def _set_latency(self, latency: Callable[[], int]) -> None:
+        if not self._simulation.in_rounds:
+            for port in self._simulation.ports.values():
+                port.latency = latency
+
     def begin(self) -> None:
         """Let the faults happen that come before any device begins."""
         self.has_begun = True
+        if latency := self._attack.latency:
+            self._set_latency(lambda: latency)
         for number in self._at_first:
             self._happen(number)
 
@@ -150,6 +162,10 @@ class AttackInjector:
         self._attack = self._attack._replace(healed=time)
         self._scheduler.call_first_at(time, _LAST, partial(self._heal, time))
 
+    def allow_for_recovery(self, duration: int) -> None:
+        """Let the run reach its limit of time so many ticks after it has healed, at the latest."""
+        self._attack = self._attack._replace(recovery=duration)
+
     def end_at(self, time: int) -> None:
         """Cut the run off after a time."""
         self._attack = self._attack._replace(end=time)
@@ -160,11 +176,24 @@ class AttackInjector:
             return
         for number in [*self._ends]:
             self._end(number)
+        if self._attack.latency:
+            self._set_latency(self._simulation.timing.latency)
+        if self._attack.recovery:
+            self._lower_limit(time + self._attack.recovery)
         if self._settled:
             limits = self._simulation.limits
             last = ticks(limits.time) if limits.time else (limits.rounds or 0) * ROUND
             self._settled = max(time, (time + last) // 2)
             self._scheduler.call_first_at(self._settled, _LAST, lambda: None)
+
+    def _lower_limit(self, end: int) -> None:
+        simulation = self._simulation
+        rounds, time, _ = limits = simulation.limits
+        simulation.limits = limits._replace(
+            rounds=rounds and min(rounds, -(-end // ROUND)), time=time and min(time, seconds(end))
+        )
+        if time:
+            self._scheduler.deadline = min(self._scheduler.deadline, end)
 
     def _begin(self, number: int, end: Callable[[], object] | None = None) -> None:
         self._began[number] = self._scheduler.now
@@ -176,7 +205,7 @@ class AttackInjector:
             self._plan_end(number)
 
     def _plan_end(self, number: int) -> None:
-        if (lasts := self.faults[number].lasts) is not None:
+        if (lasts := self.faults[number].lasts) is not None and lasts != NEVER:
             end = self._began[number] + lasts
             self._scheduler.call_first_at(end, 2 * number + 1, partial(self._end, number))
 
@@ -210,6 +239,12 @@ class AttackInjector:
         elif fault.kind == "repeat" and fault.message in self._sent:
             self._begin(number)
             self._repeat(self._sent[fault.message])
+        elif fault.kind == "time_out" and self._timeouts.attack(port, fault.lasts):
+            self._begin(number)
+
+    @cached_property
+    def _timeouts(self) -> EarlyTimeouts:
+        return EarlyTimeouts(self._simulation)
 
     def _switched(self, device: int, point: int, lasts: int) -> None:
         self.faults.append(Fault("switch", lasts=lasts or None, device=device, point=point))

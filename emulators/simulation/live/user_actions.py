@@ -8,10 +8,10 @@ from functools import cached_property, partial
 
 from emulators.base.usage_error import UsageError
 from emulators.network.actions import Action
+from emulators.simulation.faults.early_timeouts import EarlyTimeouts
 from emulators.simulation.live.beginning import Beginning
 from emulators.simulation.live.clients import Clients
 from emulators.simulation.live.live_run import LiveRun
-from emulators.simulation.live.timeouts import EarlyTimeouts
 from emulators.simulation.simulation import Simulation
 
 

@@ -152,6 +152,19 @@ def test_the_run_of_a_story_is_repeated_without_it_and_replays(file, kind):
     assert not result.departure
 
 
+def test_a_story_lets_a_device_time_out_early(file):
+    file.write_text(PROGRAM.replace("wait_for_message().text", "wait_for_message(20) or self.say('?')"))
+
+    def hurried(story):
+        story.wait(1)
+        story.time_out(0)
+        story.expect(len(story.sent()) == 2, "device 0 has asked the others")
+        story.fail("it ends here", "the story goes on")
+
+    found = verdict(file, hurried, types=("async",))
+    assert "device 0 times out early; device 0 has asked" in "\n".join(found.evidence.lines)
+
+
 def test_messages_are_lost_held_repeated_and_counted(file):
     def story(story):
         story.lose(lambda message: message.destination == 1, "words for 1")

@@ -1,0 +1,93 @@
+"""Small programs whose mistakes need a long outage, an early timeout or equal times."""
+
+import time
+
+from emulators.check.property import Property
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+LONGEST_PAUSE = 2.0
+TRIES = 10**9
+WAITS_BY = "timeout"
+
+
+class Caller(Device):
+    """Device 0 asks device 1 until it has an answer, with pauses that double."""
+
+    is_answered = False
+
+    def run(self):
+        while self.index:
+            self.medium.send(MessageStub(self.index, self.medium.wait_for_message().source))
+        pause = 0.25
+        for _ in range(TRIES):
+            self.medium.send(MessageStub(0, 1))
+            if self.medium.wait_for_message(pause):
+                self.is_answered = True
+                return
+            pause = min(2 * pause, LONGEST_PAUSE)
+
+
+class Answered(Property):
+    """In the end device 0 has its answer."""
+
+    def end(self, run):
+        if not run.devices[0].is_answered:
+            self.violated("device 0 has no answer")
+
+
+class Hasty(Device):
+    """Device 1 answers device 0, and takes for granted that it is thanked within a second."""
+
+    def run(self):
+        if self.index == 0:
+            self.medium.send(MessageStub(0, 1))
+            self.medium.wait_for_message()
+            self.medium.send(MessageStub(0, 1))
+        else:
+            self.medium.wait_for_message()
+            self.medium.send(MessageStub(1, 0))
+            assert getattr(self, f"by_{WAITS_BY}")()
+
+    def by_timeout(self):
+        return self.medium.wait_for_message(0.5)
+
+    def by_sleeping(self):
+        time.sleep(0.5)
+        return self.medium.receive()
+
+    def by_polling(self):
+        end = self.medium.now + 0.5
+        while not (message := self.medium.receive()) and self.medium.now < end:
+            self.medium.wait_for_next_round()
+        return message
+
+
+class Unhurried(Property):
+    """Judges by the clock, and knows of no early timeout."""
+
+    needs_clock = True
+
+    def on_send(self, event):
+        pass
+
+
+class Stamps(Device):
+    """The others answer device 0, which takes the time of an answer for its name."""
+
+    def run(self):
+        if self.index:
+            self.medium.send(MessageStub(self.index, 0))
+            return
+        times = {self.medium.wait_for_message() and self.medium.now for _ in self.medium.neighbors}
+        assert len(times) == len(self.medium.neighbors)
+
+
+class Chatter(Device):
+    """All send to all, again and again."""
+
+    def run(self):
+        for _ in range(10):
+            for other in self.medium.neighbors:
+                self.medium.send(MessageStub(self.index, other))
+            time.sleep(0.2)

@@ -1,0 +1,172 @@
+"""Some timed runs have a long outage, early timeouts, equal times, or clients that are cut off."""
+
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from emulators.course.declaration import NO_LECTURE
+from emulators.kernel.time_units import ticks
+from emulators.network.attack import Attack
+from emulators.runs.run import RunConfig, config_of, prepared
+from emulators.simulation.faults.adversary import Adversary
+from emulators.stdlib.loader import Program
+from emulators.stress import series, traits
+from emulators.stress.finds import shrink_run
+from emulators.stress.model import models_of
+from emulators.stress.series import Attacker, Series, Tally
+from emulators.stress.story import save, story_of
+from emulators.stress.trial import Trial
+from emulators.trace.events import Trace
+from emulators.trace.recording import Recorded
+
+PROGRAMS = Path(__file__).with_name("patient_programs.py")
+ANSWERED = (f"{PROGRAMS}:Answered",)
+
+
+@pytest.fixture
+def only(monkeypatch):
+    """Let all runs be timed ones, and have one trait."""
+
+    def give(trait):
+        monkeypatch.setattr(series, "_share_of_walks", lambda *_: 0)
+        monkeypatch.setattr(traits, "_SHARES", {name: name == trait for name in traits._SHARES})
+
+    return give
+
+
+def config(algorithm, checks=("none",), **settings):
+    options = {"type": "async", "max_time": 5, "checks": checks, "settings": settings}
+    return RunConfig(NO_LECTURE, algorithm, exercises=PROGRAMS, **options)
+
+
+def runs(run, faults, count=20, devices=2, **bounds):
+    models = models_of(run, faults=faults, devices=[devices], **bounds)
+    for _, _, trial, flaw in Attacker(models).runs(Series(models, 0, 1, count), Tally()):
+        yield trial, flaw
+
+
+def failing(*arguments, **options):
+    return next((trial.config for trial, flaw in runs(*arguments, **options) if flaw), None)
+
+
+def attacks(*arguments, **options):
+    return [trial.config.attack for trial, _ in runs(*arguments, **options)]
+
+
+@pytest.mark.parametrize("fault", ["loss", "partition", "restart"])
+@pytest.mark.parametrize("mistake", [{"LONGEST_PAUSE": 1e9}, {"TRIES": 30}])
+def test_a_long_outage_shows_a_back_off_without_a_cap_and_a_retry_that_gives_up(
+    only, fault, mistake
+):
+    only("long outage")
+    found = failing(config("Caller", ANSWERED, **mistake), [fault], 40, victims=[1])
+    assert Trial(found, Program()).build().run().violation.reason == "device 0 has no answer"
+
+
+@pytest.mark.parametrize("kind", ["sync", "async"])
+@pytest.mark.parametrize("cap", [0.25, 8])
+def test_a_back_off_with_a_cap_gets_over_a_long_outage_even_if_the_cap_is_above_the_limit(
+    only, kind, cap
+):
+    only("long outage")
+    run = config("Caller", ANSWERED, LONGEST_PAUSE=cap)
+    assert not failing(run, ["loss", "partition", "restart"], victims=[1], types=[kind])
+
+
+def test_a_long_outage_keeps_to_the_longest_that_is_assumed(only):
+    only("long outage")
+    run, longest = config("Caller", ANSWERED, LONGEST_PAUSE=1e9), 0
+    for trial, _ in runs(run, ["partition"], longest_outage=20):
+        Trial(trial.config, Program(), observers=[trace := Trace()]).build().run()
+        times = [event.time for event in trace.of("partition", "heal")]
+        longest = max(longest, 0, *map(int.__sub__, times[1::2], times[::2]))
+    assert ticks(10) < longest <= ticks(20)
+
+
+def test_a_run_with_a_long_outage_replays_up_to_its_lowered_limit(only, tmp_path):
+    only("long outage")
+    found = failing(config("Caller", ANSWERED, LONGEST_PAUSE=1e9), ["restart"], victims=[1])
+    save(found, tmp_path / "run.jsonl")
+    with closing(Recorded(tmp_path / "run.jsonl")) as recorded:
+        with prepared(config_of(recorded.header, PROGRAMS), quiet=True, replay=recorded) as again:
+            assert not again.go().departure
+    assert ticks(again.emulator.limits.time) == found.attack.healed + found.attack.recovery
+
+
+@pytest.mark.parametrize("style", ["timeout", "sleeping", "polling"])
+def test_an_early_timeout_ends_any_kind_of_wait_and_is_told(only, style):
+    only("early timeouts")
+    tried = runs(config("Hasty", WAITS_BY=style), ["delay"], 40)
+    found = next(
+        trial.config for trial, flaw in tried if flaw and {*trial.size.faults} == {"timeout"}
+    )
+    assert any("device 1 times out early" in line for line in story_of(found).faults())
+
+
+@pytest.mark.parametrize(
+    ("check", "faults", "bounds"),
+    [
+        ("none", ["loss"], {}),
+        ("none", ["delay"], {"longest_delay": 5}),
+        (f"{PROGRAMS}:Unhurried", ["delay"], {}),
+    ],
+)
+def test_no_timeout_is_early_where_the_model_or_a_property_counts_on_the_clock(
+    only, check, faults, bounds
+):
+    only("early timeouts")
+    made = attacks(config("Chatter", (check,)), faults, 5, **bounds)
+    assert "time_out" not in {fault.kind for attack in made for fault in attack.faults}
+
+
+def test_an_adversary_lets_a_device_time_out_and_the_shrinker_keeps_only_what_matters():
+    class Hurry(Adversary):
+        def on_send(self, event):
+            self.time_out(event.device)
+
+    run = RunConfig(NO_LECTURE, "Hasty", exercises=PROGRAMS, type="async", devices=2, seed=1)
+    trial = Trial(run, Program(), adversary=Hurry()).build()
+    assert trial.run()
+    assert Attack.parse(trial.config.attack.plain()) == trial.config.attack
+    assert str(shrink_run(trial.config, 2_000).run.size) == "1 message and an early timeout"
+
+
+def test_with_equal_times_messages_arrive_at_the_same_instant(only):
+    only("equal times")
+    found = failing(config("Stamps"), [], 1, devices=3)
+    assert Trial(found, Program()).build().run()
+
+
+def test_times_are_equal_only_until_the_faults_end(only):
+    only("equal times")
+    found = next(trial.config for trial, _ in runs(config("Chatter"), []) if _heals_soon(trial))
+    Trial(found, Program(), observers=[trace := Trace()]).build().run()
+    ways = {False: set(), True: set()}
+    for event in trace.of("send"):
+        ways[event.time > found.attack.healed].add(event.envelope.arrives - event.time)
+    assert len(ways[False]) == 1 < len(ways[True])
+
+
+def _heals_soon(trial):
+    return trial.config.attack.healed < ticks(1.5)
+
+
+def cuts(**bounds):
+    made = attacks(config("Chatter"), ["partition"], 12, 5, **bounds)
+    return {fault.groups for attack in made for fault in attack.faults}
+
+
+def test_a_partition_spares_the_devices_that_are_no_victims():
+    assert {device for sides in cuts(victims=[0, 1, 2]) for side in sides for device in side} == {
+        *range(3)
+    }
+
+
+def test_the_only_victim_is_cut_off_from_all():
+    assert cuts(victims=[0]) == {((0,), (1, 2, 3, 4))}
+
+
+def test_on_request_a_client_is_cut_off_together_with_a_minority(only):
+    only("cut clients")
+    assert any(max(sides[0]) > 2 for sides in cuts(victims=[0, 1, 2], cut_clients=True))
