@@ -29,6 +29,8 @@ class FaultKind(NamedTuple):
     """Whether it happens to single messages, and not to devices."""
     is_normal: bool = False
     """Whether it is a part of any real run, so that no algorithm may assume its absence."""
+    comes_with: str = ""
+    """The kind that allows it, if it is not allowed by its own name."""
 
 
 # fmt: off
@@ -49,13 +51,17 @@ FAULT_KINDS = {kind.name: kind for kind in (
               ("corrupt",), ("change", "shorten", "invent"), ("change",), hits_message=True),
     FaultKind("pause", "a pause", "pauses", "pauses", ("pause", "resume"), actions=("pause",)),
     FaultKind("timeout", "an early timeout", "early timeouts", "early timeouts",
-              ("timeout",), ("time_out",), ("timeout",), is_normal=True),
+              ("timeout",), ("time_out",), ("timeout",), comes_with="delay"),
     FaultKind("switch", "a thread switch", "thread switches", "thread switches",
               ("switch",), ("switch",), is_normal=True),
 )}
 # fmt: on
 
-FAULTS = tuple(kind.name for kind in FAULT_KINDS.values() if kind.attacks and not kind.is_normal)
+FAULTS = tuple(
+    kind.name
+    for kind in FAULT_KINDS.values()
+    if kind.attacks and not (kind.is_normal or kind.comes_with)
+)
 """What an algorithm can be asked to survive: the faults that a model may allow."""
 MOVES = tuple(kind.move for kind in FAULT_KINDS.values() if kind.move)
 """The faults of a search."""

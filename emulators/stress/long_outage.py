@@ -26,7 +26,7 @@ from emulators.trace.events import RawEvent
 _TIMEOUTS = (15, 15, 40, 120, 300)
 """Timeouts for which an outage lasts, unless the pauses between retries are still growing then."""
 _LIMITS = 16
-"""An outage lasts at most so many times the limit of its run."""
+"""While the pauses grow, an outage may last so many times the limit of its run."""
 _FEW_RETRIES = 6
 """So many in the last three quarters of an outage, or fewer, mean that their pauses grow."""
 _USUAL_STEPS, _MOST_STEPS = 6_000, 60_000
@@ -63,13 +63,13 @@ class LongOutage(TimedAdversary):
     ) -> None:
         self._limit = ticks(length_of(model.config))
         bound = NEVER if model.longest_outage is None else ticks(model.longest_outage)
-        self._longest = min(_LIMITS * self._limit, bound - 1)
+        self._usual = ticks(luck.choice(_TIMEOUTS) * survey.timeout)
+        self._longest = min(max(_LIMITS * self._limit, 2 * self._usual), bound - 1)
         super().__init__(model, survey, seed, to_the_end)
         self._fault, self._own_luck = fault, luck
-        self._usual = min(ticks(luck.choice(_TIMEOUTS) * survey.timeout), 4 * self._limit)
         busy = min(self._length, survey.duration, model.faults_until or self._length)
-        self._earliest, self._skips = ticks(busy * luck.random() ** 2), luck.randrange(4)
-        self._earliest *= luck.random() < 0.7
+        self._earliest = ticks(busy * luck.random() ** 2) * (luck.random() < 0.7)
+        self._skips = luck.randrange(min(4, survey.messages))
         self._dead: set[tuple[int, int]] = set()
         self._began = self._first_step = 0
         self._retries: dict[Hashable, list[int]] = defaultdict(list)

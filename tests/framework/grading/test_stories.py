@@ -153,7 +153,9 @@ def test_the_run_of_a_story_is_repeated_without_it_and_replays(file, kind):
 
 
 def test_a_story_lets_a_device_time_out_early(file):
-    file.write_text(PROGRAM.replace("wait_for_message().text", "wait_for_message(20) or self.say('?')"))
+    file.write_text(
+        PROGRAM.replace("wait_for_message().text", "wait_for_message(20) or self.say('?')")
+    )
 
     def hurried(story):
         story.wait(1)

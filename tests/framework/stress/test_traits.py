@@ -89,7 +89,8 @@ def test_a_run_with_a_long_outage_replays_up_to_its_lowered_limit(only, tmp_path
     found = failing(config("Caller", ANSWERED, LONGEST_PAUSE=1e9), ["restart"], victims=[1])
     save(found, tmp_path / "run.jsonl")
     with closing(Recorded(tmp_path / "run.jsonl")) as recorded:
-        with prepared(config_of(recorded.header, PROGRAMS), quiet=True, replay=recorded) as again:
+        read = config_of(recorded.header, PROGRAMS)
+        with prepared(read, quiet=True, replay=recorded) as again:
             assert not again.go().departure
     assert ticks(again.emulator.limits.time) == found.attack.healed + found.attack.recovery
 
