@@ -36,7 +36,7 @@ Version = dict[Path, Word]
 Stories = tuple[int, ...]
 """Which of the two stories a device hears, in which order."""
 _FIRST, _SECOND, _SILENCE, _BOTH = (0,), (1,), (), (0, 1)
-_STRATEGIES = ("two faces", "two faces", "whisper", "whisper", "whisper", "both", "both", "any")
+_STRATEGIES = ("two faces",) * 3 + ("whisper",) * 3 + ("both",) * 2 + ("any",)
 _MOST_OCCASIONS = 24
 """Messages of honest devices in one run that the liars answer out of turn."""
 
@@ -54,6 +54,7 @@ class Conspiracy:
     """The strategy of the `liars` of one run. Out of turn they speak `at_first`, or `after` others.
 
     `after` is the share of the usual timeout that they let pass; None if they do not.
+    If it `keeps_apart` the two sides, the messages between them are late.
     """
 
     def __init__(self, model: Model, survey: Survey, luck: Random, liars: Sequence[int]) -> None:
@@ -65,16 +66,17 @@ class Conspiracy:
         self._voters = max(1, sum(device in model.victims for device in honest))
         self._sides = {device: luck.random() for device in self._order[self._voters :]}
         self._strategy = luck.choice(_STRATEGIES)
-        self._is_fixed = luck.random() < 0.7
+        self._is_fixed = luck.random() < (0.1 if self._strategy == "whisper" else 0.7)
         self._audiences: dict[Hashable, tuple[int, Stories, Stories]] = {}
         self._ranks: dict[Hashable, float] = {}
         self._stories: dict[Hashable, list[Word]] = {}
         self._occasions: set[Hashable] = set()
         self._is_chosen: dict[str, bool] = {}
         is_eager = not model.liars_keep_turn and luck.random() < 0.5
-        self.at_first = is_eager and luck.random() < 0.6
+        self.at_first = is_eager and luck.random() < 0.5
         self.after = luck.choice((0, 0, 0, luck.random())) if is_eager else None
         self._share = luck.choice((0.5, 1, 1))
+        self.keeps_apart = model.is_asynchronous and luck.random() < 0.6
 
     @classmethod
     def drawn(cls, model: Model, survey: Survey, seed: int, share: float) -> Conspiracy | None:
@@ -114,18 +116,26 @@ class Conspiracy:
             for story in (few if place < size else others)
         ]
 
+    def divides(self, device: int, other: int) -> bool:
+        """Return whether two honest devices hear the first kind of message differently."""
+        size = next(iter(self._audiences.values()), (0,))[0]
+        places = [self._order.index(end) for end in (device, other) if end in self._order]
+        return len(places) == 2 and min(places) < size <= max(places) < self._voters
+
     def _audience(self) -> tuple[int, Stories, Stories]:
         """Return for a new kind of message how many are the few, and what each side hears."""
         luck, voters, liars = self.luck, self._voters, len(self.liars)
         most, half = max(1, voters - liars), (voters + luck.randrange(2)) // 2
         last = next(reversed(self._audiences.values()), None)
         if self._strategy == "two faces":
-            return last or (luck.choice((half, half, half, most, 0)), _FIRST, _SECOND)
+            return last or (luck.choice((*[half] * 5, most, 0)), _FIRST, _SECOND)
         if self._strategy == "whisper":
-            sizes = (most, most, most, voters, half) if last is None else (1, last[0], last[0])
+            sizes = (*[most] * 5, voters, half) if last is None else (1, 1, 1, last[0], last[0])
             return luck.choice((*sizes, luck.randint(1, voters))), _FIRST, _SILENCE
         if self._strategy == "both" and last is None:
             return half, _BOTH, _BOTH[::-1]
+        if self._strategy == "both" and last is not None:
+            return luck.choice((1, last[0], last[0])), _FIRST, luck.choice((_SECOND, _SILENCE))
         size = luck.choice((1, half, most, luck.randint(0, voters)))
         few = luck.choice((_FIRST, _FIRST, _BOTH))
         return size, few, luck.choice((_SILENCE, _SECOND, _SECOND, _BOTH[::-1]))

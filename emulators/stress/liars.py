@@ -15,7 +15,7 @@ from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawE
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-OF_TIMED_RUNS, OF_WALKS = 0.6, 0.8
+OF_TIMED_RUNS, OF_WALKS = 0.7, 0.8
 """The share of runs that have a conspiracy, where devices may lie."""
 
 
@@ -26,7 +26,8 @@ class TimedLiars:
         self, conspiracy: Conspiracy, run: Simulation, injector: AttackInjector, timeout: float
     ) -> None:
         self._conspiracy, self._run, self._injector = conspiracy, run, injector
-        self._delay = ticks((conspiracy.after or 0) * timeout)
+        self._timeout, self._delay = ticks(timeout), ticks((conspiracy.after or 0) * timeout)
+        self._gap = self._timeout // 4 * conspiracy.keeps_apart  # between two stories
         self._invent(conspiracy.first_inventions(run), 0)
 
     def on_send(self, event: RawEvent) -> None:
@@ -37,6 +38,8 @@ class TimedLiars:
         if name.sender not in conspiracy.liars:
             delay = ROUND if self._delay and self._run.in_rounds else self._delay
             self._invent(conspiracy.hear(envelope, self._run), delay)
+            if conspiracy.keeps_apart and conspiracy.divides(name.sender, name.destination):
+                self._injector.plan(Fault("hold", None, self._timeout, name))
             return
         versions = conspiracy.versions(name.kind, envelope[5], name.destination)
         if not versions:
@@ -46,7 +49,7 @@ class TimedLiars:
             self._injector.plan(Fault("change", message=name, path=path, value=word))
         if versions[1:]:
             pattern = Inventor.of(self._run).invention_of(envelope)
-            self._invent((changed(pattern, version) for version in versions[1:]), 0)
+            self._invent((changed(pattern, version) for version in versions[1:]), self._gap)
 
     def _invent(self, inventions: Iterable[Invention], delay: int) -> None:
         time = self._run.scheduler.now + 1 + delay

@@ -226,6 +226,8 @@ def _share_of_walks(model: Model, known: Survey) -> float:
     """Return how many runs are walks, which judge safety only."""
     if not model.is_asynchronous:
         return 0.0
+    if "byzantine" in model.faults and model.most_liars and known.judges_progress:
+        return 0.15  # liars get further where all devices hear each other
     return 0.15 if not known.judges_safety else 0.5 if known.judges_progress else 0.85
 
 
