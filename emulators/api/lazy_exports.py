@@ -40,6 +40,10 @@ def lazy_exports() -> tuple[Callable[[str], object], Callable[[], list[str]]]:
         if name not in homes:
             raise AttributeError(f"module {entry!r} has no attribute {name!r}")
         module, name_at_home = homes[name]
+        try:
+            return getattr(sys.modules[module], name_at_home)
+        except (KeyError, AttributeError):
+            pass
         return getattr(__import__(module, fromlist=[name_at_home]), name_at_home)
 
     exported = tuple(noted["__all__"])

@@ -13,6 +13,7 @@ from pathlib import Path
 from types import CodeType, FrameType, TracebackType
 from typing import Any
 
+from emulators.base.remembered import remembered
 from emulators.base.usage_error import UsageError as UsageError  # noqa: PLC0414  (a published name)
 from emulators.start.course_folders import declaration_folders
 from emulators.start.file_locations import COPIES, COURSE, IN_BROWSER, PACKAGE
@@ -131,6 +132,7 @@ def shown_path(file: str) -> str:
     return shown.replace(os.sep, "/")
 
 
+@remembered
 def is_framework_file(file: str) -> bool:
     """Return whether a source file belongs to this framework, or to a lecture's declaration."""
     return os.path.abspath(file).startswith((_OWN, *declaration_folders()))

@@ -80,7 +80,7 @@ class RunWatcher:
         if scheduler.stopped not in ("", "ended"):
             return
         if not isinstance(item, Task):
-            if item is not None and self._run.attack_injector is not None:
+            if self._listens and item is not None and self._run.attack_injector is not None:
                 self._listen()  # the time to get over the faults may have passed
             return
         index = item.owner.index

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import os
-from collections.abc import Iterator
 from functools import lru_cache
 from types import CodeType
 
@@ -68,17 +67,18 @@ def _functions(source: str | bytes) -> list[tuple[range, str]]:
     return found
 
 
-def _words(node: object) -> Iterator[str]:
+def _words(node: object) -> list[str]:
     """Return a syntax tree without docstrings as words, the same in every version of Python."""
     if isinstance(node, list):
-        for part in node:
-            yield from _words(part)
-    elif isinstance(node, ast.Constant):
-        yield ascii(node.value)
-    elif not isinstance(node, ast.AST):
-        yield ascii(node)
-    elif not (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)):
-        yield type(node).__name__
-        for name, value in sorted(ast.iter_fields(node)):
-            if value and name not in _HINTS and (words := [*_words(value)]):
-                yield from (f"{name}(", *words, ")")
+        return [word for part in node for word in _words(part)]
+    if isinstance(node, ast.Constant):
+        return [ascii(node.value)]
+    if not isinstance(node, ast.AST):
+        return [ascii(node)]
+    if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
+        return []
+    words = [type(node).__name__]
+    for name in sorted(node._fields):
+        if (value := getattr(node, name, None)) and name not in _HINTS and (inner := _words(value)):
+            words += f"{name}(", *inner, ")"
+    return words

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING
 
+from emulators.base.remembered import remembered
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.check.factories import (
     GENERAL_PROPERTIES,
@@ -35,6 +36,7 @@ def _lecture(number: int | None) -> Lecture:
     return current_course().get(NO_LECTURE if number is None else number, Lecture())
 
 
+@remembered
 def declared(lecture: int | None, algorithm: str, file: File = None) -> Algorithm:
     """Return what a lecture declares for a class, by its name or by those of its base classes."""
     known = _lecture(lecture)
@@ -64,6 +66,7 @@ def own_properties(properties: Properties) -> dict[str, PropertyFactory]:
         raise UsageError(mistake_in_course(error) or words) from None
 
 
+@remembered
 def properties_of(
     lecture: int | None, algorithm: str = "", file: File = None, template: str = ""
 ) -> dict[str, PropertyFactory]:

@@ -30,7 +30,7 @@ from emulators.grading.runs import SENTENCES_OF_ANY_RUN
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits, suite
 from emulators.grading.verdict import Verdict
-from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
+from emulators.runs.many_runs import many_runs
 
 
 @dataclass(frozen=True)
@@ -271,7 +271,7 @@ def _as_asked(case: Case, submission: Submission) -> Case:
 def _verdict(case: Case, submission: Submission) -> Verdict:
     try:
         case = _as_asked(case, submission)
-        with rare_garbage_collection(OBJECTS_OF_MANY_RUNS):
+        with many_runs():
             case.judge(submission)
     except NotPassed as verdict:
         return Verdict(

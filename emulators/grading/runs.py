@@ -37,6 +37,7 @@ from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.stories.situations import Situations
 from emulators.runs.config import NO_CHECKS, exercise_file
+from emulators.runs.many_runs import collect_earlier_runs
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.run import RunConfig
 from emulators.simulation.faults.adversary import Adversary
@@ -279,7 +280,7 @@ def _run(
     repair: Repair | None = None,
     adversary: Adversary | None = None,
 ) -> GradedRun:
-    gc.collect(0)  # what the run before has left
+    collect_earlier_runs()
     try:
         run = graded_run(config, judgements, repair=repair, adversary=adversary)
     except UnknownAlgorithm:  # a star import could have brought it

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from functools import lru_cache, partial
 from typing import Any
 
+from emulators.base.remembered import remembered
 from emulators.inspection.source import source_of_file, tree_or_empty
 
 _OF_SELF = frozenset({"index", "number_of_devices", "medium", "has_work", "ids"})
@@ -84,9 +85,9 @@ def class_uses_calls(cls: type) -> bool:
 
     Called while the class is made; base classes that are devices remember the answer.
     """
-    return any(
-        vars(base).get("_calls") or module_uses_calls(base.__module__) for base in cls.__mro__
-    )
+    bases = cls.__mro__
+    modules = dict.fromkeys([base.__module__ for base in bases])
+    return any(vars(base).get("_calls") for base in bases) or any(map(module_uses_calls, modules))
 
 
 def factory_uses_calls(kind: Any) -> bool:
@@ -116,6 +117,7 @@ def module_uses_calls(name: str) -> bool:
     return _file_uses_calls(getattr(sys.modules.get(name), "__file__", None))
 
 
+@remembered
 def _file_uses_calls(file: str | None) -> bool:
     try:
         status = os.stat(file or "")

@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterable
 from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base import input_limits
 from emulators.base.errors import UsageError, shown_path
 from emulators.base.positions import allow_by_position
+from emulators.base.remembered import remembered
 from emulators.base.usage_error import closest_match, missing_folder
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
@@ -101,11 +102,7 @@ class RunConfig(ConfigOptions):
     @property
     def declaration(self) -> Lecture:
         """The lecture of this run. Raises `UsageError` if it does not exist."""
-        if self.lecture == NO_LECTURE and self.exercises.is_file():
-            return Lecture(
-                title_of(self.exercises) or self.exercises.name, file=self.exercises.stem
-            )
-        return current_course().lecture(self.lecture, self.exercises)
+        return _declaration(self.lecture, self.exercises)
 
     @property
     def declared(self) -> Algorithm:
@@ -155,7 +152,8 @@ class RunConfig(ConfigOptions):
 
     @property
     def _subject(self) -> tuple[int, str, Callable[[], Path]]:
-        return self.lecture, self.stands_for or self.algorithm, partial(exercise_file, self)
+        file = _FileFinder(self.lecture, self.exercises)
+        return self.lecture, self.stands_for or self.algorithm, file
 
     @property
     def heading(self) -> str:
@@ -247,16 +245,38 @@ def _with_exercise(lecture: Lecture) -> Lecture:
 
 def exercise_file(config: RunConfig) -> Path:
     """Return the path of the exercise file of a run. Raises `UsageError` if there is none."""
-    if config.exercises.suffix == ".py" and config.exercises.is_file():
-        if config.lecture != NO_LECTURE:
-            current_course().lecture(config.lecture)
-        return config.exercises
-    path = current_course().exercise_file(_with_exercise(config.declaration), config.exercises)
+    return _exercise_file(config.lecture, config.exercises)
+
+
+class _FileFinder(NamedTuple):
+    """Function that returns an exercise file; those that look for the same one are equal."""
+
+    lecture: int
+    exercises: Path
+
+    def __call__(self) -> Path:
+        return _exercise_file(*self)
+
+
+@remembered
+def _exercise_file(lecture: int, exercises: Path) -> Path:
+    if exercises.suffix == ".py" and exercises.is_file():
+        if lecture != NO_LECTURE:
+            current_course().lecture(lecture)
+        return exercises
+    declaration = _with_exercise(_declaration(lecture, exercises))
+    path = current_course().exercise_file(declaration, exercises)
     if path.is_file():
         return path
-    if not config.exercises.is_dir():
-        raise missing_folder(config.exercises)
-    raise UsageError(f"there is no file {path}, which lecture {config.lecture} needs")
+    if not exercises.is_dir():
+        raise missing_folder(exercises)
+    raise UsageError(f"there is no file {path}, which lecture {lecture} needs")
+
+
+def _declaration(lecture: int, exercises: Path) -> Lecture:
+    if lecture == NO_LECTURE and exercises.is_file():
+        return Lecture(title_of(exercises) or exercises.name, file=exercises.stem)
+    return current_course().lecture(lecture, exercises)
 
 
 def options_for(exercises: Path) -> list[str]:

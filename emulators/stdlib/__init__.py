@@ -12,6 +12,7 @@ from importlib import import_module
 from types import ModuleType
 from typing import Any
 
+from emulators.base.remembered import remembered
 from emulators.stdlib.refusals import REFUSED, refused_names
 from emulators.stdlib.threads import threading_names
 from emulators.stdlib.time_and_random_numbers import (
@@ -49,10 +50,15 @@ class StandInModules:
     def __getitem__(self, name: str) -> ModuleType:
         if name not in self._made:
             real = import_module(name)
-            own = {key: getattr(real, key) for key in list(vars(real)) if key[:2] != "__"}
+            own = _names_of(real)
             new = refused_names(real) if name in REFUSED else _REPLACED[name]()
             self._made[name] = module_with(real, {**own, **new, "__virtual__": True})
         return self._made[name]
+
+
+@remembered
+def _names_of(module: ModuleType) -> dict[str, Any]:
+    return {key: getattr(module, key) for key in list(vars(module)) if key[:2] != "__"}
 
 
 def module_with(real: ModuleType, names: dict[str, Any]) -> ModuleType:

@@ -19,6 +19,7 @@ from types import CodeType, ModuleType
 from typing import Any
 
 from emulators.base.errors import is_library_file
+from emulators.base.remembered import remembered
 from emulators.start import file_locations as place
 from emulators.start.course_folders import homes
 from emulators.stdlib import UNAVAILABLE, StandInModules, catch_all, from_source, module_with
@@ -62,7 +63,7 @@ class Loader:
     def __init__(self, folder: Path | None = None, program: Program | None = None) -> None:
         self._program: Program = {} if program is None else program
         self._others = _exercise_folders(homes())
-        self.folder = folder.resolve() if folder else self._others[0]
+        self.folder = _resolved(folder) if folder else self._others[0]
         self._stand_ins = StandInModules()
         self._loaded: dict[Path, ModuleType] = {}
         default_to_utf8()
@@ -270,18 +271,15 @@ class Loader:
         if f"{name}.".startswith((f"{_FRAMEWORK}.", _DECLARATIONS)) or is_library_file(importer):
             return []
         inside = name.removeprefix(f"{_PACKAGE}.")
-        relative = os.path.join(*inside.split("."))  # a `Path` takes longer than the search
         program = next(map(vars, self._loaded.values()), {})
         further = self._others if name != inside else program.get(place.FOLDERS, ())
-        folders = [self.folder, *further]
-        return [os.path.join(folder, relative) for folder in folders]
+        return [_stem_in(folder, inside) for folder in (self.folder, *further)]
 
     def _student_file(self, name: str, importer: str) -> Path | None:
         """Return the file of the student that an import means, or None."""
         for stem in self._places(name, importer):
-            for file in (f"{stem}.py", os.path.join(stem, "__init__.py")):
-                if os.path.isfile(file) and f"{stem}.py" != importer:
-                    return Path(file)
+            if f"{stem}.py" != importer and (file := _file_of_module(stem)):
+                return file
         return None
 
     def _student_folder(self, name: str, importer: str) -> str | None:
@@ -309,6 +307,22 @@ class Loader:
         is_taken = name.partition(".")[0] in sys.stdlib_module_names
         own_name = f"{_PACKAGE}.{name}" if is_taken else name
         return self._load(path, own_name, path.name == "__init__.py")
+
+
+_resolved = remembered(Path.resolve)
+
+
+@lru_cache(maxsize=256)
+def _stem_in(folder: Path | str, module: str) -> str:
+    """Return the path of a module in a folder, without a suffix."""
+    return os.path.join(folder, *module.split("."))
+
+
+@remembered
+def _file_of_module(stem: str) -> Path | None:
+    """Return the file of the module or package at a path without a suffix, or None."""
+    files = (f"{stem}.py", os.path.join(stem, "__init__.py"))
+    return next(map(Path, filter(os.path.isfile, files)), None)
 
 
 @cache

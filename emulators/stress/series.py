@@ -20,8 +20,8 @@ from emulators.check.judgement import BLOCKED, HOLDS
 from emulators.network.attack import Step
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import Model
+from emulators.runs.many_runs import many_runs
 from emulators.simulation.timing.own_clocks import StepTiming
-from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 from emulators.stdlib.loader import Program
 from emulators.stress.constellations import Constellation
 from emulators.stress.long_outage import timed_adversary
@@ -147,7 +147,7 @@ class Attacker:
     def do(self, series: Series, go_on: Callable[[], bool] = lambda: True) -> Report:
         """Do the runs of a series, as long as `go_on`, which is called before each."""
         tally = Tally()
-        with rare_garbage_collection(OBJECTS_OF_MANY_RUNS):
+        with many_runs():
             for number, model, trial, flaw in self.runs(series, tally, go_on):
                 if flaw is not None:
                     return Report(

@@ -6,7 +6,7 @@ the same faults, in the same order, give the same run.
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Callable
 from functools import cached_property, partial
 from typing import Any
@@ -45,14 +45,14 @@ class AttackInjector:
         self.names: dict[int, MessageName] = {}
         self.faults: list[Fault] = []
         self._sent: dict[MessageName, RawEnvelope] = {}
-        self._counts: Counter[tuple[int, int, str]] = Counter()
+        self._counts: dict[tuple[int, int, str], int] = defaultdict(int)
         self._at_send: dict[MessageName, list[int]] = defaultdict(list)
         self._open: dict[int, None] = {}
         self._at_first: list[int] = []
         self.has_begun = False
         self._began: dict[int, int] = {}
         self._ends: dict[int, Callable[[], object]] = {}
-        self._settled = 0
+        self._settled = self._last_planned = 0
         self._cues: list[Cue] = []
         self._alarms: list[int] = []
         self._inventor = Inventor.of(self._simulation) if self._simulation.liars else None
@@ -89,9 +89,9 @@ class AttackInjector:
     @property
     def has_plans(self) -> bool:
         """Whether a fault is known to begin or to end later, or the attack has an end."""
-        times = [self._attack.healed, self._attack.end, *(fault.at for fault in self.faults)]
-        is_to_end = any(self.faults[number].lasts is not None for number in self._ends)
-        return is_to_end or max(filter(None, times), default=0) > self._scheduler.now
+        last = max(self._attack.healed or 0, self._attack.end or 0, self._last_planned)
+        lasting = (self.faults[number].lasts is not None for number in self._ends)
+        return last > self._scheduler.now or any(lasting)
 
     def open(self, kind: str) -> list[int]:
         """Return the numbers of the faults of a kind that last, or are about to begin."""
@@ -103,6 +103,7 @@ class AttackInjector:
         """Let a fault happen when its moment comes; return its number."""
         number = len(self.faults)
         self.faults.append(fault)
+        self._last_planned = max(self._last_planned, fault.at or 0)
         if fault.kind in ("hold", "cut"):
             self._open[number] = None
         if fault.kind == "switch":
