@@ -47,14 +47,15 @@ class _Follower(NamedTuple):
 
 
 class Dispatcher:
-    """The dispatcher of a run. `heard` counts the events of each kind that it has passed on.
+    """The dispatcher for those properties of a run that have the same `Property.watches`.
 
+    `heard` counts the events of each kind that it has passed on.
     It looks at the device of an event before any property hears of it. What that raises is the
     fault of each property that follows the devices.
     """
 
-    def __init__(self, run: Simulation) -> None:
-        self._run = run
+    def __init__(self, run: Simulation, watches: tuple[str, ...]) -> None:
+        self._run, self._watches = run, watches
         self.heard: dict[str, int] = {CHANGE: 0}
         self._raw: _Listeners = defaultdict(list)
         self._named: _Listeners = defaultdict(list)
@@ -62,12 +63,12 @@ class Dispatcher:
         self._is_watching = False
 
     @classmethod
-    def of(cls, run: Simulation) -> Dispatcher:
+    def of(cls, run: Simulation, watches: tuple[str, ...]) -> Dispatcher:
         """Return that of a run, whose properties are not yet among its observers."""
         for observer in run.observers:
-            if isinstance(observer, cls):
+            if isinstance(observer, cls) and observer._watches == watches:
                 return observer
-        run.observe(dispatcher := cls(run))
+        run.observe(dispatcher := cls(run, watches))
         return dispatcher
 
     @cached_property
@@ -77,7 +78,7 @@ class Dispatcher:
             self._listen_to(kind)
         self._is_watching = True
         self._run.scheduler.after_step.append(self._after_step)
-        return RunWatcher(self._run, self._changed, None)
+        return RunWatcher(self._run, self._changed, None, self._watches)
 
     def join(self, guard: Guard, kind: str, method: Callable[[Any], object]) -> None:
         """Call a method of a property with each event of a kind."""

@@ -297,7 +297,7 @@ class SafeProperty(Observer):
         """Let the dispatcher call the methods that need no more than to be called."""
         from emulators.check.dispatcher import Dispatcher
 
-        dispatcher = self._dispatcher = Dispatcher.of(run)
+        dispatcher = self._dispatcher = Dispatcher.of(run, self.judge.watches)
         sees_shared_devices = self.wants_names and self._translate is None
         for kind, (method, *others) in self._methods.items():
             if self._is_raw and not others and (kind != CHANGE or sees_shared_devices):
@@ -337,7 +337,8 @@ class SafeProperty(Observer):
         from emulators.check.run_watcher import RunWatcher
 
         assert self._run is not None
-        return RunWatcher(self._run, self._listeners.get(CHANGE), self._listeners.get(QUIET))
+        on_change, on_quiet = map(self._listeners.get, (CHANGE, QUIET))
+        return RunWatcher(self._run, on_change, on_quiet, self.judge.watches)
 
     def _devices(self) -> Mapping[int, Any]:
         if self._run is None:

@@ -41,6 +41,10 @@ class PropertyInterface(Observer):
     raw_events = False
     """The former name of `events_only`."""
 
+    watches: tuple[str, ...] = ()
+    """The only attributes that it reads of devices, if it names any. `on_change` need not be called
+    when others change, and its copies of devices may lack these."""
+
     awaits_quiet = False
     """Whether it has `on_quiet`, and the network of its run has not been quiet so far."""
 

@@ -27,14 +27,23 @@ _WITHOUT_LOOK = FAULTS_OF_CHANNELS | {"switch"}
 class RunWatcher:
     """Knows the devices of a run that have not crashed, from the moment when all are constructed.
 
-    It calls `on_change` with each change of a device, and `on_quiet` with each quiet.
+    It calls `on_change` with each change of a device, and `on_quiet` with each quiet. Unless it
+    listens for quiet, only the attributes that it `watches` count, if it names any.
     """
 
-    def __init__(self, run: Simulation, on_change: Tell | None, on_quiet: Tell | None) -> None:
+    def __init__(
+        self,
+        run: Simulation,
+        on_change: Tell | None,
+        on_quiet: Tell | None,
+        watches: tuple[str, ...] = (),
+    ) -> None:
         self._run, self._on_change, self._on_quiet = run, on_change, on_quiet
         self._listens = on_quiet is not None
         self._snapshots: dict[int, Snapshot | PlainSnapshot] = {}
-        self._lens = next((lens for lens in run.observers if isinstance(lens, Lens)), Lens())
+        names = () if self._listens else watches
+        lenses = (lens for lens in run.observers if isinstance(lens, Lens) and lens.names == names)
+        self._lens = next(lenses, Lens(names))
         if self._lens not in run.observers:  # where the watchers of other properties find it
             run.observe(self._lens)
         self._rests: dict[int, Rest] = defaultdict(Rest)

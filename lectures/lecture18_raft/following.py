@@ -8,7 +8,7 @@ from typing import ClassVar
 
 from emulators.api.lectures import Event, Property, about
 from lectures.lecture18_raft.given import BaseServer
-from lectures.lecture18_raft.logs import ServerState, side_by_side, state_of
+from lectures.lecture18_raft.logs import READ, ServerState, side_by_side, state_of
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
 
 Evidence = tuple[Event | None, str]
@@ -53,6 +53,7 @@ class ServerProperty(Property):
 
     events_only = True
     clock_optional = True
+    watches = READ
     _of_sent: ClassVar[_Listeners]
     _of_got: ClassVar[_Listeners]
 

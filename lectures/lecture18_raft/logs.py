@@ -72,6 +72,13 @@ def same(first: object, second: object) -> bool:
     return first == second or frozen(first) == frozen(second)
 
 
+READ = (
+    *("role", "term", "voted_for", "log", "commit_index", "match_index"),
+    *("snapshot_index", "snapshot_term", "applied_commands"),
+)
+"""The attributes that `state_of` reads. The properties see no others."""
+
+
 def state_of(server: Any) -> ServerState:
     """Return the state of a server. Raises `Missing` if it is not kept as the template has it."""
     try:

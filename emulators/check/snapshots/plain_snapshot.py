@@ -10,11 +10,19 @@ from __future__ import annotations
 from collections import Counter, defaultdict, deque
 from collections.abc import Iterable
 from enum import Enum
+from functools import lru_cache
+from itertools import repeat
 from operator import is_
 from typing import Any
 
-from emulators.check.snapshots.value_snapshot import Snapshot, Translation, plain_slots, snapshot_of
-from emulators.inspection.attributes import IMMUTABLE
+from emulators.check.snapshots.value_snapshot import (
+    Snapshot,
+    Translation,
+    copy_of_medium,
+    plain_slots,
+    snapshot_of,
+)
+from emulators.inspection.attributes import IMMUTABLE, UNKNOWN, class_attribute
 from emulators.Medium import Medium, Timer
 from emulators.trace.copies import all_immutable, is_frozen
 from emulators.trace.events import is_of_framework
@@ -22,6 +30,7 @@ from emulators.trace.events import is_of_framework
 _DEEPEST = 20
 _MOST_FAILURES = 12
 """Looks after which a device is not expected to be plain again, as when its outbox is empty."""
+_ABSENT = repeat(UNKNOWN)
 _TABLES = (defaultdict, Counter)
 
 
@@ -124,17 +133,27 @@ class _Attribute:
 
 
 class PlainSnapshot:
-    """A device as it was at one moment; snapshots of equal devices have the same `key`."""
+    """A device as it was at one moment; snapshots of equal devices have the same `key`.
 
-    __slots__ = ("_copies", "_device", "_originals", "attributes", "key", "medium", "summary")
+    With `names` it has only these attributes.
+    """
 
-    def __init__(self, device: Any, before: PlainSnapshot | None) -> None:
-        self._device, own = device, vars(device)
-        self.medium: Medium = before.medium if before else snapshot_of(device._medium).copy()
+    __slots__ = (
+        *("_copies", "_device", "_originals", "_values"),
+        *("attributes", "key", "medium", "names", "summary"),
+    )
+
+    def __init__(
+        self, device: Any, before: PlainSnapshot | None, names: tuple[str, ...] = ()
+    ) -> None:
+        self._device, self.names, own = device, names, vars(device)
+        self.medium: Medium = before.medium if before else copy_of_medium(device._medium)
         self.attributes: dict[str, _Attribute] = {}
         earlier = before.attributes if before else {}
-        recipes, originals, copies = own.copy(), [own], [own.copy()]
-        for name, value in own.items():
+        self._values = [*map(own.get, names, _ABSENT)] if names else own.copy()
+        recipes = {name: own[name] for name in names if name in own} if names else own.copy()
+        originals, copies = [], []
+        for name, value in recipes.items():
             if type(value) not in IMMUTABLE:
                 known = earlier.get(name)
                 if not known or known.value is not value or known.originals != known.copies:
@@ -149,9 +168,12 @@ class PlainSnapshot:
 
     def shows(self, device: Any) -> bool:
         """Return whether it is of a device, which is still as it was."""
+        if device is not self._device or device._finished is not self.key[1]:
+            return False
+        own, names = device.__dict__, self.names
         try:
-            is_same = device is self._device and device._finished is self.key[1]
-            return is_same and self._originals == self._copies
+            values = [*map(own.get, names, _ABSENT)] if names else own
+            return values == self._values and self._originals == self._copies
         except Exception:  # the `__eq__` of a student's class
             return False
 
@@ -175,9 +197,12 @@ _SLOTS = ("_medium", "_finished", "_id", "_number_of_devices")
 
 
 class Lens:
-    """Takes the snapshots of one run, for all its properties."""
+    """Takes the snapshots of one run, for all its properties. With `names` they need only those
+    attributes, so that it does not matter how often the others change, or what they hold.
+    """
 
-    def __init__(self) -> None:
+    def __init__(self, names: tuple[str, ...] = ()) -> None:
+        self.names = names
         self._last: dict[int, tuple[object, PlainSnapshot]] = {}
         self._failures: dict[type, int] = defaultdict(int)
         """By class: how often its devices have not been plain, since one last was."""
@@ -190,11 +215,26 @@ class Lens:
             if last is not None and last.shows(device):
                 return last
             try:
-                if known is device or {*(plain_slots(kind) or ())} == {*_SLOTS}:
-                    last = PlainSnapshot(device, last if known is device else None)
-                    self._last[index], self._failures[kind] = (device, last), 0
-                    return last
+                if last is None or known is not device:
+                    last = self._first(device)
+                else:
+                    last = PlainSnapshot(device, last, last.names)
+                self._last[index], self._failures[kind] = (device, last), 0
+                return last
             except Exception:  # it is not plain, or the `__eq__` of a student's class fails
-                pass
-            self._failures[kind] += 1
+                self._failures[kind] += 1
         return snapshot_of(device)
+
+    def _first(self, device: Any) -> PlainSnapshot:
+        kind: Any = type(device)
+        if {*(plain_slots(kind) or ())} != {*_SLOTS}:
+            raise _NotPlain
+        return PlainSnapshot(device, None, self.names if _are_stored(kind, self.names) else ())
+
+
+@lru_cache(maxsize=16)
+def _are_stored(kind: type, names: tuple[str, ...]) -> bool:
+    """Return whether no code of a class computes one of some attributes, perhaps from others."""
+    if hasattr(kind, "__getattr__") or kind.__getattribute__ is not object.__getattribute__:
+        return False
+    return not any(hasattr(type(class_attribute(kind, name)), "__get__") for name in names)

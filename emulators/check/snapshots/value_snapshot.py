@@ -68,6 +68,19 @@ def snapshot_of(device: object, what: str = "a device") -> Snapshot:
         raise CannotTell(f"{what} cannot be copied: {describe(error)}", hint) from None
 
 
+def copy_of_medium(medium: Any) -> Any:
+    """Return a copy of a medium, as a snapshot would make it; without one, if that is enough."""
+    own = {name: value for name, value in vars(medium).items() if name not in _DIRECT}
+    if not own.keys() <= _OF_MEDIUM:
+        return snapshot_of(medium).copy()
+    made = object.__new__(type(medium))
+    vars(made).update(own, _emulator=_Onlooker(medium._emulator))
+    return made
+
+
+_OF_MEDIUM = frozenset({"_id", "_emulator", "_in_seconds", "_clock", "_roles"})
+
+
 def private_subject(subject: Any, translate: Translation | None = None) -> Any:
     """Return a copy of the subject of an event, such as an envelope."""
     if type(subject) in IMMUTABLE:

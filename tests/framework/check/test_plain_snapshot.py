@@ -100,3 +100,24 @@ def test_a_device_that_shares_a_part_for_a_moment_is_quick_to_look_at_again():
     assert first is second
     device.outbox.clear()
     assert isinstance(lens.snapshot(0, device), PlainSnapshot)
+
+
+def test_only_the_named_attributes_count_whatever_the_others_hold():
+    lens = Lens(("log", "vote"))
+    device = holding(log=[Box(1)], lock=threading.Lock(), deadline=0)
+    first = lens.snapshot(0, device)
+    device.deadline = 1
+    assert lens.snapshot(0, device) is first
+    device.vote = None
+    second = lens.snapshot(0, device)
+    device.log[0].content = 2
+    seen = [vars(snapshot.copy()) for snapshot in (first, second, lens.snapshot(0, device))]
+    assert seen == [{"log": [Box(1)]}, *({"log": [Box(n)], "vote": None} for n in (1, 2))]
+
+
+def test_a_named_attribute_that_is_computed_follows_what_it_is_computed_from():
+    lens, device = Lens(("term",)), holding(disk={"term": 1})
+    type(device).term = property(lambda self: self.disk["term"])
+    first = lens.snapshot(0, device)
+    device.disk["term"] = 2
+    assert (first.copy().term, lens.snapshot(0, device).copy().term) == (1, 2)
