@@ -1,7 +1,8 @@
-"""`invoke` and `respond`: record the operations of a client on a replicated object.
+"""`invoke`, `respond` and `refuse`: record the operations of a client on a replicated object.
 
 `--check linearizable` judges the history of these operations. A client has one operation at a time.
-If no response comes, it records none: its next `invoke` shows that it has given up.
+If no response comes, it records none: its next `invoke` shows that it has given up, and the
+operation may or may not have taken effect.
 """
 
 from __future__ import annotations
@@ -69,3 +70,11 @@ def respond(client: Device, result: Any = None) -> None:
     arrived.
     """
     client._medium._emulator.note(client._id, "respond", result)
+
+
+def refuse(client: Device, reason: object = None) -> None:
+    """Record that the last operation of `client` was refused, and is certain to have no effect.
+
+    Call it in place of `respond` for an answer such as "not the leader", but never for a timeout.
+    """
+    client._medium._emulator.note(client._id, "refuse", None if reason is None else str(reason))

@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from emulators.honesty import is_byzantine
     from emulators.Medium import Medium
     from emulators.MessageStub import MessageStub
-    from emulators.operations import invoke, respond
+    from emulators.operations import invoke, refuse, respond
     from emulators.requests import reply, request
     from emulators.System import System
     from emulators.todo import todo
@@ -26,6 +26,7 @@ __all__ = [
     "is_byzantine",
     "reply",
     "request",
+    "refuse",
     "respond",
     "todo",
 ]

@@ -24,7 +24,13 @@ from emulators.base.errors import (
 from emulators.check.judgement import HOLDS, Judgement, exempt_in_words
 from emulators.check.violation import Violation
 from emulators.kernel.time_units import seconds
-from emulators.trace.console_and_log_files import DEVICE_EVENTS, from_liar, groups_as_text, marked
+from emulators.trace.console_and_log_files import (
+    DEVICE_EVENTS,
+    from_liar,
+    groups_as_text,
+    marked,
+    refusal_text,
+)
 from emulators.trace.events import (
     MESSAGE_KINDS,
     InventedEnvelope,
@@ -59,6 +65,7 @@ _OF_INVENTIONS = {"send": "makes up", "corrupt": "will get a made-up"}
 _WITH_TEXT = {
     "request": "{who} is asked to {text}",
     "idle": "{text}",
+    "respond": "{who} gets the result {text}",
     "switch": "{who} switches threads: {text}",
 }
 _OF_GROUPS = {"partition": "a partition begins", "heal": "the partition heals"}
@@ -89,8 +96,8 @@ def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
         return f"{who} records its state for snapshot {subject}"
     if kind == "invoke":
         return f"{who} invokes {safe_str(subject)}"
-    if kind == "respond":
-        return f"{who} gets the result {safe_str(subject)}"
+    if kind == "refuse":
+        return f"{who} {refusal_text(subject)}"
     if kind in _OF_GROUPS:
         return f"{_OF_GROUPS[kind]}: {groups_as_text(subject)}"
     return f"{who} {verb}"
@@ -157,7 +164,7 @@ class SourceLocations(Observer):
         self.is_complete = True
         for kind in _OF_CODE:
             setattr(self, f"on_{kind}", self._listener())
-        self.on_end = self.on_invoke = self.on_respond = self._remember_round
+        self.on_end = self.on_invoke = self.on_respond = self.on_refuse = self._remember_round
 
     def _listener(self) -> Callable[[RawEvent], None]:
         """Return what is to be told the events of one kind."""

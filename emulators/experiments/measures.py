@@ -56,6 +56,7 @@ GENERAL = {
     "hops": General(lambda run: run.chains.longest, "hops in the longest chain of messages"),
     "entries": General(lambda run: run.requests.entries, "entries"),
     "operations": General(lambda run: run.requests.operations, "operations"),
+    "refusals": General(lambda run: run.requests.refusals, "refused operations"),
     "waiting_time": General(
         lambda run: run.requests.waiting_time,
         "waiting time (simulated s)",

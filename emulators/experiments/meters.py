@@ -10,7 +10,7 @@ class Requests(Observer):
     """Observer of requests: for the critical section, and the operations of clients."""
 
     def __init__(self) -> None:
-        self.entries = self.operations = 0
+        self.entries = self.operations = self.refusals = 0
         self._asked: dict[tuple[int, bool], int] = {}
         self._waited = self._answered = 0
 
@@ -35,6 +35,10 @@ class Requests(Observer):
         """Count an operation that has its response."""
         self.operations += 1
         self._answer(event)
+
+    def on_refuse(self, event: RawEvent) -> None:
+        """Count an operation that was refused; the wait for that is no waiting time."""
+        self.refusals += self._asked.pop((event[2], True), None) is not None
 
     def _answer(self, event: RawEvent) -> None:
         kind, time, device, _ = event

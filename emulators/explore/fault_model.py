@@ -76,7 +76,8 @@ class FaultModel:
 
     def plan(self, bounds: Bounds) -> ScheduleOptions:
         """Return the options of an untimed run in which these faults may happen."""
-        return ScheduleOptions(bounds, where=self.where, **self.faults._asdict())
+        faults = self.faults._asdict()
+        return ScheduleOptions(bounds, where=self.where, thread_switches=True, **faults)
 
     def with_victims(self, victims: Collection[int]) -> FaultModel:
         """Return the fault model in which only these devices crash or restart, if any are named."""

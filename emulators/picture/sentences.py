@@ -32,6 +32,7 @@ SENTENCES = {
     "log": "{device}: {text}",
     "invoke": "{device} asks: {text}",
     "respond": "{device}'s {text}",
+    "refuse": "{device} is refused: {text}",
     "todo": "not implemented yet: {text}",
     "end": "{device} has finished",
     "fail": "{device} fails: {text}",
@@ -55,6 +56,8 @@ SENTENCES = {
 
 MADE_UP = "{message} from {from} to {to} is made up"
 """What is said of a message that a liar sends without its code."""
+REFUSED = "refused"
+"""What stands in place of the result of an operation that was refused."""
 
 DEEDS = {
     "request": "{text}",

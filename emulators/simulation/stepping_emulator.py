@@ -459,7 +459,7 @@ class SteppingEmulator(Simulation):
     def note(self, index: int, kind: str, subject: Any) -> None:
         """Record an event of a device. An operation is a step, unless a person has asked for it."""
         is_requested = False
-        if kind == "respond":
+        if kind in ("respond", "refuse"):
             self._open_operations.discard(index)
         elif kind == "invoke":
             if self._user_actions is not None:

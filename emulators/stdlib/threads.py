@@ -28,6 +28,9 @@ from emulators.stdlib.synchronization import (
     switch_point,
 )
 
+BEGINS = "begins"
+"""What a thread does after its first switch point."""
+
 
 class Numbered:
     """Object whose hash is a serial number and no address: a set has the same order in each run."""
@@ -58,6 +61,7 @@ class Thread(Numbered):
     __task: Task | None = None
     __real: real_threading.Thread | None = None
     __main: Thread | None = None
+    __is_left_alone = False
 
     def __init__(
         self,
@@ -107,10 +111,12 @@ class Thread(Numbered):
         self.__task = scheduler.spawn(self.__begin, self.name, _owner(scheduler))
         _by_task[self.__task] = self
         switch_point("goes on after starting a thread")
+        self.__is_left_alone = True
 
     @calls_program
     def __begin(self) -> None:
-        switch_point("begins")
+        if self.__is_left_alone:  # or else its starter has just let it go first
+            switch_point(BEGINS)
         self.run()
 
     def run(self) -> None:

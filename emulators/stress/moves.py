@@ -39,6 +39,7 @@ _OF_DEVICE = frozenset(
         "log",
         "invoke",
         "respond",
+        "refuse",
         "end",
         "fail",
     }

@@ -37,7 +37,9 @@ WAITED = "on its clock"
 _LOST, _HELD = " (lost)", " (held back)"
 _LONG_WAIT = 200 * MOMENT
 """A device with its own clock that gets a message after so long may have been waiting for it."""
-_DEEDS = frozenset({"ask", "enter", "leave", "cut", "invoke", "respond", "undeliverable", "end"})
+_DEEDS = frozenset(
+    {"ask", "enter", "leave", "cut", "invoke", "respond", "refuse", "undeliverable", "end"}
+)
 _OF_NETWORK = frozenset({"partition", "heal", "pause", "resume", "restart", "timeout"})
 
 

@@ -15,7 +15,7 @@ from emulators.trace.events import Event
 
 STEPS = frozenset(
     {"send", "receive", "undeliverable", "ask", "enter", "leave"}
-    | {"cut", "log", "invoke", "respond", "end", "fail"}
+    | {"cut", "log", "invoke", "respond", "refuse", "end", "fail"}
 )
 """The kinds of events that advance the clock of a device."""
 VectorClock = dict[int, int]

@@ -49,6 +49,11 @@ def colored_device(text: str, device: int, stream: TextIO) -> str:
     return f"\x1b[38;5;{code}m{text}\x1b[0m" if wants_color(stream) else text
 
 
+def refusal_text(reason: str | None) -> str:
+    """Return what happens to a client, or an operation, that is refused for a reason."""
+    return f"is refused: {legible(reason)}" if reason else "is refused"
+
+
 def groups_as_text(groups: list[list[int]]) -> str:
     """Return the groups of a partition as text: ``0 1 | 2``."""
     return " | ".join(" ".join(map(str, group)) for group in groups)
@@ -88,6 +93,7 @@ class Console(Observer):
         self._reports = reports
         if messages and operations:
             self.on_invoke = self.on_respond = self._on_operation
+            self.on_refuse = self._on_refuse
         if logs:
             self.on_log = self._on_log
         if messages:
@@ -120,6 +126,9 @@ class Console(Observer):
         result = "is done" if subject is None else f"gets the result {safe_str(subject)}"
         deed = f"invokes {safe_str(subject)}" if kind == "invoke" else result
         _say(device, f"{self._who(device)} {deed}")
+
+    def _on_refuse(self, event: RawEvent) -> None:
+        _say(event[2], f"{self._who(event[2])} {refusal_text(event[3])}")
 
     def _on_request(self, event: RawEvent) -> None:
         _say(event[2], f"{self._who(event[2])} is asked to {legible(event[3])}")

@@ -149,6 +149,7 @@ KINDS = (
     "log",  # a device writes a line; subject: the text
     "invoke",  # a client begins an operation; subject: its name, argument and key
     "respond",  # a client has its answer; subject: the result
+    "refuse",  # the operation of a client has ended without any effect; subject: why, or None
     "todo",  # a part of the exercise is missing; subject: text, file, line
     "end",  # `run` of a device has returned
     "fail",  # a device failed; subject: the Failure

@@ -28,6 +28,7 @@ class _Plan(msgspec.Struct, forbid_unknown_fields=True):
     moves: _Count | None = None
     where: tuple[_Channels, _Channels, list[_Count] | None] = (None, None, None)
     restarts: _Count = 0
+    thread_switches: bool = False
 
 
 class StoredAction(msgspec.Struct, array_like=True, forbid_unknown_fields=True):

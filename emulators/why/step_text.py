@@ -8,7 +8,7 @@ from emulators.base.errors import legible
 from emulators.check import subjects
 from emulators.kernel.time_units import seconds
 from emulators.network.fault_kinds import OF_EVENT
-from emulators.trace.console_and_log_files import DEVICE_EVENTS, groups_as_text
+from emulators.trace.console_and_log_files import DEVICE_EVENTS, groups_as_text, refusal_text
 from emulators.trace.events import MESSAGE_KINDS, InventedEnvelope, RawEnvelope
 from emulators.why.answer import MOST_STEPS, WhyStep
 from emulators.why.dependences import Graph
@@ -54,6 +54,8 @@ def event_text(happening: Happening) -> str:
     if kind == "invoke":
         given = (text_of(snapshot(part)) for part in subject[:0:-1] if part is not None)
         return f"invokes {subject[0]}({', '.join(given)})"
+    if kind == "refuse":
+        return refusal_text(subject)
     if kind in ("respond", "log", "cut"):
         verb = {
             "respond": "gets the result",

@@ -83,15 +83,16 @@ class Score(textbook.History):
     def points(self) -> GameResult:
         """Compute the result of the run so far."""
         operations = self.operations
+        unanswered = [operation._replace(end=None) for operation in self.refused]
         times = [one.returned - one.invoked for one in operations if one.returned is not None]
         return GameResult(
-            operations=len(operations),
+            operations=len(operations) + len(self.refused),
             answered=len(times),
             mean_latency=sum(times) / len(times) / ROUND if times else 0.0,
             longest_latency=max(times, default=0) / ROUND,
             messages=self._messages,
             conflict=textbook.linearize(operations).conflict,
-            is_available=_is_available(operations),
+            is_available=_is_available([*operations, *unanswered]),
         )
 
     def so_far(self) -> ShownScore:

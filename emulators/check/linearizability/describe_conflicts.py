@@ -14,6 +14,7 @@ from emulators.check.linearizability.sequential_objects import (
     hashable,
 )
 from emulators.kernel.time_units import ROUND, seconds
+from emulators.operations import Invocation
 
 _MOST_SHOWN = 30
 """Operations in the timeline of a conflict."""
@@ -24,8 +25,12 @@ def explain(
     conflict: Sequence[Operation],
     specification: SequentialSpecification | None = None,
     in_rounds: bool = True,
+    refused: Operation | None = None,
 ) -> str:
-    """Return why operations cannot be put into an order: in one line, and then with a timeline."""
+    """Return why operations cannot be put into an order: in one line, and then with a timeline.
+
+    An operation that was `refused` would explain them, had it taken effect.
+    """
     specification = specification or Register()
     shown = sorted(conflict, key=lambda operation: operation.end or 0)[-_MOST_SHOWN:]
     last, is_whole = shown[-1], len(shown) == len(conflict)
@@ -36,8 +41,13 @@ def explain(
     misfit = f"{last} of client {last.client} does not fit"
     is_read = last.name == "read" and is_plain_register(conflict, specification)
     plainly = _wrong_read(last, conflict, specification.initial) if is_read else ""
+    if refused is not None:
+        call = Invocation(refused.name, refused.argument, refused.key)
+        plainly = f"{last} of device {last.client} shows the effect of {call}, "
+        plainly += f"which was refused to device {refused.client}"
+        shown.append(refused._replace(result="refused"))
     sentence, misfit = (plainly, f"{misfit}: {why}") if plainly else (why, misfit)
-    misfit += "" if is_whole else f"; the last {len(shown)} operations"
+    misfit += "" if is_whole else f"; the last {_MOST_SHOWN} operations"
     picture = _timeline(shown, in_rounds)
     return f"{sentence}\n  {misfit}\n{textwrap.indent(picture, '    ')}"
 

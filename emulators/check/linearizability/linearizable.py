@@ -248,10 +248,23 @@ class Linearizable(Property):
         answered = self._history.respond(event[2], event[3], event[1])
         if answered:
             self._events.append(event)
-        if answered and len(self._history) <= _MOST and self._early > 0 and not self.violation:
+            self._judge_early(lambda: self._fits_last(answered))
+
+    def on_refuse(self, event: AnyEvent) -> None:
+        """Take an operation out of the history, and check that no answer so far has needed it."""
+        if refused := self._history.refuse(event[2], event[1]):
+            self._events.append(event)
+            _, pending = self._ends.get(refused.key, (None, frozenset()))
+            self._judge_early(lambda: refused.start not in pending)
+
+    def _judge_early(self, still_fits: Callable[[], bool]) -> None:
+        """Check a short history, unless the order that is known `still_fits`."""
+        if len(self._history) > _MOST:
+            self._early = 0  # refusals may make it shorter again
+        if self._early > 0 and not self.violation:
             began = time.monotonic()
             try:
-                if not self._fits_last(answered):
+                if not still_fits():
                     self._keep_ends(self._judge(self._early))
             except CannotTell:
                 self._early = 0  # in the end there is more time, or it is said there
@@ -290,25 +303,45 @@ class Linearizable(Property):
         guilty = [*conflict[-_MOST_GUILTY:], max(conflict, key=lambda found: found.end or 0)]
         places = sorted({place for found in guilty for place in (found.start, found.end) if place})
         answers = sorted({found.end for found in guilty if found.end}, reverse=True)
+        refused = self._refused_behind(conflict)
+        notes = dict.fromkeys(places, "") | {places[-1]: "fits no order"}
+        if refused is not None and refused.end is not None:
+            notes |= {refused.start: "", refused.end: "must have no effect"}
+            answers.append(refused.end)
         self.violated(
-            explain(conflict, self._specification, in_rounds=self._round > 0),
-            *(self._events[place - 1] for place in places),
+            explain(conflict, self._specification, self._round > 0, refused),
+            *(self._events[place - 1] for place in sorted(notes)),
             hint=self.hint,
-            notes=[*[""] * (len(places) - 1), "fits no order"],
+            notes=[notes[place] for place in sorted(notes)],
             about=[subjects.event(self._events[place - 1]) for place in answers[:_MOST_FOLLOWED]],
         )
+
+    def _refused_behind(self, conflict: Sequence[Operation]) -> Operation | None:
+        """Return a refused operation that would explain a conflict, had it taken effect."""
+        key, end = conflict[0].key, max(operation.end or 0 for operation in conflict)
+        suspects = [one for one in self._history.refused if one.key == key and one.start < end]
+        history = _until((one for one in self._history.operations if one.key == key), end)
+        for refused in reversed(suspects[-_MOST:]):
+            pending = refused._replace(end=None, returned=None)
+            operations = sorted([*history, pending], key=lambda operation: operation.start)
+            if search_for(operations, self._specification).go(_TURN):
+                return refused
+        return None
 
     def not_judged(self) -> str:
         """Return that nothing was answered that could contradict anything, where that is so."""
         answered = self._answered()
         if not answered:
-            return super().not_judged() or "no operation was answered"
+            reason = "" if self._history.refused else super().not_judged()
+            return reason or "no operation was answered"
         is_unread = type(self._specification) is Register and "read" not in answered
         return "no read was answered" if is_unread else ""
 
     def looked_at(self) -> str:
         """Return how many operations were answered."""
-        return f"{len(self._answered()):,} of {len(self._history):,} operations answered"
+        refused = len(self._history.refused)
+        answered = f"{len(self._answered()):,} of {len(self._history) + refused:,} operations"
+        return f"{answered} answered" + f", {refused:,} refused" * bool(refused)
 
     def _answered(self) -> list[str]:
         """Return the names of the operations that were answered."""

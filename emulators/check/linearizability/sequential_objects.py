@@ -258,12 +258,16 @@ def hashable(value: Any) -> Hashable:
 
 
 class History(Observer):
-    """Collects the operations of all clients, with their times."""
+    """Collects the operations of all clients, with their times.
+
+    One that is `refused` has had no effect, and so is not among the `operations`.
+    """
 
     def __init__(self) -> None:
         self._operations: dict[int, Operation] = {}
         self._open: dict[int, int] = {}
         self._places = 0
+        self.refused: tuple[Operation, ...] = ()
 
     def __len__(self) -> int:
         return len(self._operations)
@@ -278,7 +282,7 @@ class History(Observer):
         made = History()
         made._operations = self._operations.copy()
         made._open = self._open.copy()
-        made._places = self._places
+        made._places, made.refused = self._places, self.refused
         return made
 
     @property
@@ -295,6 +299,10 @@ class History(Observer):
         """Note the result of a client's operation."""
         _, time, client, result = event
         self.respond(client, result, time)
+
+    def on_refuse(self, event: AnyEvent) -> None:
+        """Note that a client's operation has had no effect."""
+        self.refuse(event[2], event[1])
 
     def invoke(
         self, client: int, name: str, argument: Any = None, key: Hashable = None, time: int = 0
@@ -314,6 +322,15 @@ class History(Observer):
             result=_plain(result), end=self._place(), returned=time
         )
         return answered
+
+    def refuse(self, client: int, time: int = 0) -> Operation | None:
+        """End the open operation of a client without an effect; return it, if there is one."""
+        start = self._open.pop(client, None)
+        if start is None:
+            return None
+        refused = self._operations.pop(start)._replace(end=self._place(), returned=time)
+        self.refused += (refused,)
+        return refused
 
     def _place(self) -> int:
         self._places += 1

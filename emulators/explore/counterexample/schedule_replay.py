@@ -222,7 +222,9 @@ class RecordedPolicy(Policy):
         return min(round(decision * count) if isinstance(decision, float) else decision, count - 1)
 
 
-_NOT_OF_CODE = frozenset({"end", "crash", "restart", "fail", "lose", "duplicate", "corrupt"})
+_NOT_OF_CODE = frozenset(
+    {"switch", "end", "crash", "restart", "fail", "lose", "duplicate", "corrupt"}
+)
 """Kinds of events that are not caused by a line of the student's code."""
 
 

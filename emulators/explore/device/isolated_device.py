@@ -45,6 +45,7 @@ from emulators.simulation.timing.untimed import (
     FaultScope,
     representative,
 )
+from emulators.stdlib.threads import BEGINS
 from emulators.trace.console_and_log_files import log_line
 from emulators.trace.copies import all_immutable, copy_message_fields
 from emulators.trace.events import CALL, RawEnvelope, open_envelope
@@ -66,6 +67,8 @@ LISTEN_FOR_A_TIME: Request = ("listen", "for a time")
 RECEIVE_FROM, LISTEN_FROM = "receive from", "listen from"
 """Words of requests for a message of certain senders, whose indices follow."""
 WAIT: Request = ("wait",)
+SWITCH: Request = ("switch",)
+"""That of a thread at a switch point: it may be in the middle of a change of its device."""
 PARKED: Request = ("parked",)
 OVER: Request = ("over",)
 
@@ -191,7 +194,7 @@ class IsolatedDevice(EmulatorStub):
         self.outputs: list[Output] = []
         self.before_receive: list[Output] = []
         self.reporter = None if program.snapshots is None else Reporter(program.snapshots)
-        self.left_lazy_loop = False
+        self.left_lazy_loop = self._has_begun = False
         self.dead = 0
         self.scheduler = IsolatedScheduler(self)
         self.scheduler.attach()
@@ -207,6 +210,7 @@ class IsolatedDevice(EmulatorStub):
         self.requests: dict[Task, Request] = {}
         self._durations: dict[object, int] = {}
         self.scheduler.callback_owner = self
+        self.scheduler.at_switch_point = None if program.synchronous else self._offer_switch
         self.main = self.scheduler.spawn(self._run_device, f"device {index}", self)
         self.scheduler.ready.clear()
         self.advance(Step("go"), None)
@@ -252,7 +256,7 @@ class IsolatedDevice(EmulatorStub):
 
     def _is_between_steps(self) -> bool:
         """Return whether the device is constructed, and a run would let others go on now."""
-        within = ("draw", "receive") if self.program.synchronous else ("draw",)
+        within = ("draw", "receive") if self.program.synchronous else ("draw", SWITCH[0])
         requests = self.requests.values()
         return self.device is not None and not any(request[0] in within for request in requests)
 
@@ -299,6 +303,7 @@ class IsolatedDevice(EmulatorStub):
                 setattr(self.device, name, deepcopy(value))
             self._beginning = None
             self.tell("restart")
+        self._has_begun = True
         self.query(BEGIN)
         run_device(self.device)
 
@@ -321,6 +326,12 @@ class IsolatedDevice(EmulatorStub):
         self.requests[current] = request
         self.scheduler.suspend()
         return self._response
+
+    def _offer_switch(self, task: Task, deed: str) -> None:
+        """Let the search decide which thread goes on, if the constructed device has several."""
+        is_running = self._has_begun and self.main in self.requests
+        if is_running and len(self.scheduler.tasks) > 1 and deed != BEGINS:
+            self.query(SWITCH)
 
     def query_for(self, duration: int, request: Request) -> Any:
         """Return the response to a request that lasts `duration` ticks, unless a message comes."""

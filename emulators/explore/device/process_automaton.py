@@ -21,6 +21,7 @@ from emulators.explore.device.isolated_device import (
     LISTEN_FROM,
     OVER,
     PARKED,
+    SWITCH,
     WAIT,
     IsolatedDevice,
     ProgramModel,
@@ -126,7 +127,7 @@ class ProcessAutomaton:
         """Return the possible steps that are no message or timeout: to continue, and draws."""
         found = []
         for task, request in enumerate(self.states[state].requests):
-            if request in (WAIT, BEGIN):
+            if request in (WAIT, BEGIN, SWITCH):
                 found.append(Step("go", self.index, task))
             elif request[0] == "draw":
                 found += [Step("draw", self.index, task, None, (one,)) for one in range(request[1])]

@@ -205,7 +205,7 @@ class _FinalRun:
 
 # -- livelocks
 
-_PROGRESS = frozenset({"enter", "leave", "end", "respond", "cut", CALL})
+_PROGRESS = frozenset({"enter", "leave", "end", "respond", "refuse", "cut", CALL})
 """Kinds of events that are progress of a device."""
 
 

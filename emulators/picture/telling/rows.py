@@ -16,9 +16,10 @@ from emulators.course.layout import Layout
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.picture.description import EventRow, Mark
-from emulators.picture.sentences import MADE_UP, event_text, shown
+from emulators.picture.sentences import MADE_UP, REFUSED, event_text, shown
 from emulators.picture.telling.looks import Looks
 from emulators.picture.telling.student_calls import StudentCalls
+from emulators.trace.console_and_log_files import refusal_text
 from emulators.trace.copies import copy_message_fields
 from emulators.trace.events import (
     MESSAGE_KINDS,
@@ -58,7 +59,7 @@ class EventRows:
         rows, device = self.rows, device if type(device) is int else None
         if kind in MESSAGE_KINDS:
             rows.append(self._of_message(event, device, step, line))
-        elif kind in ("invoke", "respond"):
+        elif kind in ("invoke", "respond", "refuse"):
             rows.append(self._of_operation(event, device, step, line))
         elif kind != "round":
             text = event_text(kind, subject)
@@ -79,16 +80,20 @@ class EventRows:
             self._calls[device] = text, subject
         operation, call = self._calls.get(device, ("operation", Invocation("", "")))
         name, argument, key = call
+        if kind == "refuse":  # it is drawn as an answer
+            return EventRow(
+                *(len(self.rows), "respond", time, device, step, REFUSED, line),
+                operation=operation,
+                is_quiet=getattr(call, "is_quiet", False),
+                wording="{device}'s " + _literal(f"{operation} {refusal_text(subject)}"),
+            )
         if kind == "respond" and subject is not None:
             text = text or "''"
         elif kind == "respond" and argument is None:
             text = "None"
         template = (self._layout.picture.sentences or {}).get(f"{kind}:{safe_str(name)}", "")
         fields = {"key": key, "value": argument, "result": text or None}
-        texts = {
-            field: re.sub("[{}]", r"\g<0>\g<0>", shown(safe_str(value)))
-            for field, value in fields.items()
-        }
+        texts = {field: _literal(safe_str(value)) for field, value in fields.items()}
         return EventRow(
             *(len(self.rows), kind, time, device, step, text, line),
             operation=operation if kind == "respond" else "",
@@ -142,11 +147,17 @@ class EventRows:
             self._student_calls.call(envelope[4], "chain", note)
 
 
+def _literal(text: str) -> str:
+    """Return a text as a part of a template."""
+    return re.sub("[{}]", r"\g<0>\g<0>", shown(text))
+
+
 def row_of(rows: Sequence[EventRow], event: RawEvent) -> EventRow | None:
     """Return the row of an event, or of a copy of it; None if it has none."""
     kind, time, device, subject = event
     serial = subject[1] if kind in MESSAGE_KINDS else 0
     text = "" if serial else shown(event_text(kind, subject))
+    kind, text = ("respond", REFUSED) if kind == "refuse" else (kind, text)
     found = None
     for at in range(bisect_right(rows, time, key=lambda row: row.time) - 1, -1, -1):
         row = rows[at]

@@ -7,7 +7,7 @@ releases a lock or a semaphore. Conditions, events, queues and executors are mad
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from emulators.base.errors import listed
@@ -18,6 +18,31 @@ from emulators.simulation.observers import Observers
 Choose = Callable[[int, bool], int | None]
 """Gets a device, and whether another thread of it could run now. Returns for how many ticks the
 running thread stands still: 0 until the others wait, None not at all."""
+
+
+class ThreadNames:
+    """Names of threads: those of each device are counted from 1, in the order of their starts."""
+
+    def __init__(self) -> None:
+        self._numbers: dict[object, dict[Task, int]] = defaultdict(dict)
+
+    def note(self, threads: Iterable[Task]) -> None:
+        """Give numbers to those of some threads that have none."""
+        for thread in threads:
+            if thread is not thread.owner.main:
+                numbers = self._numbers[thread.owner]
+                numbers.setdefault(thread, len(numbers) + 1)
+
+    def of_switch(self, task: Task, deed: str, rivals: list[Task], lasts: int = 0) -> str:
+        """Return in words that a thread lets its rivals go first, or stands still for a time."""
+        numbers = self._numbers[task.owner]
+        own, *others = (
+            f"thread {numbers[thread]}" if thread in numbers else "the main thread"
+            for thread in (task, *rivals)
+        )
+        if lasts:
+            return f"{own} stands still for {seconds(lasts):.3g} s before it {deed}"
+        return f"{listed(others)} run{'s' * (len(others) == 1)} before {own} {deed}"
 
 
 class ThreadSwitches:
@@ -36,7 +61,7 @@ class ThreadSwitches:
         self.probability = 0.0
         self.contested = 0
         """The points that were passed while their device had another thread."""
-        self._numbers: dict[int, dict[Task, int]] = defaultdict(dict)
+        self._names = ThreadNames()
 
     @classmethod
     def of(cls, run: Any) -> ThreadSwitches:
@@ -54,9 +79,7 @@ class ThreadSwitches:
         if len(own) < 2 or task.owner.ended:
             return
         self.contested += 1
-        numbers = self._numbers[device]
-        for thread in (other for other in own if other is not task.owner.main):
-            numbers.setdefault(thread, len(numbers) + 1)
+        self._names.note(own)
         rivals = [other for other in own if other in scheduler.ready or self._is_due(other)]
         lasts = self.planned.pop((device, point), None)
         lasts = self.choose(device, bool(rivals)) if lasts is None else lasts
@@ -67,7 +90,9 @@ class ThreadSwitches:
             return
         scheduler.switched.append(task.owner)
         try:
-            self._observers.emit("switch", device, self._words(task, deed, rivals, lasts or 0))
+            self._observers.emit(
+                "switch", device, self._names.of_switch(task, deed, rivals, lasts or 0)
+            )
             self._stand_still(task, rivals, lasts or 0)
         finally:
             scheduler.switched.remove(task.owner)
@@ -89,13 +114,3 @@ class ThreadSwitches:
             scheduler.ready.remove(item)
         scheduler.ready.extendleft([task, *reversed(ready)])  # no other device comes between
         scheduler.suspend()
-
-    def _words(self, task: Task, deed: str, rivals: list[Task], lasts: int) -> str:
-        numbers = self._numbers[task.owner.index]
-        own, *others = (
-            f"thread {numbers[thread]}" if thread in numbers else "the main thread"
-            for thread in (task, *rivals)
-        )
-        if lasts:
-            return f"{own} stands still for {seconds(lasts):.3g} s before it {deed}"
-        return f"{listed(others)} run{'s' * (len(others) == 1)} before {own} {deed}"

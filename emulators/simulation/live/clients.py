@@ -244,6 +244,8 @@ class Clients(Observer):
         if event[2] in self._to_stop:
             self._run.scheduler.call_soon(partial(self._take_over, self._run.ports[event[2]]))
 
+    on_refuse = on_respond
+
     def on_crash(self, event: RawEvent) -> None:
         """Forget the request of a device that crashes."""
         self._jobs.pop(event[2], None)

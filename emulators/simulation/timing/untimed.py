@@ -19,9 +19,11 @@ from emulators.kernel.scheduler import Scheduler, Task, Timer
 from emulators.kernel.time_units import ROUND
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import without_timing
+from emulators.simulation.faults.thread_switches import ThreadNames
 from emulators.simulation.port import Port
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.event_timing import EventTiming
+from emulators.stdlib.threads import BEGINS
 from emulators.trace.events import RawEnvelope
 
 OF_WORK, OF_LENGTH = 2, 4
@@ -103,12 +105,15 @@ class ScheduleOptions(NamedTuple):
     moves: int | None = None
     where: FaultScope = FaultScope()
     restarts: int = 0
+    thread_switches: bool = False
+    """Whether a decision says at each switch point of a thread who goes on."""
 
     def plain(self) -> dict[str, Any]:
         """Return these options as plain values for a recording."""
         plain = {**self._asdict(), "bounds": list(self.bounds), "where": list(self.where)}
-        if not self.restarts:  # earlier releases can open it
-            del plain["restarts"]
+        for name in ("restarts", "thread_switches"):
+            if not plain[name]:  # earlier releases can open it
+                del plain[name]
         return plain
 
     @classmethod
@@ -135,6 +140,8 @@ class UntimedScheduler(Scheduler):
         self.own: dict[Any, int] = {}
         self.tasks_of: dict[Any, list[Task]] = {}
         self.questions: dict[Task, str] = {}
+        self.offers: dict[Any, tuple[Task, str]] = {}
+        """By owner: its last task to run, if that stands at a switch point, and its next deed."""
         self.alarms: list[tuple[int, int, Any, Timer]] = []
         super().__init__(choices)
 
@@ -170,6 +177,16 @@ class UntimedScheduler(Scheduler):
         assert isinstance(task, Task)
         self.questions[task] = question
         self.suspend()
+
+    def offer_switch(self, task: Task, deed: str) -> None:
+        """Suspend a task at a switch point until it is chosen, if its device has another one."""
+        if deed != BEGINS and sum(other.alive for other in self.tasks_of.get(task.owner, ())) > 1:
+            self.switched.append(task.owner)
+            self.offers[task.owner] = task, deed
+            try:
+                self.query("go")
+            finally:
+                self.switched.remove(task.owner)
 
     def pass_time(self, duration: int) -> None:
         """Advance the local time of the running device."""
@@ -227,6 +244,7 @@ class ScheduleTiming(EventTiming):
         self.worked: dict[int, int] = {}
         self.wanted: dict[Task, frozenset[int]] = {}
         self.sends = 0
+        self._thread_names = ThreadNames()
         self._due: EnabledAction | None = None
         self.decision_kind = ""
         self.enabled: list[EnabledAction] = []
@@ -236,6 +254,8 @@ class ScheduleTiming(EventTiming):
     def begin(self) -> None:
         """Let a decision say what happens whenever all devices wait."""
         self.scheduler.on_idle = self._decide
+        if self.plan.thread_switches:
+            self.scheduler.at_switch_point = self.scheduler.offer_switch
 
     def all_ended(self) -> None:
         """Stop the run, and show its last state."""
@@ -427,6 +447,11 @@ class ScheduleTiming(EventTiming):
             self._chosen[self._receiver(port, task)] = port.inbox.pop(place)
         self.scheduler.questions.pop(task, None)
         self.scheduler.ready.append(task)
+        self._thread_names.note(self.scheduler.tasks_of[port])
+        last, deed = self.scheduler.offers.pop(port, (task, ""))
+        if last is not task and last.alive:
+            words = self._thread_names.of_switch(last, deed, [task])
+            self.simulation.observers.emit("switch", port.index, words)
 
     def _inject(self, fault: EnabledAction) -> None:
         if fault.kind == "restart":
