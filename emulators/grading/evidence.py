@@ -19,6 +19,7 @@ from emulators.course.catalog import default_exercises
 from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement, Repair, graded_run
 from emulators.grading.outcome import Evidence
+from emulators.network.attack import Attack
 from emulators.network.corners import mix_in_words
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import digest, exercise_file, options_for
@@ -102,7 +103,12 @@ def _recorded(
 
 def described(config: RunConfig) -> str:
     """Return in words which run it is: type, devices, seed and mix."""
-    seed = f", seed {config.seed}" if config.attack is None else ""
+    is_cut = config.attack and config.attack == Attack(end=config.attack.end or 0)
+    seed = (
+        f", seed {config.seed}"
+        if config.attack is None or (is_cut and not config.decisions)
+        else ""
+    )
     mix = f" ({words})" if (words := mix_in_words(config.mix)) else ""
     return f"{config.algorithm}, {config.type}, {config.devices} devices{seed}{mix}"
 

@@ -213,7 +213,8 @@ class GradedRun:
     `liars` are the devices that the scenario lets lie.
     `stopped_by` names the limit at which it was stopped, such as ``messages``.
     `story` is that of the case in words, a line for each step. It was asked for the `judgements`.
-    `reached` says of each situation of the story whether it came about.
+    `reached` says of each situation of the story whether it came about, and `expects_since` when
+    the story last began to wait for something that has to happen.
     """
 
     config: RunConfig
@@ -239,6 +240,7 @@ class GradedRun:
     clocks: dict[int, DriftingClock] = field(default_factory=dict)
     judgements: Sequence[Judgement] = ()
     reached: dict[str, bool] = field(default_factory=dict)
+    expects_since: int = 0
 
     def clock_of(self, device: int) -> DriftingClock:
         """Return the clock that a device had in this run."""
@@ -414,7 +416,7 @@ def _add_story(run: GradedRun, runner: StoryRunner) -> None:
         run.judged[:] = [name for name in run.judged if name != early.property]
         _note(run, early.property, "the story ends before the run does")
     _note(run, STORY, runner.idle)
-    run.reached = {**runner.reached}
+    run.reached, run.expects_since = {**runner.reached}, runner.expects_since
     found = [*run.violations, *filter(None, [runner.violation])]
     run.violations, run.story = [*map(runner.illustrated, found)], runner.lines()
     run.config = replace(run.config, max_time=int(seconds(run.statistics.time)) + 2)

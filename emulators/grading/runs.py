@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
 import gc
-import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import chain, count, groupby, islice
+from itertools import chain, groupby
 from pathlib import Path
 from typing import NamedTuple
 
@@ -35,28 +33,15 @@ from emulators.grading.graded_run import (
 )
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
+from emulators.grading.short_runs import Shrink, shortened
 from emulators.grading.stories.situations import Situations
-from emulators.runs.config import NO_CHECKS, exercise_file
+from emulators.grading.stories.story_runner import StoryRunner
+from emulators.runs.config import exercise_file
 from emulators.runs.many_runs import collect_earlier_runs
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.run import RunConfig
 from emulators.simulation.faults.adversary import Adversary
-from emulators.stress.finds import GoOn, shrink_run
 
-EFFORT = 8_000
-"""What it may cost to shrink the evidence of a case, in steps of the scheduler: a second."""
-LONGEST = 3_000
-"""Messages of a run that is still shrunk: that repeats it many times."""
-_SPARE = 100
-"""Messages that a variant may have beyond twice those of the run: it might flood."""
-_VARIED = 20_000
-"""Messages of all its variants, if each were as long as the run."""
-_SHORT = 12
-"""Messages of a run that is shown as it is …"""
-_SHORT_IF_TOLD = 200
-"""… and of one that has a story."""
-_TOLD_IS_BETTER = 3
-"""A run that has lost its story is shown only if it is so many times shorter."""
 NO_FAILURE, _SOME_MESSAGES = "The run ends without a failure.", "The devices send messages."
 SENTENCES_OF_ANY_RUN = (NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
 """What is expected whatever the case is about; its hint does not explain these."""
@@ -157,16 +142,18 @@ class Runs:
         violation: Violation | None = None,
         shortens: bool = True,
         share: tuple[int, int] | None = None,
+        shrink: Shrink | None = None,
     ) -> Failed:
         """Return the exception `Failed` for a run, with its violation as evidence.
 
         If it `shortens`, that is a short run which fails in the same way, where one is found.
         `share` has the figures of the `context`: how many runs have failed, and of how many.
+        `shrink` looks for that run within the bounds of a search, in place of the lecture's.
         """
         if violation is not None:
             run.violations.insert(0, violation)
         elif shortens and self.shown and not self.repair:
-            run, how = self._shrunk(run)
+            run, how = shortened(run, self.one, self._retold, shrink)
             context += how
         guilty = run.violations[0]
         warned = [
@@ -189,33 +176,6 @@ class Runs:
             gist=_gist_of(error) if error else "",
             place=error.place if error else None,
         )
-
-    def _shrunk(self, run: GradedRun) -> tuple[GradedRun, str]:
-        """Return a short run that fails as another one does, and in words what was done.
-
-        Only a promise, or a failure, means the same in another scenario than that of the case.
-        """
-        name, config = run.violations[0].property, run.config
-        is_promise = name in config.promises and not {name, "all"}.isdisjoint(config.checks)
-        is_short = run.statistics.received <= (_SHORT_IF_TOLD if run.story else _SHORT)
-        if run.hangs or is_short or not (is_promise or name == FAILS):
-            return run, ""
-        checks = (name,) * is_promise
-        if run.statistics.sent > LONGEST:
-            return run, ""
-        most = min(2 * run.statistics.sent + _SPARE, config.limits.messages or sys.maxsize)
-        bounded = replace(config, checks=checks or (NO_CHECKS,), max_messages=most)
-        until = None if run.violations[0].at_end else run.length
-        messages = sum(event.kind == "send" for event in islice(run.trace, until))
-        with contextlib.suppress(UsageError, NotPassed, CannotTell):
-            find = shrink_run(bounded, EFFORT, affordable(messages))
-            if find is not None and find.shortening:  # perhaps only because of that bound
-                unbounded = replace(find.run.config, checks=(), max_messages=config.max_messages)
-                short = self.one(unbounded, checks)
-                most = run.statistics.sent // _TOLD_IS_BETTER if run.story else most
-                if _kind(short) == _kind(run) and short.statistics.sent <= most:
-                    return short, find.shortening
-        return run, ""
 
     # -- one run
 
@@ -249,6 +209,14 @@ class Runs:
     def _attacked(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
         adversary = self.adversary and self.adversary(config)
         return _run(config, judgements, self.case, self.judged_apart, self.repair, adversary)
+
+    def _retold(self, run: GradedRun, deadline: int) -> GradedRun:
+        """Tell the story of a run again; at the `deadline` it gives up on what it expects."""
+        config = replace(run.config, attack=None)
+        runner = self.adversary and self.adversary(config)
+        assert isinstance(runner, StoryRunner)
+        runner.deadlines[run.expects_since] = deadline
+        return _run(config, run.judgements, self.case, self.judged_apart, self.repair, runner)
 
     def _cut_short(
         self, config: RunConfig, judgements: Sequence[Judgement], long_runs: LongRuns | None
@@ -304,20 +272,6 @@ def _run(
     if run.doubt is not None and not run.violations:
         raise run.doubt
     return run
-
-
-def affordable(messages: int) -> GoOn:
-    """Return what says whether one more variant of a run with so many messages may be tried."""
-    variants = count()
-    return lambda: next(variants) * messages < _VARIED
-
-
-def _kind(run: GradedRun) -> tuple[str, str] | None:
-    """Return the property that a run violates first; for a failure, also its place."""
-    if not run.violations:
-        return None
-    first = run.violations[0]
-    return first.property, first.reason.rpartition(", at ")[2] * (first.property == FAILS)
 
 
 def _name_of(judgement: Judgement) -> str:

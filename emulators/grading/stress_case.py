@@ -4,19 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 
 from emulators.base.errors import UsageError, listed
 from emulators.check.mistakes import PropertyMistake
 from emulators.grading.graded_run import Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
-from emulators.grading.runs import EFFORT, LONGEST, Runs, affordable
+from emulators.grading.runs import Runs
+from emulators.grading.short_runs import LONGEST
 from emulators.runs.failure_model import Model
 from emulators.simulation.watchdog import strictly
 from emulators.stress.finds import shrink_find
 from emulators.stress.model import named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
-from emulators.stress.shrink import FailingRun, Shrinker, only
+from emulators.stress.shrink import Shrinker, only
 from emulators.stress.trial import Flaw
 
 SEED = 0
@@ -126,24 +128,19 @@ class Stress:
         return f"against an adversary ({listed(faults) if faults else 'no faults'})"
 
     def _blame(self, found: Found, flaw: Flaw, messages: int, attacker: Attacker) -> Failed:
-        config, shortening = found.config, ""
+        config = found.config
         if messages <= LONGEST and not flaw.is_costly:
-            failing, shortening = self._repeated(found, messages, attacker)
+            failing = Shrinker(found.model, attacker.program).measured(config)
+            if failing is None:
+                raise CouldNotRun(
+                    "a run fails, but not when it is repeated: is the program deterministic?"
+                )
             config, flaw = failing.config, failing.flaw
         run = self.plain.one(replace(config, checks=()), only(config.checks, flaw))
-        context = f"run {found.number} against an adversary fails{shortening}"
-        violation = None if run.violations else flaw.violation
-        return self.plain.blame(run, context, violation, shortens=False, share=(1, found.number))
-
-    def _repeated(self, found: Found, messages: int, attacker: Attacker) -> tuple[FailingRun, str]:
-        """Return a run that was found, shrunk if it is shown, and in words what was done."""
-        if self.plain.shown and (
-            find := shrink_find(found, attacker, EFFORT, affordable(messages))
-        ):
-            return find.run, find.shortening
-        failing = Shrinker(found.model, attacker.program).measured(found.config)
-        if failing is None:
-            raise CouldNotRun(
-                "a run fails, but not when it is repeated: is the program deterministic?"
-            )
-        return failing, ""
+        return self.plain.blame(
+            run,
+            f"run {found.number} against an adversary fails",
+            None if run.violations else flaw.violation,
+            share=(1, found.number),
+            shrink=partial(shrink_find, found, attacker),
+        )

@@ -13,6 +13,8 @@ _Count = Annotated[int, msgspec.Meta(ge=0)]
 _Kind = Annotated[str, msgspec.Meta(pattern=rf"\A(?:{'|'.join(OF_ATTACK)})\Z")]
 Path = tuple[str | int, ...]
 """The way to a part of a message: a field, then attributes, keys or places in lists."""
+Arguments = tuple[Word | tuple[Word, ...], ...]
+"""What a cue may hand to a method."""
 
 
 class MessageName(NamedTuple):
@@ -75,18 +77,21 @@ class Step(NamedTuple):
 
     ``receive``: the `messages` arrive, by their numbers; one that has arrived before is repeated.
     ``wake``: the wait is over as soon as the device does something.
+    ``cue``: the device calls a `method` of its own, as for a `Cue`.
     With `sends`, the device crashes right after it has sent so many messages.
     An `invention` is sent first, and arrives before the `messages`. Each of the `switches` between
     threads has its switch point, counted from the beginning of the step, and the ticks it lasts.
     """
 
-    kind: Literal["receive", "wake", "crash", "restart"]
+    kind: Literal["receive", "wake", "crash", "restart", "cue"]
     device: _Count
     wait: _Count = 0
     messages: tuple[_Count, ...] = ()
     sends: _Count = 0
     invention: Invention | None = None
     switches: tuple[tuple[_Count, _Count], ...] = ()
+    method: str = ""
+    arguments: Arguments = ()
 
 
 class Cue(NamedTuple):
@@ -95,7 +100,7 @@ class Cue(NamedTuple):
     at: _Count
     device: _Count
     method: str
-    arguments: tuple[Word | tuple[Word, ...], ...] = ()
+    arguments: Arguments = ()
 
 
 class Attack(NamedTuple):

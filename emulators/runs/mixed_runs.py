@@ -57,6 +57,17 @@ def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner
     return replace(config, mix=mix) if mix else config
 
 
+def without_corner(config: RunConfig, name: str) -> RunConfig:
+    """Return a configuration without a corner and its constants; one with a network stays."""
+    corner = (config.declared.assumes or Assumptions()).corners.get(name)
+    if corner is None or corner.network:
+        return config
+    own = corner.constants.items()
+    settings = dict(setting for setting in config.settings.items() if setting not in own)
+    mix = tuple(other for other in config.mix if other != name)
+    return replace(config, settings=settings, mix=mix or (NO_MIX,))
+
+
 def with_named_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
     """Return a configuration with all that the names of its `mix` mean. Raises `UsageError`."""
     names = dict.fromkeys(name.strip() for text in config.mix for name in text.split(","))

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from typing import NamedTuple
+from functools import reduce
+from typing import Any, NamedTuple
 
 from emulators.base.errors import DEADLOCK
 from emulators.base.usage_error import UsageError
+from emulators.network.corners import NO_MIX
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import Model
+from emulators.runs.mixed_runs import without_corner
 from emulators.stress.model import models_of, named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
-from emulators.stress.shrink import EFFORT, FailingRun, Shrinker, only
+from emulators.stress.shrink import EFFORT, Confirms, FailingRun, Shrinker, cost_of, only
 from emulators.stress.size import Size
 from emulators.stress.trial import NO_FAILURE
 from emulators.why.answer import Why
@@ -20,6 +23,8 @@ from emulators.why.answer import Why
 _READABLE = 25
 """Messages and faults of a run that is short enough: no other one is looked for."""
 _MOST_OTHERS = 2
+_LONGEST_OTHER = 400
+"""Messages after which another run that has not violated safety yet is given up."""
 GoOn = Callable[[], bool]
 """Is asked before each run; once it says no, the shortest run so far is taken."""
 
@@ -58,22 +63,32 @@ def shrink_find(
 
     Other runs that fail in the same way are looked for, in the models that come before its own.
     """
-    shrinker = Shrinker(found.model, attacker.program, effort, go_on)
-    first = shrinker.measured(found.config)
-    if first is None:
-        return None
+    first = Shrinker(found.model, attacker.program).measured(found.config)
+    return first and _shortest(first, found.model, attacker, effort, go_on, None)
+
+
+def _shortest(
+    first: FailingRun,
+    own: Model,
+    attacker: Attacker,
+    effort: int,
+    go_on: GoOn,
+    confirms: Confirms | None,
+) -> Find:
+    """Return the shortest run that is found to fail as the `first` one does in its `own` model."""
+    shrinker = Shrinker(own, attacker.program, effort, go_on, confirms)
     if first.flaw.is_costly:
         return Find(first, first.size)
     runs = [shrinker.shrunk(first)]
-    smaller = [model for model in attacker.models if _is_smaller(model, found.model)]
-    looks = (smaller[: (len(smaller) + 2) // 3], smaller or [found.model])
+    smaller = [model for model in attacker.models if _is_smaller(model, own)]
+    looks = (smaller[: (len(smaller) + 2) // 3], smaller or [own])
     for number, models in enumerate(looks):
         is_small = runs[-1].size.total <= _READABLE
         if models and not (is_small and (not smaller or len(runs) > 1)):
-            runs += _others(first, models, attacker, number, effort, go_on)
+            runs += _others(first, models, attacker, number, effort, go_on, confirms)
             runs.sort(key=lambda run: (run.size.weight, run.size.devices), reverse=True)
-    replays = (_replayed(run, shrinker) for run in (*reversed(runs), first))
-    return next((Find(run, first.size) for run in replays if run is not None), None)
+    replays = (run if run is first else _replayed(run, shrinker) for run in reversed(runs))
+    return Find(next(filter(None, replays), first), first.size)
 
 
 def _is_smaller(model: Model, other: Model) -> bool:
@@ -87,20 +102,29 @@ def _others(
     seed: int,
     effort: int,
     go_on: GoOn,
+    confirms: Confirms | None,
 ) -> Iterator[FailingRun]:
     """Return the shortest of the runs that fail as the first one does, after shrinking."""
     finds: list[tuple[int, Model, RunConfig]] = []
     left = effort // 2
+    if first.flaw.is_safety:
+        models = [_brief(model) for model in models]
     for _, model, trial, flaw in attacker.runs(Series(models, -1 - seed, 0, 150), Tally(), go_on):
-        if flaw is not None and flaw.kind == first.flaw.kind:
+        is_alike = flaw is not None and flaw.kind == first.flaw.kind
+        if flaw is not None and is_alike and flaw.is_safety >= first.flaw.is_safety:
             finds.append((trial.emulator.sent, model, trial.config))
-        left -= 40 + trial.scheduler.steps
+        left -= cost_of(trial)
         if left < 0 or len(finds) > 5 * _MOST_OTHERS:
             break
     for _, model, config in sorted(finds, key=lambda find: find[0])[:_MOST_OTHERS]:
-        shrinker = Shrinker(model, attacker.program, effort // 3, go_on)
+        shrinker = Shrinker(model, attacker.program, effort // 3, go_on, confirms)
         if (failing := shrinker.measured(config)) and failing.flaw.kind == first.flaw.kind:
             yield shrinker.shrunk(failing)
+
+
+def _brief(model: Model) -> Model:
+    most = min(_LONGEST_OTHER, model.config.limits.messages or _LONGEST_OTHER)
+    return replace(model, config=replace(model.config, max_messages=most))
 
 
 def _replayed(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:
@@ -112,7 +136,12 @@ def _replayed(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:
 
 
 def shrink_run(
-    config: RunConfig, effort: int = EFFORT, go_on: GoOn = lambda: True, **bounds: object
+    config: RunConfig,
+    effort: int = EFFORT,
+    go_on: GoOn = lambda: True,
+    *,
+    confirms: Confirms | None = None,
+    **bounds: object,
 ) -> Find | None:
     """Return a short run that fails as that of a configuration does; None if it does not fail.
 
@@ -120,24 +149,34 @@ def shrink_run(
     had, but for delays that the algorithm is to survive. Raises `UsageError`.
     """
     config = replace(config, checks=named_checks(config))
-    in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)
-    plain = replace(
-        config, attack=None, decisions=(), actions=(), steps=None, plan=None, real_run=None
-    )
-    options: dict = {**bounds, "types": ["sync" if in_rounds else "async"]}  # type: ignore[type-arg]
-    (model,) = models_of(plain, **{**options, "devices": [config.devices], "constants": {}})
+    model = model_of_run(config, **bounds)
     first = Shrinker(model, {}, effort).measured(config)
     if first is None:
         return None
     faults = model.faults & {"delay", *first.size.faults}
     models = [replace(model, faults=faults, rank=(config.devices, 1 << 30))]
     constants = config.declared.assumes.constants if config.declared.assumes else {}
-    if config.settings.keys() <= constants.keys() and not config.has_own_clocks:
+    plain = reduce(without_corner, config.mix, _undecided(config))
+    if plain.settings.keys() <= constants.keys() and not config.has_own_clocks:
+        options: dict[str, Any] = {**bounds, "types": [model.config.type], "faults": faults}
         try:
-            others = models_of(replace(plain, settings={}), **{**options, "faults": faults})
+            others = models_of(replace(plain, settings={}), **options)
         except UsageError:  # its scenario needs all its devices
             others = []
         models[:0] = [other for other in others if other.config.devices <= config.devices]
-    return shrink_find(
-        Found(0, models[-1], config, first.flaw.kind), Attacker(models), effort, go_on
-    )
+    return _shortest(first, models[-1], Attacker(models), effort, go_on, confirms)
+
+
+def model_of_run(config: RunConfig, **bounds: object) -> Model:
+    """Return the model with the network, devices and constants of a run. Raises `UsageError`."""
+    in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)
+    own = {"types": ["sync" if in_rounds else "async"], "devices": [config.devices]}
+    options: dict[str, Any] = {**bounds, **own, "constants": {}}
+    (model,) = models_of(_undecided(config), **options)
+    return model
+
+
+def _undecided(config: RunConfig) -> RunConfig:
+    """Return a configuration without what makes it one particular run; it draws no new mix."""
+    config = replace(config, attack=None, decisions=(), actions=(), steps=None, plan=None)
+    return replace(config, real_run=None, mix=config.mix or (NO_MIX,))

@@ -7,16 +7,19 @@ the move that has sent it, so both stay the same when other moves go.
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import ticks
-from emulators.network.attack import Invention, Step
+from emulators.network.attack import Arguments, Attack, Invention, Step
 from emulators.runs.failure_model import Model
+from emulators.simulation.faults.cues import in_words
 from emulators.simulation.faults.inventor import Inventor
 from emulators.simulation.faults.thread_switches import ThreadSwitches
+from emulators.simulation.timing.own_clocks import listens
 from emulators.stress.draws import Drawn, KeptDraws
 from emulators.stress.novelty import kind_of
 from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
@@ -28,6 +31,8 @@ ENDLESS = 1e7
 """Virtual seconds as the limit of a run that ends with its steps."""
 MOMENT = ticks(0.001)
 """What it takes to read the clock: a wait that belongs to the step before."""
+Call = tuple[str, Arguments]
+"""The method that a cue calls, and its arguments."""
 _OF_DEVICE = frozenset(
     {
         "send",
@@ -129,6 +134,7 @@ class Move(NamedTuple):
 
     One that is `joined` has a message that arrives together with that of the move before.
     In place of a message that a liar has changed or made up, it has an `invention`.
+    One that `is_guilty` has an event that shows the violation of its run.
     """
 
     number: int
@@ -141,6 +147,15 @@ class Move(NamedTuple):
     sends: int = 0
     invention: Invention | None = None
     switches: tuple[tuple[int, int], ...] = ()
+    call: Call = ("", ())
+    is_guilty: bool = False
+
+
+def cues_of(attack: Attack | None) -> dict[str, Call]:
+    """Return what the cues of an attack call, by the line that the run logs for each."""
+    cues = (*attack.cues, *(attack.steps or ())) if attack else ()
+    calls = ((cue.method, cue.arguments) for cue in cues if cue.method)
+    return {in_words(*call): call for call in calls}
 
 
 class _Origins:
@@ -158,13 +173,16 @@ class _Origins:
 class Transcript(Observer):
     """Observer that writes down a run as `moves`; it takes the draws of each from `draws`."""
 
-    def __init__(self, draws: KeptDraws) -> None:
+    def __init__(self, draws: KeptDraws, cues: Mapping[str, Call] | None = None) -> None:
         self.moves: list[Move] = []
+        self._cues = cues or {}
+        self._beginnings: list[int] = []
         self._draws, self._origins = draws, _Origins()
         self._names: dict[int, Origin] = {}
         self._clocks: dict[int, int] = defaultdict(int)
         self._latest: dict[int, int] = {}
-        self._sends, self._last = 0, ""
+        self._sends: Counter[int] = Counter()
+        self._last = ""
         self._lies: dict[int, Invention] = {}
         self._points: Counter[int] = Counter()  # switch points of each device, in its moves so far
         self._first_points: dict[int, int] = {}
@@ -181,8 +199,8 @@ class Transcript(Observer):
 
     def _switched(self, device: int, point: int, lasts: int) -> None:
         self._act(device)
-        move, switch = self.moves[-1], (point - self._first_points[device], lasts)
-        self.moves[-1] = move._replace(switches=(*move.switches, switch))
+        place, switch = self._latest[device], (point - self._first_points[device], lasts)
+        self._change(place, switches=(*self.moves[place].switches, switch))
 
     def _after_step(self, item: Any) -> None:
         """Give a device's draws to its move, if that is at this very time."""
@@ -193,7 +211,7 @@ class Transcript(Observer):
             self._begin("wake", device)
         elif self._time(device) == self._clocks[device]:
             self._draws.move_to(self.moves[self._latest[device]].drawn, device)
-        if self._switches.points and self._time() == self._clocks[device]:
+        if self._switches.points and self._time(device) == self._clocks[device]:
             self._points[device] = self._switches.points[device]
         self._last = ""
 
@@ -206,10 +224,12 @@ class Transcript(Observer):
         return scheduler.clocks.get(self._run.ports[device], DriftingClock()).reading(scheduler.now)
 
     def _begin(self, kind: str, device: int, message: Origin | None = None) -> None:
+        assert self._run is not None
         now, moves = self._time(device), self.moves
+        self._beginnings.append(self._run.scheduler.now)
         wait, self._clocks[device] = now - self._clocks[device], now
         is_joined = bool(message) and self._last == "receive" and moves[-1].device == device
-        self._latest[device], self._sends = len(moves), 0
+        self._latest[device], self._sends[device] = len(moves), 0
         self._first_points[device] = self._points[device]
         moves.append(Move(len(moves), kind, device, wait, {}, message, is_joined and not wait))
         self._draws.move_to(moves[-1].drawn, device)
@@ -229,14 +249,17 @@ class Transcript(Observer):
         elif kind == "receive" and (subject[2] != device or self._delays_self):
             self._begin(kind, device, self._names[subject[1]])
         elif kind == "crash" and self._run.lifecycle.is_cut_short:
-            self.moves[-1] = self.moves[-1]._replace(sends=self._sends)
+            self._change(self._latest[device], sends=self._sends[device])
         elif kind in ("crash", "restart"):
             self._begin(kind, device)
+        elif kind == "log" and subject in self._cues and self._run.scheduler.task() is None:
+            self._begin("cue", device)
+            self._change(-1, call=self._cues[subject])
         elif device is not None and (kind in _OF_DEVICE or kind == "receive"):
             self._act(device)
             if kind == "send":
-                self._sends += 1
-                self._names[subject[1]] = self._origins.of(subject, len(self.moves) - 1)
+                self._sends[device] += 1
+                self._names[subject[1]] = self._origins.of(subject, self._latest[device])
         else:
             return
         self._last = kind if kind != "duplicate" else self._last
@@ -252,27 +275,40 @@ class Transcript(Observer):
             self._lies[subject[1]] = self._lies[subject.original]
         elif kind == "receive" and subject[1] in self._lies:
             self._begin(kind, device)
-            self.moves[-1] = self.moves[-1]._replace(invention=self._lies[subject[1]])
+            self._change(-1, invention=self._lies[subject[1]])
         else:
             return False
         return True
 
     def _act(self, device: int) -> None:
-        is_last = self._latest.get(device, -2) == len(self.moves) - 1
-        if not is_last or self._time(device) != self._clocks[device]:
+        """Begin a move, unless the device has one at this very time: all its tasks run in it."""
+        if device not in self._latest or self._time(device) != self._clocks[device]:
             self._begin("wake", device)
+
+    def _change(self, place: int, **fields: Any) -> None:
+        self.moves[place] = self.moves[place]._replace(**fields)
 
     def close(self, device: int | None) -> None:
         """End with the device that has run last: it may have changed without any event."""
         if device is not None and self._time(device) > self._clocks[device]:
             self._begin("wake", device)
+        elif device in self._latest:
+            self._change(self._latest[device], is_guilty=True)
+
+    def mark(self, guilty: Iterable[RawEvent]) -> None:
+        """Note the moves in which some events have happened."""
+        for _, time, device, _ in guilty:
+            begun = range(bisect_right(self._beginnings, time))
+            place = next((at for at in reversed(begun) if self.moves[at].device == device), None)
+            if place is not None:
+                self._change(place, is_guilty=True)
 
 
 class Player(Observer):
     """Observer that turns `moves` into steps, and leaves out those that the model does not allow.
 
     If it is `loose`, a message that was not sent is replaced by the latest one of its kind, and a
-    device is waited for as long as `longest_wait`.
+    device is waited for as long as `longest_wait`. `cues` are as `cues_of` has them.
     """
 
     def __init__(
@@ -284,6 +320,7 @@ class Player(Observer):
         self._sent: dict[Origin, RawEnvelope] = {}
         self._alike: dict[Hashable, list[RawEnvelope]] = defaultdict(list)
         self._move = -1
+        self.cues = {in_words(*move.call): move.call for move in moves if move.kind == "cue"}
 
     def on_send(self, event: RawEvent) -> None:
         """Name a new message."""
@@ -303,7 +340,7 @@ class Player(Observer):
             while (at := at + 1) < len(moves) and _is_joined(moves[at], together[-1]):
                 together.append(moves[at])
             first, last = together[0], together[-1]
-            if run.ports[first.device].ended and first.kind in ("receive", "crash"):
+            if first.kind == "receive" and not listens(run.ports[first.device], run.scheduler):
                 continue
             serials = [serial for move in together if (serial := self._arriving(move))]
             may_crash = channels.may_crash(first.device)
@@ -316,9 +353,9 @@ class Player(Observer):
             wait = max(first.wait, self._longest_wait) if is_patient else first.wait
             self._move = last.number
             self._draws.give(first.device, [move.drawn for move in together])
-            step = Step(first.kind, first.device, wait, tuple(serials), last.sends * may_crash)
+            step = first.kind, first.device, wait, tuple(serials), last.sends * may_crash
             switches = tuple(switch for move in together for switch in move.switches)
-            yield step._replace(invention=first.invention, switches=switches)
+            yield Step(*step, first.invention, switches, *first.call)
 
     def _arriving(self, move: Move) -> int:
         """Return the number of the message of a move; 0 if it has none, or that cannot arrive."""

@@ -7,24 +7,29 @@ carry meaning, and only faults are left out. So each variant is possible whereve
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterator, Mapping
+from collections import Counter
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import takewhile
+from operator import itemgetter
 from typing import Any, NamedTuple
 
 from emulators.explore.counterexample.delta_debugging import grouped_by_device, minimize, with_fewer
 from emulators.kernel.decisions import Seeded
+from emulators.kernel.scheduler import Scheduler
 from emulators.network.attack import Attack, MessageName
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import Model
+from emulators.runs.mixed_runs import without_corner
 from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.stdlib.loader import Program
 from emulators.stress.draws import Drawn, KeptDraws
-from emulators.stress.moves import ENDLESS, Move, Player, Transcript
+from emulators.stress.moves import ENDLESS, Move, Player, Transcript, cues_of
 from emulators.stress.size import Size
 from emulators.stress.trial import NO_FAILURE, Flaw, Trial
+from emulators.trace.events import Observer, RawEvent
 
 EFFORT = 80_000
 """Steps of the scheduler that shrinking one run may cost: about ten seconds."""
@@ -33,6 +38,10 @@ _OF_SETUP = 40
 _TABLES = ("crashes", "partitions", "pauses")
 _START = Move(-1, "wake", -1, 0, {})
 """Stands for the construction of the devices, which `minimize` never leaves out."""
+_IN_COMMON = (itemgetter(1), itemgetter(2), itemgetter(1, 2), itemgetter(0, 1, 2))
+"""Parts of an `Origin`, the largest groups first: a receiver, a kind, both, a kind on a channel."""
+Confirms = Callable[[RunConfig], bool]
+"""Says whether a run that has the flaw also fails as somebody else wants it to."""
 
 
 class FailingRun(NamedTuple):
@@ -60,10 +69,33 @@ class _Outcome(NamedTuple):
     unlucky: list[MessageName]
 
 
+class _CuedClients(Observer):
+    """Observer that stops a variant in which the operations of one client `overlap`.
+
+    A cue may come too soon once something else is left out. No program is written for that.
+    """
+
+    def __init__(self, scheduler: Scheduler) -> None:
+        self._scheduler = scheduler
+        self._busy: set[int] = set()
+        self.overlap = False
+
+    def on_invoke(self, event: RawEvent) -> None:
+        if event[2] in self._busy:
+            self.overlap = True
+            self._scheduler.stop("interrupted")
+        self._busy.add(event[2])
+
+    def on_respond(self, event: RawEvent) -> None:
+        self._busy.discard(event[2])
+
+    on_crash = on_respond
+
+
 class Shrinker:
     """Shrinks runs that are possible in a `model`; `effort` is what each may cost.
 
-    `go_on` is asked before each variant.
+    `go_on` is asked before each variant, and `confirms` about each that has the flaw.
     """
 
     def __init__(
@@ -72,8 +104,9 @@ class Shrinker:
         program: Program,
         effort: int = EFFORT,
         go_on: Callable[[], bool] = lambda: True,
+        confirms: Confirms | None = None,
     ) -> None:
-        self._go_on = go_on
+        self._go_on, self._confirms = go_on, confirms
         self._model, self._program, self._effort = model, program, effort
         self._left = 0
         self._kind: tuple[str, ...] | None = None
@@ -90,9 +123,13 @@ class Shrinker:
         config = replace(failing.config, checks=only(checks, failing.flaw))
         if failing.flaw.is_costly or config.plan is not None or config.real_run is not None:
             return failing
-        best = None
+        best, config = None, self._with_fewer_corners(config, failing.size)
         if failing.flaw.is_safety and self._model.is_asynchronous and _is_without_rounds(config):
-            best = self._with_fewer_moves(config)
+            if config.attack and config.attack.cues:  # with one clock, others take a cue's place
+                self._left = self._effort // 2
+                best = self._with_fewer_faults(config)
+                self._left += self._effort // 2
+            best = self._with_fewer_moves(best.run.config if best else config) or best
         if best is None and not config.has_own_clocks:
             best = self._with_fewer_faults(config)
         if best is None or (
@@ -101,9 +138,18 @@ class Shrinker:
             return failing
         return best.run._replace(config=replace(best.run.config, checks=checks))
 
-    # -- one run
-
     shortened = shrunk  # its name in earlier releases
+
+    def _with_fewer_corners(self, config: RunConfig, size: Size) -> RunConfig:
+        """Return a run without those corners of its workload that its flaw does not need."""
+        for name in config.mix:
+            variant = without_corner(config, name)
+            found = self._first(variant) if variant is not config and self._go_on() else None
+            if found is not None and found.run.size.weight <= size.weight:
+                config, size = found.run.config, found.run.size
+        return config
+
+    # -- one run
 
     def _run(
         self, config: RunConfig, draws: KeptDraws, player: Player | None = None, moves: bool = False
@@ -111,24 +157,26 @@ class Shrinker:
         """Do a run; return it if it has the flaw. With `moves` it is written down."""
         if config.attack is None and config.plan is None and config.real_run is None:
             config = replace(config, attack=Attack())
-        transcript = Transcript(draws)
-        observers = [*([player] if player else []), *([transcript] if moves else [])]
-        trial = Trial(config, self._program, draws, observers=observers)
-        draws.scheduler = trial.scheduler
-        run = draws.run = trial.build().emulator
-        if moves:
-            transcript.watch(run)
-        if player is not None and isinstance(run.timing, StepTiming):
-            run.timing.steps = player.steps(run)
-        flaw = trial.run()
-        self._left -= _OF_SETUP + trial.scheduler.steps
-        if flaw is None or self._kind not in (None, flaw.kind):
+        cues = player.cues if player else cues_of(config.attack)
+        transcript = Transcript(draws, cues)
+        trial = _trial(config, self._program, draws, transcript if moves else None, player)
+        clients = _CuedClients(trial.scheduler)
+        if self._kind is not None and cues:
+            trial.emulator.observe(clients)
+        flaw, run = trial.run(), trial.emulator
+        self._left -= cost_of(trial)
+        if flaw is None or self._kind not in (None, flaw.kind) or clients.overlap:
             return None
         if moves:
             transcript.close(trial.last_device)
+            transcript.mark(flaw.violation.events)
         repeated = replace(trial.config, decisions=tuple(draws.sequence))
         if run.stopped_by == "moves" and repeated.attack and not repeated.has_own_clocks:
             repeated = replace(repeated, attack=repeated.attack._replace(end=trial.scheduler.now))
+        if self._confirms is not None and not (moves and player is None):
+            self._left -= cost_of(trial)
+            if not self._confirms(repeated):
+                return None
         names = run.attack_injector.names if run.attack_injector else {}
         unlucky = [names[serial] for serial in trial.measure.unlucky if serial in names]
         failing = FailingRun(repeated, flaw, trial.size)
@@ -145,23 +193,14 @@ class Shrinker:
     # -- with a clock for each device
 
     def _with_fewer_moves(self, config: RunConfig) -> _Outcome | None:
-        original = self._first(config, moves=True)
+        left, original = self._left, self._first(config, moves=True)
+        self._left = left  # of a very long run, the end can still be tried
         if original is None:
             return None
         model = _allowing(self._model, original.run.size)
         given = {owner: drawn for owner, drawn in original.drawn.items() if _is_before_run(owner)}
         longest = 2 * max((move.wait for move in original.moves), default=0)
-        config = replace(
-            config,
-            type="async",
-            actions=(),
-            steps=None,
-            decisions=(),
-            attack=Attack(steps=()),
-            max_time=ENDLESS,
-            max_rounds=None,
-            network=_without_faults(config.network),
-        )
+        config = _on_own_clocks(config)
         best: _Outcome | None = None
 
         def replay(moves: list[Move], loose: bool) -> tuple[tuple[int, ...], list[Move]] | None:
@@ -174,10 +213,14 @@ class Shrinker:
                 best = found
             return _length(found), [_START, *found.moves]
 
+        whole = _length(original), [_START, *original.moves]
+        minimize(whole, partial(replay, loose=True), [self._affordable(_later_start)], self._effort)
         for loose in (True, False):
-            first = replay([_START, *(best or original).moves], loose)
+            has_time = self._left > 0 and self._go_on()
+            first = replay([_START, *(best or original).moves], loose) if has_time else None
             if first is not None:
-                changes = (_causal_past, _without_waits, with_fewer, _simpler, with_fewer)
+                at_once = (_causal_past, _without_waits, _without_groups)
+                changes = (*at_once, with_fewer, _causal_past, _simpler, with_fewer)
                 late = () if loose else (grouped_by_device,)
                 affordable = map(self._affordable, (*changes, *late))
                 minimize(first, partial(replay, loose=loose), affordable, self._effort)
@@ -205,6 +248,66 @@ class Shrinker:
         changes = map(self._affordable, (lambda causes: iter([causes[:1]]), with_fewer))
         minimize((_burden(best), _causes(best)), replay, changes, self._effort)
         return best
+
+
+def cost_of(trial: Trial) -> int:
+    """Return what a trial has cost, in steps of the scheduler; a message counts as one."""
+    return _OF_SETUP + trial.scheduler.steps + trial.emulator.sent
+
+
+def causal_past(model: Model, config: RunConfig, guilty: Sequence[RawEvent]) -> RunConfig | None:
+    """Return a run of only those moves that lead to the `guilty` events; None if it has rounds.
+
+    No device can tell it from the beginning of the given run, whatever bounds the `model` has.
+    """
+    if not _is_without_rounds(config):
+        return None
+    program, draws = Program(), KeptDraws(config.choices(Seeded(config.seed or 0)))
+    transcript = Transcript(draws, cues_of(config.attack))
+    whole = _trial(replace(config, attack=config.attack or Attack()), program, draws, transcript)
+    whole.run()
+    transcript.close(whole.last_device)
+    transcript.mark(guilty)
+    ((_, *moves),) = _causal_past([_START, *transcript.moves])
+    given = {owner: drawn for owner, drawn in draws.taken.items() if _is_before_run(owner)}
+    draws = KeptDraws.after(given, config.seed or 0)
+    player = Player(moves, _allowing(model, whole.size), draws, 0, loose=False)
+    part = _trial(_on_own_clocks(config), program, draws, None, player)
+    part.run()
+    return replace(part.config, decisions=tuple(draws.sequence))
+
+
+def _trial(
+    config: RunConfig,
+    program: Program,
+    draws: KeptDraws,
+    transcript: Transcript | None,
+    player: Player | None = None,
+) -> Trial:
+    """Return a trial that is about to begin; a `transcript` writes it down, a `player` moves it."""
+    trial = Trial(config, program, draws, observers=[*filter(None, [player, transcript])])
+    draws.scheduler = trial.scheduler
+    run = draws.run = trial.build().emulator
+    if transcript is not None:
+        transcript.watch(run)
+    if player is not None and isinstance(run.timing, StepTiming):
+        run.timing.steps = player.steps(run)
+    return trial
+
+
+def _on_own_clocks(config: RunConfig) -> RunConfig:
+    """Return a configuration in which nothing happens but the steps that it will be given."""
+    return replace(
+        config,
+        type="async",
+        actions=(),
+        steps=None,
+        decisions=(),
+        attack=Attack(steps=()),
+        max_time=ENDLESS,
+        max_rounds=None,
+        network=_without_faults(config.network),
+    )
 
 
 def only(checks: tuple[str, ...], flaw: Flaw) -> tuple[str, ...]:
@@ -244,14 +347,38 @@ def _length(outcome: _Outcome) -> tuple[int, ...]:
 
 
 def _causal_past(moves: list[Move]) -> Iterator[list[Move]]:
-    """Leave out all moves of which the last one knows nothing."""
+    """Leave out all moves of which neither the last one nor a guilty one knows."""
     devices, senders, kept = {moves[-1].device}, set(), []
     for move in reversed(moves[1:]):
-        if move.device in devices or move.number in senders:
+        if move.device in devices or move.number in senders or move.is_guilty:
             devices.add(move.device)
             senders.add(move.message and move.message.move)
             kept.append(move)
     yield [moves[0], *reversed(kept)]
+
+
+def _later_start(moves: list[Move]) -> Iterator[list[Move]]:
+    """Leave out the beginning of a run, up to the first guilty move, or not quite as far."""
+    length = len(moves)
+    kept = length - next((at for at, move in enumerate(moves) if move.is_guilty), length - 1)
+    while len(moves) == length and 3 * kept < 2 * length:
+        yield [moves[0], *moves[-kept:]]
+        kept += max(8, kept // 2)
+
+
+def _without_groups(moves: list[Move]) -> Iterator[list[Move]]:
+    """Leave out all receipts that have something in common, or all but the first or the last."""
+    for common in _IN_COMMON:
+        sizes = Counter(common(move.message) for move in moves if move.message)
+        for value, _ in sizes.most_common():
+            for dropped in (slice(None), slice(1, None), slice(-1)):
+                group = [move for move in moves if move.message and common(move.message) == value]
+                numbers, length = {move.number for move in group[dropped]}, len(moves)
+                if len(numbers) > 1 and not any(move.is_guilty for move in group[dropped]):
+                    yield [move for move in moves if move.number not in numbers]
+                if len(moves) < length:
+                    yield from _causal_past(moves)
+                    break
 
 
 def _without_waits(moves: list[Move]) -> Iterator[list[Move]]:

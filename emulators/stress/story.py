@@ -20,7 +20,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import capture_output
-from emulators.stress.moves import MOMENT
+from emulators.stress.moves import MOMENT, cues_of
 from emulators.stress.trial import MOST_SECONDS, Trial
 from emulators.trace.console_and_log_files import marked
 from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
@@ -135,6 +135,7 @@ class _Narrator(Observer):
         self._originals: dict[int, int] = {}
         self._received: set[int] = set()
         self._lost: dict[int, str] = {}
+        self._cues = cues_of(attack)
         self._held = {fault.message for fault in attack.faults if fault.kind == "hold"}
 
     def watch(self, run: Simulation) -> None:
@@ -209,6 +210,14 @@ class _Narrator(Observer):
             step = self._step_of(device, time)
             step.deeds.append("crashes right after that")
             step.has_fault = True
+        else:
+            self._note_deed(event)
+
+    def _note_deed(self, event: RawEvent) -> None:
+        """Add an event that is about no message."""
+        kind, time, device, subject = event
+        if kind == "log" and subject in self._cues:
+            self._begin(device, time, subject)
         elif kind == "crash" or kind in _OF_NETWORK:
             self._begin(device, time, _deed(event)).has_fault = True
         elif kind in _DEEDS:

@@ -110,7 +110,7 @@ class Stage:
     ) -> _Found:
         """Wait until something is found, and return it. The case fails if that takes too long."""
         expected = _clause(expected)
-        found = self.wait(within, find)
+        found = self.wait(self._runner.patience(within), find)
         if found is None:
             instead = self._said(otherwise) or f"it is still not true that {expected}"
             reason, subjects = f"after {within:g} s, {instead}", about or _read_by(find)

@@ -34,6 +34,8 @@ class StoryRunner(Adversary):
 
     Afterwards `violation` is what the story has found wrong, and `idle` why it had nothing to
     judge. `is_complete` says that nothing has cut it short, `reached` which situations came about.
+    `expects_since` is when it last began to wait for something that has to happen. `deadlines` has,
+    by such a time, an earlier one at which to give up.
     """
 
     def __init__(
@@ -42,6 +44,8 @@ class StoryRunner(Adversary):
         self._story, self._stage = story, stage
         self.violation: Violation | None = None
         self.idle = ""
+        self.expects_since = 0
+        self.deadlines: dict[int, int] = {}
         self.reached: dict[str, bool] = {}
         self.is_complete = self.is_silent = self._is_over = False
         self.sent: list[Event] = []
@@ -134,6 +138,11 @@ class StoryRunner(Adversary):
         self._alarm, self._condition = until, condition
         self._injector.set_alarm(until)
         self._carrier.suspend()
+
+    def patience(self, within: float) -> float:
+        """Return for how many seconds to wait for something that is expected within so many."""
+        now = self.expects_since = self.run.scheduler.now
+        return seconds(self.deadlines[now] - now) if now in self.deadlines else within
 
     def step(self) -> None:
         """Suspend the story until what it has just done has happened."""

@@ -14,7 +14,8 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, Timer
-from emulators.network.attack import Step
+from emulators.network.attack import Cue, Step
+from emulators.simulation.faults import cues
 from emulators.simulation.faults.inventor import Inventor
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.port import Port
@@ -91,6 +92,11 @@ class OwnClocks(Scheduler):
         self.timers += [(now + left, serial, item) for left, serial, item in self._kept[owner]]
         heapify(self.timers)
         self.ready += self._unstarted.pop(owner, ())
+
+
+def listens(port: Port, scheduler: Scheduler) -> bool:
+    """Return whether a device can receive: it runs, or is busy with a cue after its end."""
+    return not port.ended or any(task.owner is port for task in scheduler.tasks)
 
 
 class StepTiming(EventTiming):
@@ -202,14 +208,17 @@ class StepTiming(EventTiming):
             self._crash(port)
         elif step.kind == "restart":
             self.simulation.lifecycle.restart(port)
-        elif not port.ended:
+        elif step.kind == "cue":
+            cues.give(self.simulation, Cue(0, step.device, step.method, step.arguments), id)
+        elif listens(port, self.scheduler):
             serials = (*self._invent(step), *step.messages) if step.invention else step.messages
             for place, serial in enumerate(serials, -len(serials)):
                 self._arrive(port, serial, place)
             port.wake()
         yield True
         for _ in range(_MOST_TIMERS):  # a device that polls takes its message when it looks next
-            if not (port.inbox and self.scheduler.timers and step.kind == "receive") or port.ended:
+            may_take = port.inbox and self.scheduler.timers and step.kind == "receive"
+            if not (may_take and listens(port, self.scheduler)):
                 break
             yield False
 

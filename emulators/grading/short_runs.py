@@ -1,0 +1,241 @@
+"""Short runs: what a failed case shows in place of the run in which it has failed.
+
+A part of that run, its beginning or what leads to the violation, has to fail in the very same
+words. Any other run has to break a promise of the algorithm, which no right program does.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from itertools import islice
+
+from emulators.check import subjects
+from emulators.check.violation import Violation
+from emulators.grading.graded_run import FAILS, GradedRun, Judgement
+from emulators.grading.stories.story_runner import STORY
+from emulators.network.attack import Attack
+from emulators.runs.config import NO_CHECKS, RunConfig
+from emulators.runs.recorded_violation import identity
+from emulators.stdlib.loader import Program
+from emulators.stress.finds import Find, model_of_run, shrink_run
+from emulators.stress.repetition import repetitions
+from emulators.stress.shrink import causal_past
+from emulators.stress.trial import Trial
+from emulators.trace.events import MESSAGE_KINDS
+
+READABLE = 40
+"""Messages of a run that a student can step through. It keeps its story, and its one clock."""
+_SHORT = 12
+"""Messages of a run that is shown as it is."""
+EFFORT = 16_000
+"""What it may cost to shrink a longer run than that, in steps of the scheduler: a second."""
+LONGEST = 3_000
+"""Messages of a run that is still shrunk: that repeats it many times."""
+_SPARE = 100
+"""Messages that a variant may have beyond twice those of the run: it might flood."""
+_OF_MESSAGES = (subjects.MESSAGE, subjects.IGNORED)
+_TRIED = 4
+"""Repetitions at which it is tried to end a run."""
+
+Shrink = Callable[[int], Find | None]
+"""Returns the short variant of a run that it finds with some effort."""
+
+
+def shortened(
+    run: GradedRun,
+    judged: Callable[[RunConfig, Sequence[Judgement]], GradedRun],
+    retold: Callable[[GradedRun, int], GradedRun],
+    shrink: Shrink | None = None,
+) -> tuple[GradedRun, str]:
+    """Return a short run that fails as a given one does, and in words what was done.
+
+    `judged` does a run of the case, and `retold` tells the story of one up to a deadline.
+    """
+    if run.hangs or run.statistics.received <= (READABLE if run.story else _SHORT):
+        return run, ""
+    parts = _Parts(judged, retold)
+    best = parts.beginning(run)
+    if best.messages > (2 * READABLE if best.repeats else READABLE if best.run.story else _SHORT):
+        with contextlib.suppress(Exception):  # no verdict depends on it
+            if other := _shrunk(run, best.run, parts, shrink):
+                best = min(parts.beginning(other), best, key=lambda shown: shown.messages)
+    if best.messages > READABLE:
+        best = parts.causal_past(best)
+    if best.run is run:
+        return run, ""
+    before = run.statistics.received
+    if best.messages == before:
+        return best.run, "; made simpler"
+    rest = ", after which it repeats itself and the violation remains" * best.repeats
+    return best.run, f"; made shorter from {before:,} messages to {best.messages:,}{rest}"
+
+
+@dataclass(frozen=True)
+class _Shown:
+    """A failing run. It may be the beginning of one that `repeats` itself."""
+
+    run: GradedRun
+    repeats: bool = False
+
+    @property
+    def messages(self) -> int:
+        return self.run.statistics.received
+
+
+@dataclass(frozen=True)
+class _Parts:
+    """Makes parts of a failing run, and has the case judge them."""
+
+    judged: Callable[[RunConfig, Sequence[Judgement]], GradedRun]
+    retold: Callable[[GradedRun, int], GradedRun]
+
+    def beginning(self, run: GradedRun) -> _Shown:
+        """Return a run up to its violation, or until it repeats itself, or else all of it."""
+        if run.config.has_own_clocks:
+            return _Shown(run)
+        if _is_complete(run):
+            return _Shown(self._up_to_violation(run) or run)
+        part = self._up_to_repetition(run) if run.statistics.received > READABLE else None
+        return _Shown(part or run, part is not None)
+
+    def _up_to_repetition(self, run: GradedRun) -> GradedRun | None:
+        """Return a run in which something is missing, as far as it has news.
+
+        Unless it repeats itself until it is stopped, all that shows the violation must be in there.
+        """
+        violation, since = run.violations[0], run.expects_since
+        for time, to_the_end in islice(
+            repetitions([*run.trace], run.statistics.time, since), _TRIED
+        ):
+            if violation.property == STORY:
+                part = self._told_until(run, time) if to_the_end else None
+            elif (part := self._until(run, time)) and not (to_the_end and run.stopped_by):
+                part = part if _has_evidence(part.violations[0], violation) else None
+            if part is not None:
+                return part
+        return None
+
+    def causal_past(self, shown: _Shown) -> _Shown:
+        """Return those steps of a run that lead to the events of its violation."""
+        run, part = shown.run, None
+        events = run.violations[0].events
+        if events and _is_complete(run) and run.statistics.sent <= LONGEST:
+            with contextlib.suppress(Exception):
+                unjudged = replace(run.config, checks=(NO_CHECKS,))
+                if config := causal_past(model_of_run(run.config), unjudged, events):
+                    part = self._in_same_words(run, replace(config, checks=run.config.checks))
+        is_better = part is not None and 4 * part.statistics.received <= 3 * shown.messages
+        return _Shown(part) if part and is_better else shown
+
+    def _up_to_violation(self, run: GradedRun) -> GradedRun | None:
+        """Return a run up to the last event of its violation, or a little further if need be."""
+        shown = max((event[1] for event in run.violations[0].events), default=0)
+        later = [event.time for event in run.trace.of("receive") if event.time > shown]
+        ends = [shown, *(later[2**power] for power in range(2, 10) if 2**power < len(later) / 2)]
+        parts = (self._until(run, end) for end in ends if later)
+        return next(filter(None, parts), None)
+
+    def _until(self, run: GradedRun, end: int) -> GradedRun | None:
+        attack = (run.config.attack or Attack())._replace(end=end)
+        return self._in_same_words(run, replace(run.config, attack=attack))
+
+    def _told_until(self, run: GradedRun, end: int) -> GradedRun | None:
+        with contextlib.suppress(Exception):
+            part = self.retold(run, end)
+            is_same = part.story[:-1] == run.story[:-1] and _words(part) == _words(run)
+            return part if is_same and part.statistics.time < run.statistics.time else None
+        return None
+
+    def _in_same_words(self, run: GradedRun, config: RunConfig) -> GradedRun | None:
+        part = self.alike(run, config)
+        return part if part is not None and _words(part) == _words(run) else None
+
+    def alike(self, run: GradedRun, config: RunConfig) -> GradedRun | None:
+        """Do another run; return it if it violates the same judgement, or fails in that line."""
+        unnamed = [judgement for judgement in run.judgements if not isinstance(judgement, str)]
+        try:
+            other = self.judged(config, unnamed)
+        except Exception:  # a judgement is written for the runs of its case
+            return None
+        kind = _kind(run.violations[0])
+        other.violations[:] = [found for found in other.violations if _kind(found) == kind]
+        return other if other.violations and not other.hangs else None
+
+
+def _shrunk(
+    run: GradedRun, part: GradedRun, parts: _Parts, shrink: Shrink | None
+) -> GradedRun | None:
+    """Return another run that fails alike and breaks a promise; `part` is the shortest so far."""
+    name, messages = (
+        run.violations[0].property,
+        (part if _is_complete(run) else run).statistics.sent,
+    )
+    if messages > LONGEST:
+        return None
+    checks = tuple(text for text in run.config.checks if text.partition("=")[0] == name)
+    promises = tuple(text for text in run.config.promises if text.partition("=")[0] == name)
+    checks = checks or (promises if "all" in run.config.checks else ())
+
+    def judged(config: RunConfig) -> GradedRun | None:
+        return parts.alike(
+            run, replace(config, checks=checks, max_messages=run.config.max_messages)
+        )
+
+    if shrink is None:
+        most = min(2 * messages + _SPARE, run.config.limits.messages or sys.maxsize)
+        if name == FAILS or promises:
+            bounded = replace(run.config, checks=promises or (NO_CHECKS,), max_messages=most)
+            shrink = partial(shrink_run, bounded)
+        elif _is_complete(run) and (broken := _broken_promise(part.config)):
+            bounded = replace(part.config, checks=broken, max_messages=most)
+            shrink = partial(shrink_run, bounded, confirms=lambda config: bool(judged(config)))
+        else:
+            return None
+    effort = EFFORT if part.statistics.received > READABLE else EFFORT // 6
+    find = shrink(effort)
+    return judged(find.run.config) if find is not None and find.shortening else None
+
+
+def _broken_promise(config: RunConfig) -> tuple[str, ...]:
+    """Return the promise of safety that a run breaks first, if there is one."""
+    flaw = Trial(replace(config, checks=config.promises), Program()).build().run()
+    broken = flaw.kind[0] if flaw is not None and flaw.is_safety else ""
+    return tuple(text for text in config.promises if text.partition("=")[0] == broken)
+
+
+def _is_complete(run: GradedRun) -> bool:
+    """Return whether the violation of a run is something that has happened, not something missing.
+
+    A function or a story shows that by its events, unless it wants an answer to the last of them.
+    """
+    violation = run.violations[0]
+    functions = {getattr(judgement, "__name__", "") for judgement in run.judgements}
+    if violation.at_end or violation.property not in {STORY, *functions}:
+        return not violation.at_end
+    last = [subjects.ignored(event) for event in violation.events[-1:] if event[0] in MESSAGE_KINDS]
+    lacks = any(subject.kind == subjects.MISSING or subject in last for subject in violation.about)
+    return bool(violation.events) and not lacks
+
+
+def _has_evidence(early: Violation, final: Violation) -> bool:
+    """Return whether the events, or else the messages, that a violation names are there early."""
+    events = [[*map(identity, violation.events)] for violation in (early, final)]
+    names_message = any(subject.kind in _OF_MESSAGES for subject in final.about)
+    return bool(events[1] and events[0] == events[1]) or (
+        names_message and early.about == final.about
+    )
+
+
+def _kind(violation: Violation) -> tuple[str, str]:
+    """Return the property of a violation; for a failure, also its place."""
+    place = violation.reason.rpartition(", at ")[2]
+    return violation.property, place * (violation.property == FAILS)
+
+
+def _words(run: GradedRun) -> list[str]:
+    """Return what has happened in a run, without a table of the devices."""
+    return [violation.reason.partition("\n")[0] for violation in run.violations[:1]]

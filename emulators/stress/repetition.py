@@ -1,0 +1,79 @@
+"""Repetition: a stretch of a run in which the devices only do what they have done before."""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left, bisect_right
+from collections import defaultdict
+from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
+from itertools import pairwise
+from typing import NamedTuple
+
+from emulators.check.property import frozen
+from emulators.trace.events import RawEvent
+
+_OF_MESSAGES = ("send", "receive", "undeliverable")
+_OF_DEVICES = ("ask", "enter", "leave", "log")
+_NO_DEEDS = ("round", "lose", "delay", "duplicate", "corrupt")
+"""Kinds of events that only show in what the devices do next. Any other kind is always news."""
+_FEW_VALUES = 8
+_LONG, _SHOWN = 12, 3
+"""Messages that are received in a long stretch, and those after which it can be seen."""
+
+Field = tuple[type, str]
+"""A class of messages, and the name of one of its fields."""
+
+
+class Repetition(NamedTuple):
+    """A stretch of a run without news, which can be seen at a `time`. It may go on `to_the_end`."""
+
+    time: int
+    to_the_end: bool
+
+
+def repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> Iterator[Repetition]:
+    """Return the long stretches without news, `since` a time, of a run that lasts up to `end`.
+
+    It is news when something happens for the first time, or for the last time long before the end.
+    A field that counts up to the end, such as the number of a heartbeat, makes no news.
+    """
+    late = end - end // 4
+    counters = _counters(events, late)
+    first: dict[Hashable, int] = {}
+    last: dict[Hashable, int] = {}
+    for place, event in enumerate(events):
+        if event[0] not in _NO_DEEDS:
+            deed = _deed(event, counters) or place
+            first.setdefault(deed, event[1])
+            last[deed] = event[1]
+    news = {*first.values(), *(time for time in last.values() if time < late)}
+    times = [since, *sorted(time for time in news if time > since), end + 1]
+    receipts = [event[1] for event in events if event[0] == "receive"]
+    for began, ended in pairwise(times):
+        within = receipts[bisect_right(receipts, began) : bisect_left(receipts, ended)]
+        if len(within) >= _LONG:
+            yield Repetition(within[_SHOWN - 1], ended > end and within[-1] >= late)
+
+
+def _counters(events: Iterable[RawEvent], late: int) -> set[Field]:
+    """Return the fields that have many values, and still get new ones at a `late` time."""
+    values: dict[Field, set[Hashable]] = defaultdict(set)
+    counters = set()
+    for _, time, _, envelope in (event for event in events if event[0] == "send"):
+        for name, value in envelope[5].items():
+            known = values[envelope[4], name]
+            if (held := frozen(value)) not in known:
+                known.add(held)
+                if time >= late and len(known) > _FEW_VALUES:
+                    counters.add((envelope[4], name))
+    return counters
+
+
+def _deed(event: RawEvent, counters: Collection[Field]) -> Hashable | None:
+    """Return what is equal for events in which a device does the same, or else None."""
+    kind, _, device, subject = event
+    if kind in _OF_MESSAGES:
+        fields = subject[5].items()
+        content = frozen([value for name, value in fields if (subject[4], name) not in counters])
+        return kind, device, subject[2], subject[4], content, frozen(subject[3])
+    return (kind, device, re.sub(r"\d+", "", str(subject))) if kind in _OF_DEVICES else None
