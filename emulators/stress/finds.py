@@ -23,6 +23,8 @@ from emulators.why.answer import Why
 _READABLE = 25
 """Messages and faults of a run that is short enough: no other one is looked for."""
 _MOST_OTHERS = 2
+_VARIANTS = 20
+"""Effort for each message of a run. With less, it all goes into the search for another one."""
 _LONGEST_OTHER = 400
 """Messages after which another run that has not violated safety yet is given up."""
 GoOn = Callable[[], bool]
@@ -79,7 +81,9 @@ def _shortest(
     shrinker = Shrinker(own, attacker.program, effort, go_on, confirms)
     if first.flaw.is_costly:
         return Find(first, first.size)
-    runs = [shrinker.shrunk(first)]
+    is_too_long = first.flaw.is_safety and _VARIANTS * first.size.messages > effort
+    runs = [first if is_too_long else shrinker.shrunk(first)]
+    effort *= 2 if is_too_long else 1
     smaller = [model for model in attacker.models if _is_smaller(model, own)]
     looks = (smaller[: (len(smaller) + 2) // 3], smaller or [own])
     for number, models in enumerate(looks):

@@ -236,17 +236,22 @@ class Transcript(Observer):
 
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the last move, or begin a new one with it."""
-        kind, _, device, subject = event
+        kind, _, _, subject = event
         if self._run is None:  # in a constructor
             if kind == "send":
                 self._names[subject[1]] = self._origins.of(subject, -1)
             return
         if self._liars and self._is_lie(event):
             self._last = kind if kind == "receive" else self._last
-            return
-        if kind == "duplicate":
+        elif kind == "duplicate":
             self._names[subject[1]] = self._names[subject.original]
-        elif kind == "receive" and (subject[2] != device or self._delays_self):
+        else:
+            self._add(event)
+
+    def _add(self, event: RawEvent) -> None:
+        assert self._run is not None
+        kind, _, device, subject = event
+        if kind == "receive" and (subject[2] != device or self._delays_self):
             self._begin(kind, device, self._names[subject[1]])
         elif kind == "crash" and self._run.lifecycle.is_cut_short:
             self._change(self._latest[device], sends=self._sends[device])
@@ -262,7 +267,7 @@ class Transcript(Observer):
                 self._names[subject[1]] = self._origins.of(subject, self._latest[device])
         else:
             return
-        self._last = kind if kind != "duplicate" else self._last
+        self._last = kind
 
     def _is_lie(self, event: RawEvent) -> bool:
         """Return whether an event is about a changed or a made-up message, and note it if so."""

@@ -130,7 +130,7 @@ class Shrinker:
                 best = self._with_fewer_faults(config)
                 self._left += self._effort // 2
             best = self._with_fewer_moves(best.run.config if best else config) or best
-        if best is None and not config.has_own_clocks:
+        if best is None and not config.has_own_clocks and self._left > 0:
             best = self._with_fewer_faults(config)
         if best is None or (
             failing.size.is_below(best.run.size) and not best.run.size.is_below(failing.size)
@@ -193,8 +193,7 @@ class Shrinker:
     # -- with a clock for each device
 
     def _with_fewer_moves(self, config: RunConfig) -> _Outcome | None:
-        left, original = self._left, self._first(config, moves=True)
-        self._left = left  # of a very long run, the end can still be tried
+        original = self._first(config, moves=True)
         if original is None:
             return None
         model = _allowing(self._model, original.run.size)
@@ -213,13 +212,11 @@ class Shrinker:
                 best = found
             return _length(found), [_START, *found.moves]
 
-        whole = _length(original), [_START, *original.moves]
-        minimize(whole, partial(replay, loose=True), [self._affordable(_later_start)], self._effort)
         for loose in (True, False):
             has_time = self._left > 0 and self._go_on()
             first = replay([_START, *(best or original).moves], loose) if has_time else None
             if first is not None:
-                at_once = (_causal_past, _without_waits, _without_groups)
+                at_once = (_causal_past, _without_waits, _later_start, _without_groups)
                 changes = (*at_once, with_fewer, _causal_past, _simpler, with_fewer)
                 late = () if loose else (grouped_by_device,)
                 affordable = map(self._affordable, (*changes, *late))
