@@ -225,26 +225,37 @@ class SafeProperty(Observer):
         self._copies: DeviceCopies | None = None
         self.on_decided: Callable[[], object] = bool
         self._dispatcher: Dispatcher | None = None
-        self._dispatched: list[str] = []
         self._methods = {
             kind: methods
             for kind, methods in _all_handlers(judge).items()
             if not (self._is_raw and judge.ignores(kind))
         }
-        self._ears = {
-            kind: [self._ear(kind, method) for method in methods]
-            for kind, methods in self._methods.items()
-        }
-        self._listeners = {kind: _all_of(ears) for kind, ears in self._ears.items()}
-        if QUIET in self._listeners:
+        if QUIET in self._methods:
             judge.awaits_quiet = True
         # The work of a watcher is charged to one allowance, and quiet is told after an event.
-        self._watches_alone = follows and (patience is not None or QUIET in self._listeners)
-        heard = self._listeners
+        self._watches_alone = follows and (patience is not None or QUIET in self._methods)
+        self._dispatched = [*filter(self._can_be_dispatched, self._methods)]
+        self._ears: dict[str, list[_Ear]] = {}
+        self._listeners: dict[str, Listener] = {}
+        self._listen_to([kind for kind in self._methods if kind not in self._dispatched])
         if self._watches_alone:
-            heard = dict.fromkeys(_HANDLERS, _Ear(self, self._follow).hear)
-        for kind, hear in heard.items():
-            setattr(self, f"on_{kind}", hear)
+            follow = _Ear(self, self._follow).hear
+            for kind in _HANDLERS:
+                setattr(self, f"on_{kind}", follow)
+
+    def _can_be_dispatched(self, kind: str) -> bool:
+        """Return whether there is one method for a kind, and it needs no more than to be called."""
+        if not self._is_raw or self._watches_alone or self.allowance is not None:
+            return False
+        sees_shared_devices = self.wants_names and self._translate is None
+        return len(self._methods[kind]) == 1 and (kind != CHANGE or sees_shared_devices)
+
+    def _listen_to(self, kinds: Iterable[str]) -> None:
+        """Pass on the events of some kinds, as an observer."""
+        for kind in kinds:
+            self._ears[kind] = [self._ear(kind, method) for method in self._methods[kind]]
+            self._listeners[kind] = _all_of(self._ears[kind])
+            setattr(self, f"on_{kind}", self._listeners[kind])
 
     def _ear(self, kind: str, method: Listener) -> _Ear:
         sees_devices = self._is_outside and kind in (CHANGE, QUIET)
@@ -294,18 +305,13 @@ class SafeProperty(Observer):
         return self
 
     def _join_dispatcher(self, run: Simulation) -> None:
-        """Let the dispatcher call the methods that need no more than to be called."""
         from emulators.check.dispatcher import Dispatcher
 
         dispatcher = self._dispatcher = Dispatcher.of(run, self.judge.watches)
-        sees_shared_devices = self.wants_names and self._translate is None
-        for kind, (method, *others) in self._methods.items():
-            if self._is_raw and not others and (kind != CHANGE or sees_shared_devices):
-                dispatcher.join(self, kind, method)
-                self._dispatched.append(kind)
-                delattr(self, f"on_{kind}")
+        for kind in self._dispatched:
+            dispatcher.join(self, kind, self._methods[kind][0])
         if CHANGE in self._methods:
-            self._watcher = dispatcher.follow(self, getattr(self, "on_change", None))
+            self._watcher = dispatcher.follow(self, self._listeners.get(CHANGE))
 
     def note_violation(self, changed: int | None = None) -> None:
         """Note that the property has a violation, perhaps a new one in a device that `changed`."""
@@ -374,6 +380,8 @@ class SafeProperty(Observer):
     def begin(self, number_of_devices: int) -> None:
         """Prepare the property for a run. Raises `PropertyMistake`."""
         self.judge.number_of_devices = number_of_devices
+        if self._dispatcher is None:  # it is not attached to a run
+            self._listen_to(self._dispatched)
         try:
             with without_endless_loop(self.judge.sealed and _has_own(self.judge, "begin")):
                 ask(self.judge, self.judge.begin, {}, number_of_devices)

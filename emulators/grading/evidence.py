@@ -21,7 +21,6 @@ from emulators.grading.graded_run import FAILS, GradedRun, Judgement, Repair, gr
 from emulators.grading.outcome import Evidence
 from emulators.network.attack import Attack
 from emulators.network.corners import mix_in_words
-from emulators.page.run_data import RunRecorder
 from emulators.runs.config import digest, exercise_file, options_for
 from emulators.runs.recorded_violation import finding_of
 from emulators.runs.run import RunConfig
@@ -84,6 +83,8 @@ def _recorded(
     """Repeat a run; return its recording, if that is complete, and a page up to `length` events."""
     recorder = None
     if length is not None:
+        from emulators.page.run_data import RunRecorder  # a right solution needs no page
+
         recorder = RunRecorder(max(0, length - MOST_PLAYED), min(length, MOST_PLAYED))
         recorder.show_only(exercise_file(run.config).parent, default_exercises())  # not the suite
     try:

@@ -31,7 +31,6 @@ from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
-from emulators.page.run_data import RunRecorder
 from emulators.runs.config import exercise_file
 from emulators.runs.recorded_violation import identity
 from emulators.runs.run import Result, Run, RunConfig, prepared
@@ -45,6 +44,7 @@ from emulators.trace.events import Event, Observer, RawEvent, Trace, named
 from emulators.trace.statistics import Statistics
 
 if TYPE_CHECKING:
+    from emulators.page.run_data import RunRecorder
     from emulators.why.tracer import Tracer
 
 MOST_BYTES = 10_000_000

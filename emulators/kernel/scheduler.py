@@ -255,6 +255,7 @@ class Scheduler:
         self.tasks.pop(task, None)
         for call in task.at_end:
             call()
+        task.at_end.clear()  # they refer to the task, which would wait for the garbage collector
 
     def kill(self, task: Task) -> None:
         """End a suspended task; its ``finally`` blocks run."""

@@ -17,7 +17,7 @@ from typing import Any
 
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import active_scheduler
-from emulators.kernel.time_units import TICKS_PER_SECOND, seconds, ticks
+from emulators.kernel.time_units import TICKS_PER_SECOND, seconds
 
 EPOCH = 1_704_067_200
 """Date on which every run begins, in seconds since 1970: 2024-01-01 00:00:00 UTC."""
@@ -93,8 +93,10 @@ class _Time:
         if duration < 0:
             raise ValueError("sleep length must be non-negative")
         if scheduler.task() is not None:
-            lasts = scheduler.true_duration(ticks(duration)) or scheduler.clock_read_duration
-            scheduler.pause(scheduler.actual_duration(lasts))
+            lasts = round(duration * TICKS_PER_SECOND)  # a loop that polls sleeps very often
+            if scheduler.clocks:
+                lasts = scheduler.true_duration(lasts)
+            scheduler.pause(scheduler.actual_duration(lasts or scheduler.clock_read_duration))
 
     @classmethod
     def gmtime(cls, moment: float | None = None) -> real_time.struct_time:

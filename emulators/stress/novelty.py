@@ -13,6 +13,7 @@ from typing import Any
 
 from emulators.Device import Device
 from emulators.inspection.attributes import variables_of
+from emulators.Medium import Timer
 from emulators.trace.events import RawEnvelope, is_of_framework
 
 Shape = dict[str, Any]
@@ -20,17 +21,19 @@ Shape = dict[str, Any]
 Changes = tuple[tuple[str, Hashable], ...]
 _SCALARS = frozenset({int, bool, str, type(None)})
 _SEQUENCES = frozenset({list, tuple, deque})
+_WITHOUT_SHAPE = frozenset({float, Timer})
 GROWN, REWRITTEN = "grown", "rewritten"
 
 
 def kind_of(envelope: RawEnvelope) -> tuple[Any, ...]:
     """Return the kind of a message: its class, with its truth values and enumerations."""
-    words = [
-        value if type(value) is bool else value.name
-        for value in envelope[5].values()
-        if type(value) is bool or isinstance(value, Enum)
-    ]
-    return (envelope[4].__name__, *words)
+    kind: tuple[Any, ...] = (envelope[4].__name__,)
+    for value in envelope[5].values():
+        if type(value) is bool:
+            kind += (value,)
+        elif type(value) is not int and isinstance(value, Enum):
+            kind += (value.name,)
+    return kind
 
 
 def shape_of(owner: object, prefix: str = "") -> Shape:
@@ -42,13 +45,15 @@ def shape_of(owner: object, prefix: str = "") -> Shape:
             shape[prefix + name] = value
         elif kind in _SEQUENCES:
             shape[prefix + name] = tuple(value)
+        elif kind in _WITHOUT_SHAPE:
+            continue
         elif isinstance(value, dict):
             shape[prefix + name] = [*value.values()]
         elif isinstance(value, set):
             shape[prefix + name] = len(value)
         elif isinstance(value, Enum):
             shape[prefix + name] = value.name
-        elif not (prefix or kind is float or is_of_framework(kind) or isinstance(value, Device)):
+        elif not (prefix or is_of_framework(kind) or isinstance(value, Device)):
             shape |= shape_of(value, f"{name}.")
     return shape
 

@@ -57,7 +57,7 @@ _JUDGING_MODULES = (
     *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),
     *("emulators.trace.recording", "emulators.simulation.faults.attack_injector"),
     *("emulators.grading.schedules", "emulators.simulation.state_bytes"),
-    *("emulators.runs.assumptions", "emulators.simulation.mix"),
+    *("emulators.runs.assumptions", "emulators.page.run_data", "emulators.simulation.mix"),
 )
 _STACK = 16 * 2**20
 _MOST_TRACING = 30.0
