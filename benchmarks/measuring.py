@@ -52,20 +52,23 @@ def report(title: str, heads: Sequence[str], rows: Sequence[Sequence[str]]) -> N
 
 
 def table(
-    title: str, rows: Mapping[str, Mapping[str, float]], base: str, bars: Mapping[str, str]
+    title: str,
+    rows: Mapping[str, Mapping[str, float]],
+    base: str,
+    bars: Mapping[str, str] | None = None,
 ) -> None:
     """Print rates, the ratio of each column to the column `base`, and what that shall reach."""
     columns = list(next(iter(rows.values())))
     others = [column for column in columns if column != base]
     report(
         title,
-        ["", *columns, *(f"{column} / {base}" for column in others), "bar"],
+        ["", *columns, *(f"{column} / {base}" for column in others), *["bar"] * bool(bars)],
         [
             [
                 name,
                 *(f"{row[column]:,.0f}" for column in columns),
                 *(f"{row[column] / row[base]:.2f}" for column in others),
-                bars.get(name, ""),
+                *([bars.get(name, "")] if bars else []),
             ]
             for name, row in rows.items()
         ],

@@ -1,126 +1,121 @@
-"""What people wait for, side by side with a release: short hostile runs, and `grade`.
+"""What people wait for, side by side with a release: `stress` on Raft, and `grade`.
 
-    python3 benchmarks release
+    python -m benchmarks.release [--only stress|grade] [--runs N] [--lecture N]
 
-The release comes out of the history of this repository. Each side grades its own reference with its
-own suite. Both have their bytecode from the second turn on, as an installed program has.
-A ratio is the median of turns that follow each other: a machine's speed drifts.
+The release comes out of the history of this repository. Both sides attack the same files; each
+grades its own references with its own suites. They work at the same time on one core, so that a
+machine whose speed drifts slows both alike. Both have their bytecode, as an installed program has.
 """
 
 from __future__ import annotations
 
+import argparse
 import io
 import os
-import resource
 import subprocess
 import sys
 import tempfile
 import zipfile
+from collections.abc import Sequence
 from pathlib import Path
-from statistics import median
 
 from benchmarks.measuring import ROOT, report
+from emulators.course.catalog import LECTURES
 
-RELEASE = "791e26b"
+RELEASE = "c191c3ae"
 DATA = ROOT / "benchmarks" / "data"
-_IN_A_LIST = {"tuple(self.log[previous:])": "self.log[previous:]"}
-ENTRIES = {
-    "a tuple of named tuples": {},
-    "a list of dataclasses": {**_IN_A_LIST, "class Entry(NamedTuple):": "@dataclass\nclass Entry:"},
-    "a list of dictionaries": {
-        **_IN_A_LIST,
-        "Entry(self.term, command)": "{'term': self.term, 'command': list(command)}",
-        "].term if": "]['term'] if",
-        "entry.term": "entry['term']",
-        "entry.command": "entry['command']",
-    },
+_REFERENCE = "tests/solutions/exercise18.py"
+_WAITS = "            self.handle(self.medium.wait_for_message())\n"
+_POLLS = """\
+            for message in self.medium.receive_all():
+                self.handle(message)
+            time.sleep(0.02)
+"""
+RAFTS = {
+    "waits for messages": (_REFERENCE, {}),
+    "polls every 20 ms": (_REFERENCE, {_WAITS: _POLLS, "import random": "import random, time"}),
+    "polls every 50 ms, with an outbox": ("tests/framework/grading/strangers/exercise18.py", {}),
 }
-"""By what a message of Raft carries: the texts to replace in its file."""
-_SOLVED = ("--exercises", "tests/solutions")
-GRADED = {
-    "lecture 1": (("--lecture", "1", *_SOLVED), 7, "1.5"),
-    "lecture 4": (("--lecture", "4", *_SOLVED), 3, "1.5"),
-    "lecture 5": (("--lecture", "5", *_SOLVED), 3, "1.5"),
-    "lecture 4, untouched": (("--lecture", "4"), 3, "5"),
-}
-"""By name: the options of `grade`, the number of turns, and the goal."""
+"""By how a server gets its messages: a file of the release, and the texts to replace in it."""
+GOALS = {"lecture 15": "0.5", "all": "1"}
+"""The most processor time of `grade`, as a share of that of the release."""
 
 
 class Side:
     """The framework in a folder. Its bytecode goes to the folder `scratch`."""
 
     def __init__(self, root: Path, scratch: Path) -> None:
-        self._root, self._scratch = root, scratch
+        self.root, self._scratch = root, scratch
+
+    def start(self, *arguments: object, output: int = subprocess.DEVNULL) -> subprocess.Popen[str]:
+        """Start Python in the folder."""
+        own = {"PYTHONPATH": str(self.root), "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": ""}
+        return subprocess.Popen(
+            [sys.executable, *map(str, arguments)],
+            cwd=self.root,
+            env={**os.environ, **own, "PYTHONPYCACHEPREFIX": str(self._scratch / "bytecode")},
+            stdout=output,
+            text=True,
+        )
 
     def python(self, *arguments: object) -> str:
         """Run Python in the folder; return what it prints."""
-        own = {"PYTHONPATH": str(self._root), "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": ""}
-        return subprocess.run(
-            [sys.executable, *map(str, arguments)],
-            cwd=self._root,
-            env={**os.environ, **own, "PYTHONPYCACHEPREFIX": str(self._scratch / "bytecode")},
-            stdout=subprocess.PIPE,
-            text=True,
-            check=True,
-        ).stdout
-
-    def hostile(self, measure: str, folder: Path) -> str:
-        """Return a measure of many runs of the Raft in a folder."""
-        return self.python(DATA / "hostile_runs.py", measure, folder)
+        process = self.start(*arguments, output=subprocess.PIPE)
+        printed, _ = process.communicate()
+        if process.returncode:
+            raise subprocess.CalledProcessError(process.returncode, process.args)
+        return printed
 
     def seconds(self, *arguments: object) -> float:
         """Run Python in the folder; return its processor time, with that of its workers."""
-        before = _time_of_children()
-        self.python(*arguments)
-        return _time_of_children() - before
-
-    def grade(self, *options: str) -> float:
-        """Return the processor time of `grade`."""
-        return self.seconds("exercise_runner.py", "grade", *options)
+        return _seconds_of(self.start(*arguments))
 
 
-def _time_of_children() -> float:
-    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+def _seconds_of(process: subprocess.Popen[str]) -> float:
+    """Wait for a process, and return its processor time. Raises an error if it fails."""
+    _, status, used = os.wait4(process.pid, 0)
+    process.returncode = os.waitstatus_to_exitcode(status)
+    if process.returncode:
+        raise subprocess.CalledProcessError(process.returncode, process.args)
     return used.ru_utime + used.ru_stime
 
 
-def measure_hostile_runs(release: Side, today: Side, folder: Path) -> None:
-    """Measure the runs of Raft, and print."""
+def side_by_side(sides: Sequence[Side], *command: object) -> list[float]:
+    """Do a command on all sides at once, on one core if possible; return their processor times."""
+    processes = [side.start("exercise_runner.py", *command, "--jobs", 1) for side in sides]
+    if sys.platform == "linux":
+        for process in processes:
+            os.sched_setaffinity(process.pid, {max(os.sched_getaffinity(0))})
+    return [*map(_seconds_of, processes)]
+
+
+def measure_stress(release: Side, today: Side, runs: int, folder: Path) -> None:
+    """Measure the whole command `stress` on each Raft, and print."""
+    command = "stress", "--lecture", 18, "--algorithm", "Recovery", "--exercises", folder
     rows = []
-    for name, changes in ENTRIES.items():
-        text = (DATA / "raft.py").read_text(encoding="utf-8")
+    for name, (file, changes) in RAFTS.items():
+        text = (release.root / file).read_text(encoding="utf-8")
         for old, new in changes.items():
+            assert text.count(old) == 1, old
             text = text.replace(old, new)
-        (folder / "demo.py").write_text(text, encoding="utf-8")
-        is_same = release.hostile("record", folder) == today.hostile("record", folder)
-        turns = [
-            [float(side.hostile("time", folder)) for side in (release, today)] for _ in range(9)
-        ]
-        then, now = map(median, zip(*turns, strict=True))
-        ratio = median(ours / theirs for theirs, ours in turns)
-        share = float(today.hostile("share", folder))
-        speeds = f"{then:,.0f}", f"{now:,.0f}", f"{ratio:.2f}", "2"
-        rows.append([name, *speeds, f"{share:.0%}", "the same" if is_same else "DIFFERENT"])
-    heads = ["entries", RELEASE, "today", "ratio", "bar", "the Raft's share", "recordings"]
-    report("Messages a second in short hostile runs with properties", heads, rows)
+        (folder / "exercise18.py").write_text(text, encoding="utf-8")
+        side_by_side((release, today), *command, "--runs", 2)
+        then, now = side_by_side((release, today), *command, "--runs", runs)
+        rows.append([name, f"{runs / then:.1f}", f"{runs / now:.1f}", f"{then / now:.2f}", "1.5"])
+    report("Runs of stress a second", ["a Raft that", RELEASE, "today", "ratio", "goal"], rows)
 
 
-def measure_grade(release: Side, today: Side) -> None:
-    """Measure `grade`, and print."""
-    rows = []
-    for name, (options, goes, bar) in GRADED.items():
-        turns = [
-            (today.grade(*options, "--jobs", "1"), release.grade(*options), today.grade(*options))
-            for _ in range(goes)
-        ]
-        cells = [
-            f"{median(turn[side] for turn in turns):.1f} s: "
-            f"{median(turn[1] / turn[side] for turn in turns):.2f}"
-            for side in (0, 2)
-        ]
-        rows.append([name, f"{median(turn[1] for turn in turns):.1f} s", *cells, bar])
-    heads = ["", RELEASE, "today on one core: ratio", "on all cores: ratio", "bar"]
-    report("Processor time of grade", heads, rows)
+def measure_grade(release: Side, today: Side, lectures: Sequence[int]) -> None:
+    """Measure `grade` on the references of some lectures, and print."""
+    command = "grade", "--exercises", "tests/solutions", "--lecture"
+    side_by_side((release, today), *command, 7)  # the shortest suite
+    times = {f"lecture {n}": side_by_side((release, today), *command, n) for n in lectures}
+    times["all"] = [*map(sum, zip(*times.values(), strict=True))]
+    rows = [
+        [name, f"{then:.1f} s", f"{now:.1f} s", f"{now / then:.2f}", GOALS.get(name, "")]
+        for name, (then, now) in times.items()
+    ]
+    report("Processor time of grade", ["", RELEASE, "today", "ratio", "goal"], rows)
 
 
 def unpack_release(folder: Path, release: str = RELEASE) -> bool:
@@ -135,16 +130,26 @@ def unpack_release(folder: Path, release: str = RELEASE) -> bool:
     return True
 
 
-def main() -> None:
+def main(arguments: Sequence[str] = ()) -> None:
     """Measure and print."""
+    graded = [number for number in LECTURES if LECTURES.suite(number).is_file()]
+    parser = argparse.ArgumentParser(description="stress and grade, side by side with a release")
+    parser.add_argument("--only", choices=["stress", "grade"])
+    parser.add_argument("--runs", type=int, default=300)
+    parser.add_argument("--lecture", type=int, action="append", choices=graded)
+    options = parser.parse_args(arguments)
     with tempfile.TemporaryDirectory() as name:
         scratch = Path(name)
         if not unpack_release(scratch / RELEASE):
             return
         release, today = Side(scratch / RELEASE, scratch), Side(ROOT, scratch)
-        measure_hostile_runs(release, today, scratch)
-        measure_grade(release, today)
+        for side in (release, today):
+            side.seconds("-m", "compileall", "-q", "emulators", "lectures", "tests/lectures")
+        if options.only != "grade":
+            measure_stress(release, today, options.runs, scratch)
+        if options.only != "stress":
+            measure_grade(release, today, options.lecture or graded)
 
 
 if __name__ == "__main__":
-    main()
+    main(sys.argv[1:])

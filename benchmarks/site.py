@@ -17,8 +17,9 @@ from pathlib import Path
 from statistics import median
 
 from benchmarks.measuring import ROOT, report
-from benchmarks.release import RELEASE, unpack_release
+from benchmarks.release import unpack_release
 
+RELEASE = "791e26b"
 TURNS = 5
 TIMES = {"text": "1 s", "picture": "1 s", "editor": "", "Python": "ratio 1"}
 """What a student waits for, with its bar."""
@@ -47,7 +48,7 @@ def main() -> None:
         return
     with tempfile.TemporaryDirectory() as name:
         scratch = Path(name)
-        if not unpack_release(scratch / RELEASE):
+        if not unpack_release(scratch / RELEASE, RELEASE):
             return
         sites = {scratch / RELEASE: scratch / "earlier", ROOT: scratch / "today"}
         for root, site in sites.items():

@@ -31,13 +31,6 @@ NETWORKS: dict[str, tuple[type[Simulation], float | None]] = {
     "sync": (SyncEmulator, 0.1),
 }
 """By name: our emulator, and how long a message takes in SimPy; None draws a latency."""
-BARS = {
-    ("async", 10): "2.3",
-    ("async", 100): "2.3",
-    ("async", 1000): "2",
-    ("sync", 100): "2.3",
-    ("sync", 1000): "2.7",
-}
 
 
 class Ping(MessageStub):
@@ -128,14 +121,13 @@ def with_simpy(devices: int, delay: float | None, messages: int = MESSAGES) -> C
 
 def main() -> None:
     """Measure and print."""
-    rows, bars = {}, {}
+    rows = {}
     for name, (emulator, delay) in NETWORKS.items():
         for devices in (10, 100, 1000):
             row = f"{name}, {devices:,} devices"
             candidates = {"ours": ours(emulator, devices), "SimPy": with_simpy(devices, delay)}
             rows[row] = rates(candidates, goes=7)
-            bars[row] = BARS.get((name, devices), "")
-    table("Messages a second, beside SimPy", rows, "SimPy", bars)
+    table("Messages a second, beside SimPy", rows, "SimPy")
     rows = {}
     for devices in (10, 100, 1000):
         messages = max(6_000, 10 * devices)
@@ -147,7 +139,7 @@ def main() -> None:
             goes=7,
             clock=time.perf_counter,
         )
-    table("Messages a second, by carrier", rows, "threads", dict.fromkeys(rows, "20"))
+    table("Messages a second, by carrier", rows, "threads")
 
 
 if __name__ == "__main__":

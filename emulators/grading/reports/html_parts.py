@@ -9,7 +9,6 @@ from pathlib import Path
 from emulators.base.errors import legible
 from emulators.course.catalog import current_course
 from emulators.grading.outcome import Evidence, Outcome
-from emulators.page.html_page import PLAYER, for_player, in_html
 
 _STYLE = Path(__file__).with_name("page.css")
 _RUN = '<script type="application/json" class="run">'
@@ -48,6 +47,8 @@ def page(lecture: int, about: str, header: Iterable[str], body: Iterable[str]) -
         "</main>",
     ]
     if any(line.startswith(_RUN) for line in lines):
+        from emulators.page.html_page import PLAYER, in_html  # slow to import, and seldom needed
+
         player = in_html(PLAYER.read_text(encoding="utf-8"))
         lines.append(f'<script type="application/json" id="player">{player}</script>')
         lines.append(f"<script>{_PLAY}</script>")
@@ -111,6 +112,8 @@ def run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iterator[st
         yield terms({"to try it": escaped(preparation), **commands})
     if evidence.played is not None:
         yield f'<details class="fold"{" open" * is_open}><summary>Play the run</summary>'
+        from emulators.page.html_page import for_player
+
         yield f"{_RUN}{for_player(evidence.played)}</script>"
         yield "</details>"
 
