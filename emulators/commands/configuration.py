@@ -87,9 +87,12 @@ def config_for(
     config = config if "devices" in given else replace(config, devices=usual_devices(config))
     if not config.mix:
         return config
-    from emulators.runs.mixed_runs import with_named_mix
+    from emulators.runs.mixed_runs import undeclared_corners, with_named_mix
 
-    return with_named_mix(config, may_resize="devices" not in given)
+    config = with_named_mix(config, may_resize="devices" not in given)
+    for name in undeclared_corners(config):
+        warn(f"--mix {name} may change nothing: {config.algorithm} does not declare that corner")
+    return config
 
 
 def _completed(

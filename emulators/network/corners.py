@@ -12,6 +12,8 @@ from emulators.kernel.time_units import Limits
 LONG_BACKLOG, SHORT_BACKLOG = "long_backlog", "short_backlog"
 EQUAL_VALUES, EMPTY_VALUES = "equal_values", "empty_values"
 EQUAL_TIMES, ONE_NODE = "equal_times", "one_node"
+USUAL_CORNERS = (LONG_BACKLOG, SHORT_BACKLOG, EQUAL_VALUES, EMPTY_VALUES, EQUAL_TIMES, ONE_NODE)
+"""Those that the functions for given clients know. Any program can be run with them."""
 NO_MIX = "none"
 """As the only name of a mix: no run draws one."""
 _NOTHING: Mapping[str, Any] = MappingProxyType({})

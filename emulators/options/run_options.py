@@ -42,18 +42,12 @@ class ConfigOptions:
     )
     mix: tuple[str, ...] = option(
         (),
-        "corner cases of the workload, as long_backlog,equal_values; stress draws its own for "
-        "each run unless this is given, or none",
-        metavar="CORNER",
+        "long_backlog, equal_values or other corner cases of the workload; without it, each run "
+        "of stress draws its own, and with none it does not",
+        values.names,
+        "CORNER",
         not_for=["explore", PROCESSES],
-        column=None,
-    )
-    thread_switches: float = option(
-        0.0,
-        "probability that a thread lets others of its device run at a lock or at start()",
-        values.probability,
-        "P",
-        not_for=["explore", PROCESSES],
+        column=19,
     )
     max_rounds: int | None = option(
         None,

@@ -114,6 +114,13 @@ def one_of(*names: str) -> Callable[[object], str]:
     return name
 
 
+def names(text: object) -> str:
+    """Return a name, or several with commas between them."""
+    if not all(name.strip().isidentifier() for name in str(text).split(",")):
+        raise BadValue(f"{text!r} is no name")
+    return str(text)
+
+
 def path(text: object) -> Path:
     """Return a path."""
     return Path(str(text))

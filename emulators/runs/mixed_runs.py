@@ -8,7 +8,7 @@ from dataclasses import replace
 from emulators.base.errors import listed
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.course.declaration import Assumptions
-from emulators.network.corners import NO_MIX, Corner
+from emulators.network.corners import NO_MIX, USUAL_CORNERS, Corner
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
 from emulators.runs.program import constant_of
@@ -73,18 +73,23 @@ def with_named_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
     names = dict.fromkeys(name.strip() for text in config.mix for name in text.split(","))
     if {*names} <= {NO_MIX}:
         return config
-    corners = corners_of(config)
+    corners = dict.fromkeys(USUAL_CORNERS, Corner()) | corners_of(config)
     for name in (name for name in names if name not in corners):
         meant = closest_match(name, corners)
         raise UsageError(
-            f"--mix {name}: the workload of {config.algorithm} has "
-            + (f"the corners {listed(corners)}" if corners else "no corners")
+            f"--mix {name}: there is no such corner; there are {listed(corners)}"
             + (f"; did you mean {meant}?" if meant else "")
         )
     if _has_limits(config):
         corners = {name: corner._replace(limits=None) for name, corner in corners.items()}
     sizes = [size for name in names if (size := corners[name].devices) and may_resize]
     return with_mix(replace(config, devices=max(sizes, default=config.devices)), names, corners)
+
+
+def undeclared_corners(config: RunConfig) -> list[str]:
+    """Return the corners in the mix of a run that its lecture does not declare."""
+    declared = (config.declared.assumes or Assumptions()).corners
+    return [name for name in config.mix if name not in (*declared, NO_MIX)]
 
 
 def _has_limits(config: RunConfig) -> bool:
