@@ -1,0 +1,109 @@
+"""Liars act together and speak out of turn; their lies are shrunk, replayed and told."""
+
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+from emulators.api.scripts import run
+from emulators.course.declaration import NO_LECTURE
+from emulators.network.attack import Attack, Fault, Invention, Step
+from emulators.runs.config import RunConfig
+from emulators.stdlib.loader import Program
+from emulators.stress.conspiracy import Conspiracy, with_liars
+from emulators.stress.model import models_of
+from emulators.stress.search import stress
+from emulators.stress.series import Attacker, Series, Tally
+from emulators.stress.story import save, story_of
+from emulators.stress.trial import Trial
+from tests.framework.commands import command
+
+PROGRAMS = Path(__file__).with_name("byzantine_programs.py")
+CHECK = f"{PROGRAMS}:Consensus"
+IN_ROUNDS = {"faults": ["byzantine"], "types": ["sync"], "victims": None}
+
+
+def config(algorithm, **options):
+    return RunConfig(NO_LECTURE, algorithm, exercises=PROGRAMS, checks=(CHECK,), **options)
+
+
+def models(algorithm, **options):
+    usual = {"faults": ["byzantine", "delay"], "devices": [4], "victims": [1, 2, 3]}
+    return models_of(config(algorithm, max_time=3), **{**usual, "most_liars": 1, **options})
+
+
+@cache
+def find_of(algorithm):
+    return stress(models(algorithm), runs=60, effort=3_000).find
+
+
+@pytest.mark.parametrize("algorithm", ["Obedient", "Nested"])
+def test_a_message_that_the_code_of_a_liar_never_sends_is_made_up(algorithm):
+    find = find_of(algorithm)
+    assert find.run.size.faults == {"byzantine": 1}
+    assert "(a lie: made up)" in story_of(find.run.config).faults()[0]
+
+
+def test_the_chain_says_who_has_made_a_message_up():
+    assert "lies: it makes up Order(" in "\n".join(find_of("Obedient").trace().text())
+
+
+def test_a_made_up_message_is_replayed(tmp_path):
+    save(find_of("Obedient").run.config, file := tmp_path / "find.jsonl")
+    assert run(file=PROGRAMS, replay=file, checks=[CHECK]).violations
+
+
+def test_a_page_says_that_a_message_is_made_up(tmp_path):
+    save(find_of("Obedient").run.config, file := tmp_path / "find.jsonl")
+    command("--file", PROGRAMS, "--replay", file, "--html", page := tmp_path / "find.html")
+    assert page.exists()
+
+
+def test_liars_in_walks_make_up_messages_too():
+    attacked = models("Obedient")
+    runs = Attacker(attacked).runs(Series(attacked, 0, 0, 30), Tally())
+    assert any(flaw and trial.emulator.timing.has_own_clocks for _, _, trial, flaw in runs)
+
+
+def test_liars_that_keep_their_turn_make_up_nothing():
+    assert stress(models("Obedient", liars_keep_turn=True), runs=30).found is None
+
+
+def test_a_liar_takes_no_seal_from_another_run():
+    answer = stress(models("Sealed"), runs=40)
+    assert answer.found is None
+    assert answer.tally.faults["byzantine"]
+
+
+@pytest.mark.parametrize("has_own_clocks", [False, True])
+@pytest.mark.parametrize(("sender", "kind"), [(0, "Order"), (1, "Device"), (1, "Missing")])
+def test_only_a_liar_makes_up_only_a_message(sender, kind, has_own_clocks):
+    invention = Invention(sender, 2, kind, ((("bit",), 1), (("seal",), None)))
+    attack = Attack((Fault("invent", 1, invention=invention),))
+    if has_own_clocks:
+        attack = Attack(steps=(Step("receive", 2, invention=invention),))
+    attacked = with_liars(config("Obedient", type="async", max_time=3, attack=attack), [1])
+    trial = Trial(attacked, Program()).build()
+    assert trial.run() is None
+    assert not trial.size.faults["byzantine"]
+
+
+def test_an_attack_without_inventions_is_stored_without_their_fields():
+    plain = Attack((Fault("crash", 1),), (Step("wake", 0),)).plain()
+    assert (len(plain["faults"][0]), len(plain["steps"][0])) == (8, 5)
+
+
+def test_a_conspiracy_tells_a_device_the_same_each_time():
+    (model,) = models("Kings", **IN_ROUNDS | {"devices": [7], "most_liars": 2})
+    survey, vote = Attacker([model]).survey_of(model), {"tag": "vote", "bit": 1}
+    for seed in range(10):
+        conspiracy = Conspiracy.drawn(model, survey, seed, 1)
+        first, again = ([conspiracy.versions("Note", vote, to) for to in range(7)] for _ in "12")
+        assert (len(conspiracy.liars), first) == (2, again)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("algorithm", ["Kings", "BackedByLiars", "AnyKing"])
+def test_only_the_wrong_consensus_is_broken(algorithm):
+    answer = stress(models(algorithm, **IN_ROUNDS), runs=150, effort=0)
+    assert (answer.found is None) == (algorithm == "Kings")

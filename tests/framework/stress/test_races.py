@@ -1,0 +1,58 @@
+"""Threads switch at locks and at start(): in `stress`, in `explore`, and by an option."""
+
+from pathlib import Path
+
+import pytest
+
+from emulators.api.scripts import explore, run
+from emulators.course.declaration import NO_LECTURE
+from emulators.runs.config import RunConfig
+from emulators.stress.model import models_of
+from emulators.stress.search import stress
+from emulators.stress.story import save, story_of
+
+PROGRAMS = Path(__file__).with_name("threaded_programs.py")
+GUARDS = ["Lock", "RLock", "Condition", "Semaphore", "Executor", "Queue", "Listener"]
+
+
+def search(guard, right=False, runs=150, **options):
+    config = RunConfig(NO_LECTURE, f"With{guard}", exercises=PROGRAMS, settings={"IS_RIGHT": right})
+    return stress(models_of(config, devices=[2], **options), runs=runs, effort=2_000)
+
+
+@pytest.mark.parametrize("guard", GUARDS)
+def test_a_lost_update_is_found_and_replayed(guard, tmp_path):
+    find = search(guard).find
+    assert {*find.run.size.faults} == {"switch"}
+    save(find.run.config, file := tmp_path / "find.jsonl")
+    assert run(file=PROGRAMS, replay=file).failures
+
+
+@pytest.mark.parametrize("guard", GUARDS)
+def test_a_guarded_update_is_not_lost(guard):
+    assert search(guard, right=True, runs=20).found is None
+
+
+@pytest.mark.parametrize("options", [{"types": ["sync"]}, {"faults": ["delay"]}], ids=str)
+def test_a_find_has_only_the_switch_that_it_needs(options):
+    find = search("Lock", **options).find
+    (line,) = story_of(find.run.config).faults()
+    assert find.run.size.faults == {"switch": 1}
+    assert "switches threads: thread 1 runs before the main thread" in line
+
+
+def test_no_thread_stands_still_where_delays_have_a_bound():
+    assert search("Listener", runs=40, faults=["delay"], longest_delay=0.1).found is None
+
+
+@pytest.mark.parametrize("right", [False, True])
+def test_explore_tries_the_switches(right):
+    options = {"file": PROGRAMS, "devices": 2, "settings": {"IS_RIGHT": right}}
+    assert (explore("WithLock", **options).counterexample is None) == right
+
+
+@pytest.mark.parametrize(("probability", "seen"), [(0, [2, 2, 2]), (1, [0, 1, 2])])
+def test_an_option_lets_a_new_thread_begin_at_once(probability, seen, tmp_path):
+    file = tmp_path / "run.jsonl"
+    run("Starter", file=PROGRAMS, thread_switches=probability, record=file)
+    assert run(file=PROGRAMS, replay=file).devices[0].seen == seen
