@@ -98,12 +98,14 @@ class Task:
 class Timer:
     """Calls a function at a time of the virtual clock, outside every task.
 
-    Only one that a program has set has an `owner`, and its `duration` in ticks.
+    Only one that a program has set has an `owner`, and its `duration` in ticks. The timeout of a
+    wait for a lock or the like has the `task` that waits.
     """
 
-    __slots__ = ("duration", "owner", "resume")
+    __slots__ = ("duration", "owner", "resume", "task")
     duration: int
     owner: Any
+    task: Task
     started = False
 
     def __init__(self, function: Callable[[], Any]) -> None:

@@ -141,8 +141,9 @@ class Attack(NamedTuple):
         named = [step.device for step in self.steps or ()] + [cue.device for cue in self.cues]
         for fault in self.faults:
             named += [fault.device, *(device for group in fault.groups for device in group)]
-        for part in (*self.faults, *(self.steps or ())):
-            named += part.invention[:2] if part.invention else ()
+        inventions = [fault.invention for fault in self.faults]
+        inventions += [step.invention for step in self.steps or ()]
+        named += [device for made in inventions if made for device in made[:2]]
         is_complete = all(fault.is_complete for fault in self.faults)
         return is_complete and max(named, default=0) < number_of_devices
 

@@ -59,6 +59,7 @@ def block(waiters: Waiters, timeout: float | None, what: str) -> bool:
     if timeout is not None:
         end = scheduler.time_after(ticks(max(0.0, timeout)))
         timer = scheduler.call_for(task.owner, end, lambda: _expire(scheduler, waiters, waiter))
+        timer.task = task
     scheduler.park(what)
     if timer is not None:
         timer.cancel()

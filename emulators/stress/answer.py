@@ -140,7 +140,7 @@ def tried_lines(answer: Answer) -> Iterator[str]:
     yield f"  {_runs(tally.runs)} of {span(tally.sizes)} devices, with {tally.messages:,} messages"
     if tally.own_clocks:
         yield f"  in {tally.own_clocks:,} of them each device had its own clock"
-    if model.faults:
+    if model.faults or tally.faults:
         yield f"  faults: {', '.join(faults_in_words(tally.faults)) or 'none has happened'}"
     if corners := sorted(tally.corners.keys() - {NO_MIX}):
         yield "  " + mix_in_words(f"{name} in {tally.corners[name]:,}" for name in corners)

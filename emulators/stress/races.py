@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from random import Random
 
+from emulators.course.declaration import NO_LECTURE
 from emulators.kernel.time_units import ticks
 from emulators.network.attack import Step
 from emulators.runs.failure_model import Model
@@ -26,7 +27,7 @@ class Races:
     def __init__(self, model: Model, survey: Survey, luck: Random) -> None:
         self._luck, self._longest = luck, ticks(2 * survey.latency)
         config = model.config
-        is_unbounded = model.is_asynchronous or config.declared.survives is None
+        is_unbounded = model.is_asynchronous or config.lecture == NO_LECTURE
         may_stall = is_unbounded and config.type == "async" and model.longest_delay is None
         self._rate = luck.choice((0.05, 0.2, 0.5))
         self._stall_rate = min(0.3, luck.choice((0, 2, 6)) / max(1, survey.switch_points))

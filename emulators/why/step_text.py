@@ -246,6 +246,8 @@ class Steps:
                 continue
             if kind == "lose":
                 matters = not devices.isdisjoint(subject[2:4]) or not causes
+            elif isinstance(subject, InventedEnvelope):
+                matters = device in devices
             elif kind in MESSAGE_KINDS:
                 matters = original_of(subject[1]) in serials
             else:

@@ -319,6 +319,7 @@ class Linearizable(Property):
     def _refused_behind(self, conflict: Sequence[Operation]) -> Operation | None:
         """Return a refused operation that would explain a conflict, had it taken effect."""
         key, end = conflict[0].key, max(operation.end or 0 for operation in conflict)
+        suspects: list[Operation]
         suspects = [one for one in self._history.refused if one.key == key and one.start < end]
         history = _until((one for one in self._history.operations if one.key == key), end)
         for refused in reversed(suspects[-_MOST:]):

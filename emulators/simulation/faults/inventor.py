@@ -118,7 +118,7 @@ class Inventor(Observer):
         envelope.invention = invention
         run.observers.emit("send", invention.sender, envelope)
         run.observers.emit("corrupt", invention.destination, envelope)
-        run.transmit(run.ports[invention.destination], (*envelope,))  # type: ignore[arg-type]
+        run.transmit(run.ports[invention.destination], (*envelope,))
         run.stepped(None)
         return envelope.serial
 

@@ -98,10 +98,11 @@ class ThreadSwitches:
             scheduler.switched.remove(task.owner)
 
     def _is_due(self, task: Task) -> bool:
-        """Return whether the sleep of a task ends at this very time."""
+        """Return whether the sleep or the timeout of a task ends at this very time."""
         now, timers = self._scheduler.now, self._scheduler.timers
         return bool(timers and timers[0][0] <= now) and any(
-            item is task and time <= now for time, _, item in timers
+            time <= now and getattr(item, "task", item) is task and not item.is_void
+            for time, _, item in timers
         )
 
     def _stand_still(self, task: Task, rivals: list[Task], lasts: int) -> None:

@@ -5,6 +5,7 @@ import pytest
 from emulators.api.scripts import explore, run
 from emulators.check.linearizability.linearizable import Linearizable
 from emulators.operations import Invocation
+from tests.framework.commands import in_one_process
 
 CLIENT = """
 from emulators.api.students import Device, invoke, refuse, respond
@@ -65,8 +66,14 @@ def test_a_run_and_its_replay_judge_a_refusal(client, kind, read, tmp_path):
     file = tmp_path / "run.jsonl"
     first = run("Client", type=kind, settings={"READ": read}, record=file, **client)
     again = run(file=client["file"], replay=file, checks=client["checks"])
-    assert bool(first.violations) == bool(again.violations) == (read == 7)
+    assert {bool(result.properties[0].violation) for result in (first, again)} == {read == 7}
 
 
 def test_explore_judges_a_refusal(client):
     assert explore("Client", settings={"READ": 7}, **client).counterexample is not None
+
+
+def test_a_page_tells_a_refusal_with_its_reason(client, tmp_path):
+    options = "--algorithm", "Client", "--set", "READ=7", "--check", "linearizable"
+    in_one_process("--file", client["file"], *options, "--html", page := tmp_path / "run.html")
+    assert "write 7 is refused: not the {leader}" in page.read_text(encoding="utf-8")

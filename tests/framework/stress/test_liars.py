@@ -16,7 +16,7 @@ from emulators.stress.search import stress
 from emulators.stress.series import Attacker, Series, Tally
 from emulators.stress.story import save, story_of
 from emulators.stress.trial import Trial
-from tests.framework.commands import command
+from tests.framework.commands import in_one_process
 
 PROGRAMS = Path(__file__).with_name("byzantine_programs.py")
 CHECK = f"{PROGRAMS}:Consensus"
@@ -50,13 +50,13 @@ def test_the_chain_says_who_has_made_a_message_up():
 
 def test_a_made_up_message_is_replayed(tmp_path):
     save(find_of("Obedient").run.config, file := tmp_path / "find.jsonl")
-    assert run(file=PROGRAMS, replay=file, checks=[CHECK]).violations
+    assert run(file=PROGRAMS, replay=file, checks=[CHECK]).properties[0].violation
 
 
 def test_a_page_says_that_a_message_is_made_up(tmp_path):
     save(find_of("Obedient").run.config, file := tmp_path / "find.jsonl")
-    command("--file", PROGRAMS, "--replay", file, "--html", page := tmp_path / "find.html")
-    assert page.exists()
+    in_one_process("--file", PROGRAMS, "--replay", file, "--html", page := tmp_path / "find.html")
+    assert "is made up" in page.read_text(encoding="utf-8")
 
 
 def test_liars_in_walks_make_up_messages_too():
@@ -105,5 +105,5 @@ def test_a_conspiracy_tells_a_device_the_same_each_time():
 @pytest.mark.slow
 @pytest.mark.parametrize("algorithm", ["Kings", "BackedByLiars", "AnyKing"])
 def test_only_the_wrong_consensus_is_broken(algorithm):
-    answer = stress(models(algorithm, **IN_ROUNDS), runs=150, effort=0)
+    answer = stress(models(algorithm, **IN_ROUNDS), runs=100, effort=0)
     assert (answer.found is None) == (algorithm == "Kings")

@@ -33,6 +33,10 @@ def test_a_guarded_update_is_not_lost(guard):
     assert search(guard, right=True, runs=20).found is None
 
 
+def test_threads_of_an_executor_switch_where_none_may_stand_still():
+    assert search("Executor", types=["sync"]).find
+
+
 @pytest.mark.parametrize("options", [{"types": ["sync"]}, {"faults": ["delay"]}], ids=str)
 def test_a_find_has_only_the_switch_that_it_needs(options):
     find = search("Lock", **options).find
