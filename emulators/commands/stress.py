@@ -28,7 +28,7 @@ from emulators.start.file_locations import command
 from emulators.start.progress import Progress
 from emulators.stress import answer as words
 from emulators.stress import search
-from emulators.stress.finds import Find, shrink_find, shrink_run
+from emulators.stress.finds import Find, shrink_find, shrink_run, up_to_repetition
 from emulators.stress.model import models_of
 from emulators.stress.search import Answer
 from emulators.stress.series import Attacker
@@ -157,7 +157,8 @@ class _Stress:
         if answer.found is not None:
             self._listener.found(StressResult(words.BROKEN, words.found_line(answer.found), BAD))
             with self._counting(_SHRINKING) as go_on:
-                answer.find = shrink_find(answer.found, Attacker(models), go_on=go_on)
+                find = shrink_find(answer.found, Attacker(models), go_on=go_on)
+                answer.find = find and up_to_repetition(find)
         return answer
 
     def shrink(self) -> StressResult:
@@ -167,6 +168,7 @@ class _Stress:
         self._listener.announce(f"{config.heading}: making a run of {config.devices} devices short")
         with self._counting(_SHRINKING) as go_on:
             find = shrink_run(config, go_on=go_on, **self._request.bounds())
+            find = find and up_to_repetition(find)
         if find is None:
             text = "That run does not fail, so there is nothing to make short."
             if not config.checks:

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import chain, groupby
+from operator import attrgetter
 from pathlib import Path
 from typing import NamedTuple
 
@@ -33,7 +34,7 @@ from emulators.grading.graded_run import (
 )
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
-from emulators.grading.short_runs import Shrink, shortened
+from emulators.grading.short_runs import Shrink, prospect, shortened
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner
 from emulators.runs.config import exercise_file
@@ -100,7 +101,7 @@ class Runs:
         # Given code may be stuck by design in some runs: what its case has judged before counts.
         judged = self.coverage.judged & {*map(_name_of, judgements)} if is_given else set()
         unjudged: dict[str, str] = {}
-        long_runs = LongRuns(len(self))
+        long_runs, length = LongRuns(len(self)), prospect if self.shown else attrgetter("length")
         for configs in chain(([*same_size] for _, same_size in by_size), further):
             same, failed, shortest = 0, 0, None
             for run in self._done(configs, judgements, long_runs):
@@ -111,7 +112,7 @@ class Runs:
                 silent = silent and not run.statistics.sent
                 if run.violations:
                     failed += 1
-                    shortest = run if shortest is None or run.length < shortest.length else shortest
+                    shortest = min(shortest or run, run, key=length)
                     if self.until_failure:
                         break
             if shortest is not None:

@@ -11,35 +11,26 @@ import sys
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from itertools import islice
 
 from emulators.check import subjects
 from emulators.check.violation import Violation
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement
 from emulators.grading.stories.story_runner import STORY
-from emulators.network.attack import Attack
 from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.runs.recorded_violation import identity
 from emulators.stdlib.loader import Program
-from emulators.stress.finds import Find, model_of_run, shrink_run
-from emulators.stress.repetition import repetitions
+from emulators.stress.finds import Find, cut_off, model_of_run, shrink_run
+from emulators.stress.repetition import READABLE, REPEATS, repetitions, shows_already
 from emulators.stress.shrink import causal_past
 from emulators.stress.trial import Trial
-from emulators.trace.events import MESSAGE_KINDS
 
-READABLE = 40
-"""Messages of a run that a student can step through. It keeps its story, and its one clock."""
 _SHORT = 12
 """Messages of a run that is shown as it is."""
 EFFORT = 16_000
-"""What it may cost to shrink a longer run than that, in steps of the scheduler: a second."""
+"""What it may cost to shrink a run, in steps of the scheduler; a sixth, if it is readable."""
 LONGEST = 3_000
 """Messages of a run that is still shrunk: that repeats it many times."""
 _SPARE = 100
 """Messages that a variant may have beyond twice those of the run: it might flood."""
-_OF_MESSAGES = (subjects.MESSAGE, subjects.IGNORED)
-_TRIED = 4
-"""Repetitions at which it is tried to end a run."""
 
 Shrink = Callable[[int], Find | None]
 """Returns the short variant of a run that it finds with some effort."""
@@ -59,7 +50,8 @@ def shortened(
         return run, ""
     parts = _Parts(judged, retold)
     best = parts.beginning(run)
-    if best.messages > (2 * READABLE if best.repeats else READABLE if best.run.story else _SHORT):
+    # Variants of a run that repeats itself are long, and gain little. Those of a story lose it.
+    if best.messages > (2 * READABLE if best.remark else READABLE if run.story else _SHORT):
         with contextlib.suppress(Exception):  # no verdict depends on it
             if other := _shrunk(run, best.run, parts, shrink):
                 best = min(parts.beginning(other), best, key=lambda shown: shown.messages)
@@ -70,16 +62,24 @@ def shortened(
     before = run.statistics.received
     if best.messages == before:
         return best.run, "; made simpler"
-    rest = ", after which it repeats itself and the violation remains" * best.repeats
-    return best.run, f"; made shorter from {before:,} messages to {best.messages:,}{rest}"
+    return best.run, f"; made shorter from {before:,} messages to {best.messages:,}{best.remark}"
+
+
+def prospect(run: GradedRun) -> int:
+    """Return a key by which to choose the failing run that is shown: the lower, the shorter.
+
+    No message can be left out of a run in rounds, so another one may be longer at first.
+    """
+    stays_long = run.config.type == "sync" and run.statistics.received > READABLE
+    return run.length * (3 if stays_long and _is_complete(run) else 1)
 
 
 @dataclass(frozen=True)
 class _Shown:
-    """A failing run. It may be the beginning of one that `repeats` itself."""
+    """A failing run. The `remark` says which part of a longer one it is."""
 
     run: GradedRun
-    repeats: bool = False
+    remark: str = ""
 
     @property
     def messages(self) -> int:
@@ -100,22 +100,19 @@ class _Parts:
         if _is_complete(run):
             return _Shown(self._up_to_violation(run) or run)
         part = self._up_to_repetition(run) if run.statistics.received > READABLE else None
-        return _Shown(part or run, part is not None)
+        return _Shown(part, REPEATS) if part else _Shown(run)
 
     def _up_to_repetition(self, run: GradedRun) -> GradedRun | None:
-        """Return a run in which something is missing, as far as it has news.
-
-        Unless it repeats itself until it is stopped, all that shows the violation must be in there.
-        """
-        violation, since = run.violations[0], run.expects_since
-        for time, to_the_end in islice(
-            repetitions([*run.trace], run.statistics.time, since), _TRIED
-        ):
-            if violation.property == STORY:
-                part = self._told_until(run, time) if to_the_end else None
-            elif (part := self._until(run, time)) and not (to_the_end and run.stopped_by):
-                part = part if _has_evidence(part.violations[0], violation) else None
-            if part is not None:
+        """Return a run in which something is missing, as far as it has news."""
+        final = run.violations[0]
+        for time, to_the_end in repetitions([*run.trace], run.statistics.time, run.expects_since):
+            is_endless = to_the_end and bool(run.stopped_by)
+            if final.property == STORY:
+                if is_endless:
+                    return self._told_until(run, time)
+            elif (part := self.alike(run, cut_off(run.config, time))) and shows_already(
+                part.violations[0], final, is_endless
+            ):
                 return part
         return None
 
@@ -129,19 +126,15 @@ class _Parts:
                 if config := causal_past(model_of_run(run.config), unjudged, events):
                     part = self._in_same_words(run, replace(config, checks=run.config.checks))
         is_better = part is not None and 4 * part.statistics.received <= 3 * shown.messages
-        return _Shown(part) if part and is_better else shown
+        return _Shown(part, ", those that lead to the violation") if part and is_better else shown
 
     def _up_to_violation(self, run: GradedRun) -> GradedRun | None:
         """Return a run up to the last event of its violation, or a little further if need be."""
         shown = max((event[1] for event in run.violations[0].events), default=0)
         later = [event.time for event in run.trace.of("receive") if event.time > shown]
         ends = [shown, *(later[2**power] for power in range(2, 10) if 2**power < len(later) / 2)]
-        parts = (self._until(run, end) for end in ends if later)
+        parts = (self._in_same_words(run, cut_off(run.config, end)) for end in ends if later)
         return next(filter(None, parts), None)
-
-    def _until(self, run: GradedRun, end: int) -> GradedRun | None:
-        attack = (run.config.attack or Attack())._replace(end=end)
-        return self._in_same_words(run, replace(run.config, attack=attack))
 
     def _told_until(self, run: GradedRun, end: int) -> GradedRun | None:
         with contextlib.suppress(Exception):
@@ -170,10 +163,8 @@ def _shrunk(
     run: GradedRun, part: GradedRun, parts: _Parts, shrink: Shrink | None
 ) -> GradedRun | None:
     """Return another run that fails alike and breaks a promise; `part` is the shortest so far."""
-    name, messages = (
-        run.violations[0].property,
-        (part if _is_complete(run) else run).statistics.sent,
-    )
+    name = run.violations[0].property
+    messages = (part if _is_complete(run) else run).statistics.sent
     if messages > LONGEST:
         return None
     checks = tuple(text for text in run.config.checks if text.partition("=")[0] == name)
@@ -210,24 +201,14 @@ def _broken_promise(config: RunConfig) -> tuple[str, ...]:
 def _is_complete(run: GradedRun) -> bool:
     """Return whether the violation of a run is something that has happened, not something missing.
 
-    A function or a story shows that by its events, unless it wants an answer to the last of them.
+    A function or a story shows that by its events, unless it is about something missing.
     """
     violation = run.violations[0]
     functions = {getattr(judgement, "__name__", "") for judgement in run.judgements}
     if violation.at_end or violation.property not in {STORY, *functions}:
         return not violation.at_end
-    last = [subjects.ignored(event) for event in violation.events[-1:] if event[0] in MESSAGE_KINDS]
-    lacks = any(subject.kind == subjects.MISSING or subject in last for subject in violation.about)
+    lacks = any(subject.kind == subjects.MISSING for subject in violation.about)
     return bool(violation.events) and not lacks
-
-
-def _has_evidence(early: Violation, final: Violation) -> bool:
-    """Return whether the events, or else the messages, that a violation names are there early."""
-    events = [[*map(identity, violation.events)] for violation in (early, final)]
-    names_message = any(subject.kind in _OF_MESSAGES for subject in final.about)
-    return bool(events[1] and events[0] == events[1]) or (
-        names_message and early.about == final.about
-    )
 
 
 def _kind(violation: Violation) -> tuple[str, str]:

@@ -12,6 +12,7 @@ from emulators.network.corners import NO_MIX, mix_in_words
 from emulators.runs.config import NO_CHECKS
 from emulators.runs.failure_model import Model
 from emulators.stress.finds import Find
+from emulators.stress.repetition import REPEATS
 from emulators.stress.search import Answer
 from emulators.stress.series import Found
 from emulators.stress.size import Size, faults_in_words
@@ -89,7 +90,7 @@ def find_line(find: Find, beginning: str = "Broken") -> str:
     first = re.sub("^it(?= )", lambda _: violation.property, first)  # no name stands before it
     size, before = find.run.size, find.before
     length = f"Made shorter: from {before} to" if find.shortening else "The run has"
-    return f"{beginning}: {first.rstrip('.:; ')}. {length} {size}."
+    return f"{beginning}: {first.rstrip('.:; ')}. {length} {size}{REPEATS * find.repeats}."
 
 
 def find_lines(

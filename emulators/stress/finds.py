@@ -9,18 +9,23 @@ from typing import Any, NamedTuple
 
 from emulators.base.errors import DEADLOCK
 from emulators.base.usage_error import UsageError
+from emulators.network.attack import Attack
 from emulators.network.corners import NO_MIX
-from emulators.runs.config import RunConfig
+from emulators.runs.config import RunConfig, digest
 from emulators.runs.failure_model import Model
 from emulators.runs.mixed_runs import without_corner
+from emulators.runs.recorded_violation import finding_of
+from emulators.stdlib.loader import Program
 from emulators.stress.model import models_of, named_checks
+from emulators.stress.repetition import READABLE, repetitions, shows_already
 from emulators.stress.series import Attacker, Found, Series, Tally
 from emulators.stress.shrink import EFFORT, Confirms, FailingRun, Shrinker, cost_of, only
 from emulators.stress.size import Size
-from emulators.stress.trial import NO_FAILURE
+from emulators.stress.trial import NO_FAILURE, Trial
+from emulators.trace.events import Trace
 from emulators.why.answer import Why
 
-_READABLE = 25
+_SHORT = 25
 """Messages and faults of a run that is short enough: no other one is looked for."""
 _MOST_OTHERS = 2
 _VARIANTS = 20
@@ -32,10 +37,14 @@ GoOn = Callable[[], bool]
 
 
 class Find(NamedTuple):
-    """A failing `run` that was replayed, and the size of the one that it was made from."""
+    """A failing `run` that was replayed, and the size of the one that it was made from.
+
+    If it `repeats`, it is the beginning of a run in which something is missing in the end.
+    """
 
     run: FailingRun
     before: Size
+    repeats: bool = False
 
     @property
     def shortening(self) -> str:
@@ -87,7 +96,7 @@ def _shortest(
     smaller = [model for model in attacker.models if _is_smaller(model, own)]
     looks = (smaller[: (len(smaller) + 2) // 3], smaller or [own])
     for number, models in enumerate(looks):
-        is_small = runs[-1].size.total <= _READABLE
+        is_small = runs[-1].size.total <= _SHORT
         if models and not (is_small and (not smaller or len(runs) > 1)):
             runs += _others(first, models, attacker, number, effort, go_on, confirms)
             runs.sort(key=lambda run: (run.size.weight, run.size.devices), reverse=True)
@@ -139,6 +148,33 @@ def _replayed(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:
     return again._replace(config=replace(again.config, checks=run.config.checks))
 
 
+def cut_off(config: RunConfig, time: int) -> RunConfig:
+    """Return the configuration of the beginning of a run, up to a time."""
+    return replace(config, attack=(config.attack or Attack())._replace(end=time))
+
+
+def up_to_repetition(find: Find) -> Find:
+    """Return a long failure of progress as far as it has news; its recording keeps the verdict."""
+    config, flaw, size = find.run
+    if not flaw.violation.at_end or size.messages <= READABLE or config.has_own_clocks:
+        return find
+    config, program, trace = replace(config, checks=find.checks), Program(), Trace()
+    whole = Trial(config, program, observers=[trace]).build()
+    whole.run()
+    for time, to_the_end in repetitions([*trace], whole.scheduler.now):
+        part = Trial(cut_off(config, time), program).build()
+        part.run()
+        is_endless = to_the_end and bool(whole.emulator.stopped_by)
+        for early in filter(None, (guard.judge.violation for guard in part.emulator.properties)):
+            if shows_already(early, flaw.violation, is_endless):
+                short = replace(
+                    cut_off(find.run.config, time), finding=finding_of(early, digest(config))
+                )
+                run = FailingRun(short, flaw._replace(violation=early), part.size)
+                return Find(run, find.before, repeats=True)
+    return find
+
+
 def shrink_run(
     config: RunConfig,
     effort: int = EFFORT,
@@ -153,6 +189,8 @@ def shrink_run(
     had, but for delays that the algorithm is to survive. Raises `UsageError`.
     """
     config = replace(config, checks=named_checks(config))
+    if config.attack is not None and not config.attack.stays_open:  # it may end at a repetition
+        config = replace(config, attack=config.attack._replace(end=None), finding=None)
     model = model_of_run(config, **bounds)
     first = Shrinker(model, {}, effort).measured(config)
     if first is None:

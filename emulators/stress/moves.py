@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import ticks
-from emulators.network.attack import Arguments, Attack, Invention, Step
+from emulators.network.attack import Arguments, Attack, Cue, Invention, Step
 from emulators.runs.failure_model import Model
 from emulators.simulation.faults.cues import in_words
 from emulators.simulation.faults.inventor import Inventor
@@ -153,7 +153,7 @@ class Move(NamedTuple):
 
 def cues_of(attack: Attack | None) -> dict[str, Call]:
     """Return what the cues of an attack call, by the line that the run logs for each."""
-    cues = (*attack.cues, *(attack.steps or ())) if attack else ()
+    cues: list[Cue | Step] = [*attack.cues, *(attack.steps or ())] if attack else []
     calls = ((cue.method, cue.arguments) for cue in cues if cue.method)
     return {in_words(*call): call for call in calls}
 

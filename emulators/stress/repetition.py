@@ -5,11 +5,14 @@ from __future__ import annotations
 import re
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterable, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
 from emulators.check.property import frozen
+from emulators.check.subjects import IGNORED, MESSAGE
+from emulators.check.violation import Violation
+from emulators.runs.recorded_violation import identity
 from emulators.trace.events import RawEvent
 
 _OF_MESSAGES = ("send", "receive", "undeliverable")
@@ -19,6 +22,11 @@ _NO_DEEDS = ("round", "lose", "delay", "duplicate", "corrupt")
 _FEW_VALUES = 8
 _LONG, _SHOWN = 12, 3
 """Messages that are received in a long stretch, and those after which it can be seen."""
+_MOST = 4
+READABLE = 40
+"""Messages of a run that a person can step through."""
+REPEATS = ", after which it repeats itself and the violation remains"
+"""What is said of a run that ends at a repetition."""
 
 Field = tuple[type, str]
 """A class of messages, and the name of one of its fields."""
@@ -31,8 +39,8 @@ class Repetition(NamedTuple):
     to_the_end: bool
 
 
-def repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> Iterator[Repetition]:
-    """Return the long stretches without news, `since` a time, of a run that lasts up to `end`.
+def repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> list[Repetition]:
+    """Return the first long stretches without news, `since` a time, of a run up to its `end`.
 
     It is news when something happens for the first time, or for the last time long before the end.
     A field that counts up to the end, such as the number of a heartbeat, makes no news.
@@ -43,16 +51,39 @@ def repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> Iterato
     last: dict[Hashable, int] = {}
     for place, event in enumerate(events):
         if event[0] not in _NO_DEEDS:
-            deed = _deed(event, counters) or place
+            deed = _deed(event, counters) or (place,)
             first.setdefault(deed, event[1])
             last[deed] = event[1]
     news = {*first.values(), *(time for time in last.values() if time < late)}
     times = [since, *sorted(time for time in news if time > since), end + 1]
     receipts = [event[1] for event in events if event[0] == "receive"]
-    for began, ended in pairwise(times):
-        within = receipts[bisect_right(receipts, began) : bisect_left(receipts, ended)]
-        if len(within) >= _LONG:
-            yield Repetition(within[_SHOWN - 1], ended > end and within[-1] >= late)
+    stretches = (
+        (receipts[bisect_right(receipts, began) : bisect_left(receipts, ended)], ended > end)
+        for began, ended in pairwise(times)
+    )
+    return [
+        Repetition(within[_SHOWN - 1], is_last and within[-1] >= late)
+        for within, is_last in stretches
+        if len(within) >= _LONG
+    ][:_MOST]
+
+
+def shows_already(early: Violation, final: Violation, is_endless: bool) -> bool:
+    """Return whether what is missing at a repetition is what is missing when the run is over.
+
+    Both have to say the same. Unless the run `is_endless` from there on, they have to name the same
+    events or messages, too: else the cause may come later.
+    """
+    words = [violation.reason.partition("\n")[0] for violation in (early, final)]
+    if is_endless:
+        is_one_value = bool(final.about) and early.about[:1] == final.about[:1]
+        return len({re.sub(r"\d+", "", text) if is_one_value else text for text in words}) == 1
+    events = [[*map(identity, violation.events)] for violation in (early, final)]
+    names_message = any(subject.kind in (MESSAGE, IGNORED) for subject in final.about)
+    has_evidence = (final.events and events[0] == events[1]) or (
+        names_message and early.about == final.about
+    )
+    return words[0] == words[1] and bool(has_evidence)
 
 
 def _counters(events: Iterable[RawEvent], late: int) -> set[Field]:
@@ -69,11 +100,11 @@ def _counters(events: Iterable[RawEvent], late: int) -> set[Field]:
     return counters
 
 
-def _deed(event: RawEvent, counters: Collection[Field]) -> Hashable | None:
-    """Return what is equal for events in which a device does the same, or else None."""
+def _deed(event: RawEvent, counters: Collection[Field]) -> tuple[Hashable, ...]:
+    """Return what is equal for events in which a device does the same, or else nothing."""
     kind, _, device, subject = event
     if kind in _OF_MESSAGES:
         fields = subject[5].items()
         content = frozen([value for name, value in fields if (subject[4], name) not in counters])
         return kind, device, subject[2], subject[4], content, frozen(subject[3])
-    return (kind, device, re.sub(r"\d+", "", str(subject))) if kind in _OF_DEVICES else None
+    return (kind, device, re.sub(r"\d+", "", str(subject))) if kind in _OF_DEVICES else ()
