@@ -49,6 +49,13 @@ class ConfigOptions:
         not_for=["explore", PROCESSES],
         column=19,
     )
+    thread_switches: float = option(
+        0.0,
+        "probability that a thread lets others of its device run at a lock or at start()",
+        values.probability,
+        "P",
+        not_for=["explore", PROCESSES],
+    )
     max_rounds: int | None = option(
         None,
         "stop after R rounds of 0.1 s",
