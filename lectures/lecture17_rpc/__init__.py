@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Corner, Lecture, Limits
 from lectures.lecture17_rpc.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -13,13 +13,26 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
-    from lectures.lecture17_rpc import memory, properties, views
+    from lectures.lecture17_rpc import call_rules, deadlines, memory, properties, views
 
     return [
         *(properties.OwnAnswers, properties.AtMostOnce, properties.AllAnswered, properties.NoFlood),
+        *(call_rules.ClientRules, call_rules.ServerRules, deadlines.InTime),
         *(memory.BoundedMemory, memory.AnswersForgotten),
         *(views.SafeViews, views.OnePrimary, views.AnsweredUnlessStuck),
     ]
+
+
+def _of_polite_clients() -> Sequence[Declared]:
+    from lectures.lecture17_rpc.call_rules import PoliteClientRules
+
+    return [PoliteClientRules]
+
+
+def _of_replicas() -> Sequence[Declared]:
+    from lectures.lecture17_rpc import deadlines, replica_rules, view_rules
+
+    return [view_rules.ViewRules, replica_rules.ReplicaRules, deadlines.ReplicasInTime]
 
 
 def _workload() -> Workload:
@@ -29,13 +42,28 @@ def _workload() -> Workload:
 
 
 _STORE = "linearizable=store"
-_OF_THE_CLIENT = ("own_answers", "no_flood", "all_answered", "termination")
-_ONCE = ("at_most_once", *_OF_THE_CLIENT, _STORE)
+_OF_A_CALL = ("own_answers", "client_rules", "no_flood", "in_time", "all_answered", "termination")
+_ONCE = ("at_most_once", "server_rules", *_OF_A_CALL, _STORE)
+_REPLICATED = (
+    *("safe_views", "view_rules", "replica_rules", "one_primary", "own_answers", "client_rules"),
+    *("in_time", _STORE, "answered_unless_stuck"),
+)
+_CORNERS = {
+    "any_first_call": Corner(share=0.5),
+    "equal_values": Corner(),
+    "empty_values": Corner(),
+    "equal_times": Corner(share=0.15),
+}
 _OF_MESSAGES = ("loss", "duplicate", "delay", "partition")
 _ONE_SERVER = Assumptions(
     devices=(2, 4),
     constants={"OPERATIONS": (3, 8)},
     limits=Limits(rounds=300, time=30.0, messages=5_000),
+    corners={
+        **_CORNERS,
+        "long_backlog": Corner(constants={"OPERATIONS": 12, "PAUSE": 0.0}, share=0.1),
+        "two_digit_indices": Corner(constants={"OPERATIONS": 12}, devices=12, share=0.02),
+    },
 )
 
 LECTURE = Lecture(
@@ -46,16 +74,18 @@ LECTURE = Lecture(
             ("at_most_once", "own_answers", "all_answered", _STORE),
             breaks=("at_most_once", _STORE),
         ),
-        "Retrying": Algorithm(_OF_THE_CLIENT),
+        "Retrying": Algorithm(_OF_A_CALL),
         "Forgetful": Algorithm(
             (*_ONCE, "bounded_memory", "answers_forgotten"),
+            properties=_of_polite_clients,
             assumes=_ONE_SERVER._replace(
                 constants={"OPERATIONS": (3, 8, 64)},
                 limits=Limits(rounds=1500, time=150.0, messages=5_000),
             ),
         ),
         "PrimaryBackup": Algorithm(
-            ("safe_views", "one_primary", "own_answers", _STORE, "answered_unless_stuck"),
+            _REPLICATED,
+            properties=_of_replicas,
             survives=(*_OF_MESSAGES, "crash"),
             assumes=Assumptions(
                 victims=("StoreServer",),
@@ -65,6 +95,7 @@ LECTURE = Lecture(
                 devices=(6, 7),
                 constants={"OPERATIONS": (5,), "PAUSE": (0.5, 2.0)},
                 limits=Limits(rounds=400, time=40.0, messages=20_000),
+                corners=_CORNERS,
             ),
             devices=(5, 50),
         ),

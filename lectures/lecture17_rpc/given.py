@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from string import ascii_lowercase
 from typing import Any, NamedTuple
 
+from emulators.api.lectures import mix
 from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 
 SERVER = 0
@@ -190,14 +191,19 @@ class StoreClient(Device):
         self.calls_answered = 0  # the grader reads this
 
     def work(self, operations: int, pause: float, choice: Callable[[Any], Any]) -> None:
-        """Perform so many operations, with pauses, and close. No word comes twice in a run."""
+        """Perform so many operations, with pauses, and close.
+
+        No word comes twice in a run, unless its mix has equal or empty values.
+        """
         laps, rank = divmod(self.medium.ids_of(StoreClient).index(self.index), 26)
         letter = ascii_lowercase[rank] * (1 + laps)
-        first = [("append", "x"), ("get", "x"), ("append", "x")]
+        first = (
+            [] if mix.has("any_first_call") else [("append", "x"), ("get", "x"), ("append", "x")]
+        )
         for place in range(operations):
             name, key = first[place] if place < len(first) else choice(_MIX)
-            self.perform(name, key, None if name == "get" else f"{letter}{place + 1}")
-            rested = self.medium.now + (pause and pause * choice((0.5, 0.75, 1)))
+            self.perform(name, key, None if name == "get" else mix.value(f"{letter}{place + 1}"))
+            rested = self.medium.now + mix.pause(pause and pause * choice((0.5, 0.75, 1)))
             while self.medium.now < rested:
                 self.medium.wait_for_next_round()
         self.close()

@@ -191,7 +191,8 @@ class AnswersForgotten(Property):
         farewell = about.ignored(said) if said else about.call(client, "close")
         self.violated(
             f"self.{name} of device {SERVER} still has the answer {answer.subject!r:.30}\n"
-            f"  device {client} has received it, and has ended",
+            f"  device {client} has received it, and has ended\n"
+            "  rule 7: the server forgets the answers that have arrived",
             answer,
             hint=("" if said else "the client has sent nothing after its last answer")
             if is_last

@@ -97,7 +97,7 @@ class OwnAnswers(Calls):
 class AtMostOnce(Property):
     """Property that no put and no append is executed twice.
 
-    Each has a word of its own, unless a person asks for the same once more.
+    An operation that was called several times may be executed as often.
     """
 
     name = "at_most_once"
@@ -109,13 +109,8 @@ class AtMostOnce(Property):
         super().__init__()
         self.executed: set[str] = set()
         self.writes: dict[str, str] = {}  # how the line of its execution begins -> an operation
-        self._first: dict[str, Event] = {}
-        self._repeats: dict[str, int] = {}  # further calls that have not been executed
-        self._is_by_hand = False
-
-    def on_request(self, event: Event) -> None:
-        """Note that a person chooses the words."""
-        self._is_by_hand = True
+        self.repeats: dict[str, int] = {}  # further calls that have not been executed
+        self._last: dict[str, Event] = {}
 
     def on_invoke(self, event: Event) -> None:
         """Note a put or an append."""
@@ -123,27 +118,29 @@ class AtMostOnce(Property):
         if word is not None:
             operation = Operation(name, key, word)
             line = execution(operation, None).partition(":")[0]
-            if self._is_by_hand and line in self.writes:
-                self._repeats[line] = self._repeats.get(line, 0) + 1
+            if line in self.writes:
+                self.repeats[line] = self.repeats.get(line, 0) + 1
             else:
                 self.writes[line] = str(operation)
 
     def on_log(self, event: Event) -> None:
         """Report a second execution."""
         operation = self.writes.get(line := event.subject.partition(":")[0])
-        if operation in self.executed and self._repeats.get(line):
-            self._repeats[line] -= 1
+        if operation in self.executed and self.repeats.get(line):
+            self.repeats[line] -= 1
+            self._last[operation] = event
         elif operation in self.executed:
             self.violated(
-                f"device {event.device} executes {operation} twice",
-                self._first[operation],
+                f"device {event.device} executes {operation} twice\n"
+                "  rule 6: a copy is not executed",
+                self._last[operation],
                 event,
                 notes=["once", "twice"],
                 about=about.event(event),
             )
         elif operation is not None:
             self.executed.add(operation)
-            self._first[operation] = event
+            self._last[operation] = event
 
     def looked_at(self) -> str:
         """Return how many operations were judged."""
@@ -241,9 +238,9 @@ class NoFlood(Calls):
             waited = seconds(event.time - self._invoked[client].time)
             if len(requests) > 2 + waited / SHORTEST_TIMEOUT:
                 self.violated(
-                    f"device {client} sends {len(requests)} requests within {waited:.2f} s",
+                    f"device {client} sends {len(requests)} requests within {waited:.2f} s\n"
+                    "  rule 3: only a timeout of at least 0.25 s is a reason to send again",
                     *requests[-3:],
-                    hint="only a timeout of at least 0.25 s is a reason to send again",
                     about=about.message(event),
                 )
 

@@ -12,10 +12,10 @@ if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
 
-def _view_in(envelope: Envelope) -> View | None:
+def view_in(envelope: Envelope) -> View | None:
     """Return the view that a message of the view server announces."""
-    view = envelope.field("view") if envelope.sender == SERVER and envelope.is_a("ViewIs") else None
-    return view if isinstance(view, View) else None
+    view = envelope.fields.get("view") if envelope.sender == SERVER else None
+    return view if isinstance(view, View) and envelope.is_a("ViewIs") else None
 
 
 class Views(Property):
@@ -29,7 +29,7 @@ class Views(Property):
 
     def on_send(self, event: Event) -> None:
         """Note a new view."""
-        if (view := _view_in(event.envelope)) and view != self.view:
+        if (view := view_in(event.envelope)) and view != self.view:
             self.announced(view, event)
             self.view, self.is_confirmed = view, False
 
@@ -58,24 +58,22 @@ class SafeViews(Views):
         """Report a view that must not follow the one before."""
         old = self.view
         self._announced.append(event)
-        is_promoted = view.number == old.number + 1 and view.primary != old.primary
+        is_promoted = view.primary != old.primary
         if view.number <= old.number:
-            wrong = f"another view gets the number {view.number}", "each change is a new view"
+            wrong = f"another view gets the number {view.number}"
         elif view.primary == view.backup:
-            wrong = f"device {view.primary} becomes its own backup", ""
+            wrong = f"device {view.primary} becomes its own backup"
         elif is_promoted and view.primary != old.backup:
-            wrong = f"device {view.primary} becomes primary, but was not the backup", _HAS_STATE
+            wrong = f"device {view.primary} becomes primary, but was not the backup"
         elif is_promoted and not self.is_confirmed:
-            wrong = (
-                f"device {view.primary} becomes primary before view {old.number} is confirmed",
-                _HAS_STATE,
-            )
+            wrong = f"device {view.primary} becomes primary before view {old.number} is confirmed"
         else:
             return
+        is_new = view.number > old.number and view.primary != view.backup
         self.violated(
-            f"{wrong[0]}\n  {view} follows {old}",
+            f"{wrong}\n  {view} follows {old}\n  {_SUCCESSOR if is_new else _NEXT_VIEW}",
             *self._announced[-2:],
-            hint=wrong[1],
+            hint=_HAS_STATE * is_new,
             about=about.message(event, "view"),
         )
 
@@ -84,6 +82,8 @@ class SafeViews(Views):
         return f"{len(self._announced) + 1} views"
 
 
+_SUCCESSOR = "rule 3 of task 4: only the backup of a confirmed view becomes primary"
+_NEXT_VIEW = "rule 5 of task 4: each change is a new view, with a spare or None as its backup"
 _HAS_STATE = "of which replica does the view server know that it has the whole state?"
 
 
@@ -128,7 +128,7 @@ class OnePrimary(Views, Calls):
     def on_receive(self, event: Event) -> None:
         """Note what a replica knows, and who answers a client."""
         device, envelope = event.device, event.envelope
-        if view := _view_in(envelope):
+        if view := view_in(envelope):
             self.knows[device] = max(view.number, self.knows.get(device, 0))
         elif device in self.open and envelope.is_a("Reply"):
             self.replies[device].add((envelope.sender, repr(envelope.field("result"))))

@@ -5,7 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Limits, UsageError
+from emulators.api.lectures import (
+    Algorithm,
+    Assumptions,
+    Constant,
+    Corner,
+    Lecture,
+    Limits,
+    UsageError,
+)
 from lectures.lecture19_commit.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -14,8 +22,9 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture19_commit.properties import OF_ALL
+    from lectures.lecture19_commit.rules import CoordinatorRules, ParticipantRules
 
-    return OF_ALL
+    return [*OF_ALL, CoordinatorRules, ParticipantRules]
 
 
 def _workload() -> Workload:
@@ -35,7 +44,10 @@ def _shown_scenario(constant: Constant) -> dict[str, Any]:
     return scenario
 
 
-_PROMISES = ("validity", "atomicity", "no_needless_abort", "all_decide")
+_PROMISES = (
+    *("validity", "atomicity", "coordinator_rules", "participant_rules"),
+    *("no_needless_abort", "all_decide"),
+)
 
 LECTURE = Lecture(
     "Two-phase commit",
@@ -49,6 +61,10 @@ LECTURE = Lecture(
         most_crashes=lambda devices: devices,
         devices=(3, 5),
         constants={"CLOSED": (-1, -1, 2), "SHOW": ("",)},
+        corners={
+            "payer_closed": Corner(constants={"CLOSED": 1}, share=0.1),
+            "five_banks": Corner(devices=6, share=0.05),
+        },
     ),
     devices=(3, 6),
     limits=Limits(rounds=1000, time=100.0, messages=10_000),

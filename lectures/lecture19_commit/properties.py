@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import ROUND, Envelope, Event, Property, about, ticks, words
+from emulators.api.lectures import ROUND, Envelope, Event, Property, about, seconds, ticks, words
 from lectures.lecture19_commit.given import (
     ABORT,
     ABORTED,
@@ -255,10 +255,33 @@ class AllDecide(AfterFaults):
     """Every participant decides, unless it has voted yes and the coordinator is down."""
 
     vacuous = ("", "")
+    safety = True
 
     def __init__(self) -> None:
         super().__init__()
         self._exempt: dict[int, str] = {}
+        self._sent: list[Event] = []  # the last message
+
+    def on_send(self, event: Event) -> None:
+        """Report a pause so long that nobody would have decided in time after a fault before it."""
+        before, self._sent = self._sent, [event]
+        if not before or event.time - before[0].time <= ticks(DEADLINE) or self.has_own_clocks:
+            return
+        faults = [fault for fault in self._of_devices if fault.kind not in ("partition", "heal")]
+        since = max(one.time for one in (*before, *faults[-1:], *self._events.values()))
+        slowest = min(self.clock_of(index).drift for index in range(self.number_of_devices))
+        pause = seconds(event.time - since) * (1 + slowest)
+        waiting = [bank for bank in self.having(PREPARED) if bank not in self.down]
+        if pause > DEADLINE and waiting and {*self._knowing()} - self.down:
+            self.violated(
+                f"device {waiting[0]} is uncertain, and nobody sends anything for {pause:.0f} s\n"
+                f"  rule 9: the remedy is repeated, so that all decide {DEADLINE} s after a fault",
+                self._events[waiting[0]],
+                *before,
+                event,
+                hint="a timeout that grows needs a limit",
+                about=about.message(event),
+            )
 
     def end(self, run: RunView) -> None:
         """Report a participant that has had time enough, and has not decided."""
@@ -302,20 +325,25 @@ class AllDecide(AfterFaults):
         faults = [*self._of_messages[-1:], *self._of_devices[-2:]]
         if bank in self.having(None):
             self.violated(
-                f"device {bank} neither votes nor aborts",
+                f"device {bank} neither votes nor aborts\n"
+                "  rule 6: it aborts if Prepare does not come in time",
                 *faults,
-                hint="a participant that has not voted may abort by itself, and has to in the end",
                 about=[about.device(bank), about.missing(bank, "abort")],
             )
             return
         self.violated(
-            f"device {bank} has prepared, and never commits or aborts",
+            f"device {bank} has prepared, and never commits or aborts\n  {self._rule()}",
             self._events[bank],
             *faults,
             hint=self.hint(bank),
             notes=["stays locked"],
             about=self._subjects(bank),
         )
+
+    def _rule(self) -> str:
+        if COORDINATOR in self.down:
+            return "rule 10: it asks the other participants, again and again, and they answer"
+        return "rules 2, 8 and 9: the coordinator decides, and all learn that, whatever is lost"
 
     def _knowing(self) -> list[int]:
         """Return the devices that could tell a participant the outcome."""

@@ -4,13 +4,13 @@ A client that retries, a server that executes once, one that forgets; a bonus: p
 """
 
 from collections import Counter
-from itertools import pairwise
 
-from emulators.api.lectures import Property, about, seconds
-from emulators.api.suites import case, uses_request
+from emulators.api.lectures import about
+from emulators.api.suites import Adversary, case, uses_request
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
     SERVER,
+    Done,
     Ping,
     Reply,
     Request,
@@ -20,13 +20,16 @@ from lectures.lecture17_rpc.given import (
 
 LONGEST_TIMEOUT = 2
 PATIENCE = 2 * LONGEST_TIMEOUT + 1  # seconds for one call, where all messages arrive
+OUTAGE = 35  # seconds: more than a program counts on that gives up, or forgets by the clock
 OPERATIONS = 5
 BUSY = {"OPERATIONS": OPERATIONS, "PAUSE": 0.0}
 SLOW = {"OPERATIONS": OPERATIONS, "PAUSE": 3.0}
+MANY = {"OPERATIONS": 12, "PAUSE": 0.0}
 ON_CUE = {"OPERATIONS": 1, "PAUSE": 2000.0}  # after one append, a client does as the story says
 SHORT = {"max_rounds": 300, "max_time": 30, "max_messages": 5_000}
 LONG = {"max_rounds": 3000, "max_time": 300, "max_messages": 5_000}
 ECHO = {"duplicate": 0.5, "latency": "0.05s:0.6s"}
+ASYNC = ("async",)
 
 
 def all_calls_are_made(run):
@@ -116,7 +119,49 @@ def all_have(story, answers, within=PATIENCE):
     )
 
 
+def answer_for(story, client, *operation, within=PATIENCE):
+    """Let a client call an operation; return a function that waits for the answer."""
+    before = story.device(client).calls_answered
+    story.cue(client, "perform", *operation)
+    return lambda: story.until(
+        lambda devices: story.device(client).calls_answered > before,
+        within=within,
+        expected=f"{story.name(client)} has its answer",
+        otherwise=f"{story.name(client)} still waits",
+        about=lambda devices: about_waiting(story, client),
+    )
+
+
+def tell(submission, story, devices, settings, promises, types=ASYNC):
+    runs = submission.runs(story=story, devices=(devices,), types=types, seeds=1, settings=settings)
+    runs.satisfy(*promises)
+
+
+def replies_to(client):
+    return lambda message: is_reply(message) and message.destination == client
+
+
 # -- task 1: retry
+
+OF_A_CALL = ("own_answers", "client_rules", "no_flood", "in_time")
+CALLS = (("get", "y"), ("put", "x", ""), *[("append", "x", "p")] * 2, ("get", "x"), ("get", "x"))
+"""With empty results, and with calls that equal the one before."""
+
+
+def the_first_replies_are_lost(story):
+    """Meanwhile old messages come again, and another client changes the text."""
+    all_have(story, 1)
+    for operation in CALLS:
+        old = story.sent(lambda message: 1 in (message.source, message.destination))[-5:]
+        lost = story.lose(replies_to(1), "the replies to device 1")
+        is_answered = answer_for(story, 1, *operation)
+        story.reach(lambda devices, lost=lost: lost.events, PATIENCE, "a reply is lost")
+        if len(story.devices) > 2:
+            answer_for(story, 2, "append", "x", "q")()
+        story.repeat(old, "the last messages of the call before")
+        story.wait(0.2)
+        story.heal()
+        is_answered()
 
 
 @case("Retrying", task="1", hint="send a Request, wait for its Reply, and return the result")
@@ -129,16 +174,7 @@ def test_a_call_returns_its_result(submission):
 
 def the_server_is_cut_off(story):
     story.cut([SERVER])
-    story.wait(30)
-    times = [*(seconds(event.time) for event in story.sent(is_request)), story.now]
-    pause = max(later - earlier for earlier, later in pairwise([0, *times]))
-    story.expect(
-        pause <= LONGEST_TIMEOUT + 0.25,
-        f"the client asks again at least every {LONGEST_TIMEOUT} s",
-        otherwise=f"it sends no Request for {pause:.1f} s",
-        hint="a request or its reply may be lost, any number of times",
-        about=lambda devices: [about.device(1), *map(about.message, story.sent(is_request)[-1:])],
-    )
+    story.wait(OUTAGE)
     story.heal()
     all_have(story, 1)
 
@@ -146,56 +182,71 @@ def the_server_is_cut_off(story):
 @case("Retrying", task="1", needs=[test_a_call_returns_its_result])
 def test_the_client_asks_until_it_is_answered(submission):
     """A client asks again, not too often and not too seldom, until it is answered."""
-    runs = submission.runs(story=the_server_is_cut_off, devices=(2,), seeds=1, settings=BUSY)
-    runs.satisfy("own_answers", "no_flood")
+    tell(submission, the_server_is_cut_off, 2, BUSY, OF_A_CALL, types=("sync", "async"))
 
 
-def old_replies_come_again(story):
+def old_replies_keep_coming(story):
     all_have(story, 1)
     old = story.sent(is_reply)
     story.lose(is_request, "all requests")
-    story.cue(1, "perform", "append", "x", "z")
-    for _ in range(6):
-        story.repeat(old, "the first reply")
-        story.wait(0.05)
+    is_answered = answer_for(story, 1, "append", "x", "z")
+    with story.told_as("copies of the first reply keep coming for 3 s"):
+        for pause in [0.05] * 6 + [0.2] * 13:
+            story.repeat(old, "the first reply")
+            story.wait(pause)
     story.heal()
-    all_have(story, 2)
+    is_answered()
+
+
+def all_old_replies_come_again(story):
+    all_have(story, MANY["OPERATIONS"] - 1)
+    story.hold(is_request, "all requests")
+    old = story.sent(is_reply)
+    story.wait(0.3)
+    story.repeat(old, "all replies")
+    story.wait(0.3)
+    story.heal()
+    all_have(story, MANY["OPERATIONS"])
 
 
 @case("Retrying", points=2, task="1", needs=[test_the_client_asks_until_it_is_answered])
 def test_an_old_reply_changes_nothing(submission):
     """A reply that is late or comes twice is not taken for another, and causes no request."""
-    runs = submission.runs(story=old_replies_come_again, devices=(2,), seeds=1, settings=ON_CUE)
-    runs.satisfy("own_answers", "no_flood")
-    submission.stress(runs=40).satisfy()
+    tell(submission, old_replies_keep_coming, 2, ON_CUE, OF_A_CALL)
+    tell(submission, the_first_replies_are_lost, 2, ON_CUE, OF_A_CALL)
+    tell(submission, all_old_replies_come_again, 2, MANY | {"PAUSE": 0.1}, OF_A_CALL)
+    submission.stress(runs=16, devices=(2, 3)).satisfy()
 
 
 # -- task 2: exactly once
 
-ONCE = ("at_most_once", "own_answers", "linearizable=store")
+RULES = ("at_most_once", "server_rules", *OF_A_CALL)
+ONCE = (*RULES, "linearizable=store")
 
 
-def replies_are_lost(story):
-    story.lose(is_reply, "all replies")
-    story.wait(PATIENCE)
+def one_client_gets_no_reply(story):
+    story.lose(replies_to(1), "the replies to device 1")
+    story.wait(OUTAGE)
     story.heal()
     all_have(story, OPERATIONS)
 
 
-def old_messages_come_again(story):
-    all_have(story, OPERATIONS)
-    story.wait(1)
-    old = story.sent(is_request)
-    for pause in (1, 100):
-        story.repeat(old, "all requests")
-        story.wait(pause)
-    story.repeat(old, "all requests")
-    story.wait(1)
+def all_comes_again(answers, *pauses):
+    def old_messages_come_again(story):
+        all_have(story, answers)
+        for pause in pauses:
+            story.wait(pause)
+            story.repeat(story.sent(lambda sent: sent.destination == SERVER), "all old messages")
+        story.wait(1)
+
+    return old_messages_come_again
 
 
 def executes_once(submission):
-    for story in (replies_are_lost, old_messages_come_again):
-        submission.runs(story=story, devices=(2, 4), seeds=1, settings=BUSY).satisfy(*ONCE)
+    tell(submission, the_first_replies_are_lost, 3, ON_CUE, ONCE)
+    tell(submission, all_comes_again(OPERATIONS, 1, 1, 300), 2, BUSY, ONCE)
+    tell(submission, one_client_gets_no_reply, 3, BUSY, ONCE)
+    tell(submission, all_comes_again(MANY["OPERATIONS"], 1), 12, MANY, RULES)
 
 
 @case("ExactlyOnce", points=2, task="2", needs=[test_an_old_reply_changes_nothing])
@@ -209,7 +260,7 @@ def test_a_copy_is_answered_but_not_executed(submission):
 @case("ExactlyOnce", points=2, task="2", needs=[test_a_copy_is_answered_but_not_executed])
 def test_the_store_is_linearizable(submission):
     """Whatever is lost, late or comes twice, the store is linearizable, and all are answered."""
-    submission.stress(runs=60).satisfy()
+    submission.stress(runs=24, devices=(2, 3, 4)).satisfy()
 
 
 # -- task 3: forget
@@ -221,31 +272,44 @@ def test_the_memory_is_bounded(submission):
     for devices, network in ((2, None), (3, ECHO)):
         many = {"OPERATIONS": 256 // (devices - 1), "PAUSE": 0.0}
         runs = submission.runs(
-            types=("async",), devices=(devices,), seeds=1, settings=many, network=network, **LONG
+            types=ASYNC, devices=(devices,), seeds=1, settings=many, network=network, **LONG
         )
-        runs.satisfy(*ONCE, "all_answered", "bounded_memory", each=True)
+        runs.satisfy(*RULES, "all_answered", "bounded_memory", each=True)
+
+
+class LosesDone(Adversary):
+    def on_send(self, event):
+        if issubclass(event.envelope.cls, Done):
+            self.lose(event)
 
 
 @case("Forgetful", task="3", needs=[test_the_memory_is_bounded])
 def test_answers_that_have_arrived_are_forgotten(submission):
     """When all clients have ended, the server keeps none of their answers."""
-    runs = submission.runs(devices=(2, 5), seeds=3, settings=BUSY, **SHORT)
+    runs = submission.runs(devices=(2, 5), seeds=2, settings=BUSY, **SHORT)
     runs.satisfy(*ONCE, "termination", "answers_forgotten", all_calls_are_made, few_messages)
+    for faults in ({"adversary": LosesDone}, {"network": ECHO}):
+        runs = submission.runs(types=ASYNC, devices=(4,), seeds=1, settings=BUSY, **faults, **SHORT)
+        runs.satisfy(*RULES, "answers_forgotten")
 
 
 @case("Forgetful", points=2, task="3", needs=[test_an_old_reply_changes_nothing])
 def test_what_is_forgotten_is_not_executed_again(submission):
     """A copy that comes after its answer has been forgotten is not executed; all are answered."""
     executes_once(submission)
-    short = submission.stress(runs=60, constants={"OPERATIONS": (3, 8)})
+    short = submission.stress(runs=24, devices=(2, 3, 4), constants={"OPERATIONS": (3, 8)})
     short.satisfy(*ONCE, "all_answered", "termination", "answers_forgotten")
 
 
 # -- task 4: primary and backup
 
-REPLICATED = ("safe_views", "one_primary", "own_answers", "linearizable=store")
+REPLICATED = (
+    *("safe_views", "view_rules", "replica_rules", "one_primary", "own_answers", "client_rules"),
+    *("in_time", "linearizable=store"),
+)
 PRIMARY, BACKUP, SPARE, ADA, BOB = 1, 2, 3, 4, 5
 TAKEOVER = 10  # seconds within which a replica is replaced, and a call is answered
+SILENCE = 3.2  # seconds after which every view server takes a replica for silent
 
 
 def begins(story):
@@ -254,151 +318,218 @@ def begins(story):
     all_have(story, 1, within=TAKEOVER)
 
 
-def answer_for(story, client, *operation):
-    """Let a client call an operation; return a function that waits for the answer."""
-    before = story.device(client).calls_answered
-    story.cue(client, "perform", *operation)
-    return lambda: story.until(
-        lambda devices: story.device(client).calls_answered > before,
-        within=TAKEOVER,
-        expected=f"{story.name(client)} has its answer",
-        otherwise=f"{story.name(client)} still waits",
-        about=lambda devices: [*about_waiting(story, client), about.value(SERVER, "view")],
+def calls(story, client, *operation):
+    return answer_for(story, client, *operation, within=TAKEOVER)
+
+
+def loses(story, sender, receiver):
+    what = f"the messages of {story.name(sender)} to {story.name(receiver)}"
+    return story.lose(lambda sent: (sent.source, sent.destination) == (sender, receiver), what)
+
+
+def isolates(story, device):
+    what = f"all messages to and from {story.name(device)}"
+    return story.lose(lambda sent: device in (sent.source, sent.destination), what)
+
+
+def old_messages_reach(story, device):
+    """Repeat each of the different messages that were sent to a device, the newest first."""
+    old = story.sent(lambda sent: sent.destination == device)
+    kinds = {
+        (event.device, event.envelope.cls, repr(event.envelope.fields)): event for event in old
+    }
+    story.repeat(reversed(kinds.values()), f"the old messages to {story.name(device)}")
+    story.wait(0.3)
+
+
+def view_comes(story, primary, backup, confirmed=True):
+    """Wait for a view; the primary of one that is `confirmed` may crash."""
+
+    def has_come():
+        recent = [event.message for event in story.sent(since=max(0, story.now - 0.6))]
+        view = next((sent.view for sent in recent[::-1] if isinstance(sent, ViewIs)), FIRST_VIEW)
+        pings = [(sent.confirmed, sent.source) for sent in recent if isinstance(sent, Ping)]
+        return view[1:] == (primary, backup) and (view[:2] in pings or not confirmed)
+
+    end = story.now + TAKEOVER
+    while story.now < end and not has_come():
+        story.wait(0.4, until=lambda devices: None)
+    second = "no backup" if backup is None else f"the backup {story.name(backup)}"
+    view = f"{'confirmed ' * confirmed}view with the primary {story.name(primary)} and {second}"
+    story.expect(
+        has_come(),
+        f"there is a {view}",
+        otherwise=f"after {TAKEOVER} s, there is no {view}",
+        about=[about.value(SERVER, "view"), about.device(primary)],
     )
+    story.wait(0.2, until=lambda devices: None)
 
 
-def latest_view(story):
-    sent = story.sent(lambda message: isinstance(message, ViewIs))
-    return sent[-1].message.view if sent else FIRST_VIEW
+def the_store_is_whole(story):
+    for is_answered in [calls(story, ADA, "get", "x"), calls(story, BOB, "get", "y")]:
+        is_answered()
 
 
-def confirms(message, view):
-    return isinstance(message, Ping) and (message.confirmed, message.source) == view[:2]
-
-
-def two_crash(first):
+def two_crash(first, second):
     def one_after_the_other(story):
         begins(story)
-        story.lose(is_reply, "all replies")
-        waits = [answer_for(story, ADA, "append", "x", "p")]
-        story.wait(1)
+        calls(story, BOB, "put", "y", "o")()
+        lost = story.lose(is_reply, "all replies")
+        waits = [calls(story, ADA, "append", "x", "p")]
+        story.reach(lambda devices: lost.events, TAKEOVER, "a reply is lost before a crash")
         story.crash(first)
-        story.wait(TAKEOVER / 2)
-        waits.append(answer_for(story, BOB, "append", "x", "q"))
-        story.wait(TAKEOVER / 2)
-        story.crash(latest_view(story).primary)
+        view_comes(story, second, SPARE)
+        waits.append(calls(story, BOB, "append", "x", "q"))
+        story.reach(
+            lambda devices: any(event.envelope.destination == BOB for event in lost.events),
+            TAKEOVER,
+            "a reply is lost in the second view",
+        )
+        story.crash(second)
         story.heal()
         for is_answered in waits:
             is_answered()
-        answer_for(story, BOB, "get", "x")()
+        the_store_is_whole(story)
 
     return one_after_the_other
+
+
+def the_primary_is_alone_for_a_while(story):
+    begins(story)
+    loses(story, PRIMARY, SPARE)
+    story.crash(BACKUP)
+    view_comes(story, PRIMARY, SPARE, confirmed=False)
+    is_answered = calls(story, ADA, "append", "x", "p")
+    story.cut([SPARE])
+    is_answered()
+    calls(story, BOB, "put", "y", "q")()
+    lost = story.lose(is_reply, "all replies")
+    is_answered = calls(story, ADA, "append", "x", "r")
+    story.reach(lambda devices: lost.events, TAKEOVER, "a reply of a lone primary is lost")
+    story.heal()
+    isolates(story, ADA)
+    view_comes(story, PRIMARY, SPARE)
+    story.crash(PRIMARY)
+    story.heal()
+    is_answered()
+    the_store_is_whole(story)
 
 
 def the_primary_is_cut_off(story):
     begins(story)
     story.cut([PRIMARY, ADA])
-    answer_for(story, BOB, "append", "x", "p")()
-    is_answered = answer_for(story, ADA, "get", "x")
+    calls(story, BOB, "append", "x", "p")()
+    is_answered = calls(story, ADA, "get", "x")
     story.wait(3)
     story.heal()
     is_answered()
 
 
-def the_primary_hears_of_no_view(story):
-    begins(story)
-    story.cut([PRIMARY], [SERVER, BOB])
-    answer_for(story, BOB, "append", "x", "p")()
-    is_answered = answer_for(story, ADA, "append", "x", "q")
-    story.wait(3)
-    story.heal()
-    is_answered()
-    answer_for(story, BOB, "get", "x")()
+def the_primary_hears_of_no_view(*operation):
+    def it_comes_back_as_a_spare(story):
+        begins(story)
+        story.cut([PRIMARY], [SERVER, BOB])
+        calls(story, BOB, "append", "x", "p")()
+        loses(story, SERVER, ADA)
+        is_answered = calls(story, ADA, *operation)
+        story.wait(1.5)
+        story.heal()
+        is_answered()
+        story.crash(SPARE)
+        view_comes(story, BACKUP, PRIMARY)
+        calls(story, BOB, "append", "x", "r")()
+        story.crash(BACKUP)
+        the_store_is_whole(story)
+
+    return it_comes_back_as_a_spare
 
 
 def the_state_does_not_arrive(story):
     begins(story)
-    story.cut([PRIMARY], [SPARE])
-    story.crash(BACKUP)
-    story.wait(4)
-    view = latest_view(story)
-    story.expect(
-        view.backup != SPARE or not story.sent(lambda message: confirms(message, view)),
-        "the primary confirms a view only when its backup has the state",
-        otherwise=f"view {view.number} is confirmed, and nothing has reached its backup",
-        hint="the view server takes a confirmation for a promise that the backup can take over",
-        about=lambda devices: about.message(
-            story.sent(lambda message: confirms(message, view))[0], "confirmed"
-        ),
-    )
-    story.cut([PRIMARY])
-    is_answered = answer_for(story, BOB, "get", "x")
-    story.wait(6)
+    loses(story, PRIMARY, SPARE)
+    away = isolates(story, BACKUP)
+    view_comes(story, PRIMARY, SPARE, confirmed=False)
+    away.end()
+    is_answered = calls(story, BOB, "append", "x", "p")
+    story.wait(1.5)
+    old_messages_reach(story, SERVER)
+    isolates(story, PRIMARY)
+    story.wait(SILENCE)
+    isolates(story, SPARE)
+    story.wait(SILENCE)
     story.heal()
     is_answered()
 
 
-def the_new_backup_crashes_too(story):
+def the_view_server_hears_nobody(story):
     begins(story)
-    story.cut([PRIMARY], [SPARE])
-    story.crash(BACKUP)
-    story.wait(4)
+    rules = [loses(story, replica, SERVER) for replica in (SPARE, PRIMARY, BACKUP)]
+    story.wait(SILENCE)
+    rules[0].end()
+    story.wait(1)
+    story.heal()
+    calls(story, BOB, "append", "x", "p")()
+
+
+def the_backup_is_not_heard(story):
+    begins(story)
+    loses(story, BACKUP, PRIMARY)
+    waits = [calls(story, client, "append", "x", word) for client, word in ((ADA, "p"), (BOB, "q"))]
+    old_messages_reach(story, PRIMARY)
+    story.wait(12)
+    story.heal()
+    for is_answered in waits:
+        is_answered()
+    late = loses(story, PRIMARY, BACKUP)
+    waits = [calls(story, ADA, "append", "x", "r")]
+    story.reach(lambda devices: late.events, TAKEOVER, "a request for the backup is lost")
+    late.end()
+    waits.append(calls(story, BOB, "append", "x", "s"))
+    for is_answered in waits:
+        is_answered()
+    old_messages_reach(story, BACKUP)
+    calls(story, ADA, "append", "x", "t")()
+
+
+def the_backups_take_turns(story):
+    """The first one has executed more than the primary when it is replaced, and comes back."""
+    begins(story)
+    unheard = loses(story, BACKUP, PRIMARY)
+    is_answered = calls(story, ADA, "append", "x", "p")
+    story.reach(lambda devices: unheard.events, TAKEOVER, "an acknowledgement is lost")
+    patient, away = isolates(story, ADA), isolates(story, BACKUP)
+    view_comes(story, PRIMARY, SPARE)
+    calls(story, BOB, "append", "x", "q")()
+    late = loses(story, PRIMARY, BACKUP)
+    unheard.end()
+    away.end()
     story.crash(SPARE)
-    answer_for(story, BOB, "get", "x")()
-
-
-def the_past_comes_again(story):
-    begins(story)
-    story.crash(BACKUP)
-    story.wait(TAKEOVER / 2)
-    old = story.sent()
-    for replica, word in ((PRIMARY, "p"), (SPARE, "q")):
-        answer_for(story, ADA, "append", "x", word)()
-        copies = [event for event in old if event.message.destination == replica]
-        story.repeat(copies, f"the early messages to {story.name(replica)}")
-        story.wait(1)
-    answer_for(story, ADA, "append", "x", "r")()
+    view_comes(story, PRIMARY, BACKUP, confirmed=False)
+    story.wait(0.6)
+    old_messages_reach(story, PRIMARY)
+    old_messages_reach(story, BACKUP)
+    story.wait(0.6)
+    late.end()
+    view_comes(story, PRIMARY, BACKUP)
+    patient.end()
+    is_answered()
+    late = loses(story, PRIMARY, BACKUP)
+    is_answered = calls(story, BOB, "append", "x", "r")
+    story.wait(0.2)
+    old_messages_reach(story, PRIMARY)
+    late.end()
+    is_answered()
+    old_messages_reach(story, BACKUP)
+    calls(story, ADA, "append", "x", "s")()
+    loses(story, PRIMARY, SERVER)
+    old_messages_reach(story, SERVER)
     story.crash(PRIMARY)
-    answer_for(story, BOB, "get", "x")()
-
-
-class NoWordTwice(Property):
-    """A word that is appended once is in a result only once."""
-
-    events_only = True
-
-    def __init__(self):
-        super().__init__()
-        self.appends = {}  # by word; in the stories no word is a part of another
-        self.executions = {}  # by word, the last one
-
-    def on_log(self, event):
-        for word, append in self.appends.items():
-            if str(event.subject).startswith(f"executes append {append.subject.key} {word}:"):
-                self.executions[word] = event
-
-    def on_invoke(self, event):
-        name, word, _ = event.subject
-        if name == "append":
-            self.appends[word] = event
-
-    def on_respond(self, event):
-        client, result = event.device, event.subject
-        for word, append in self.appends.items():
-            if isinstance(result, str) and result.count(word) > 1:
-                self.violated(
-                    f"device {client} gets {result!r:.40}, which has {word} twice",
-                    append,
-                    event,
-                    hint="a word that appears twice was executed twice",
-                    about=about.event(self.executions.get(word, event)),
-                )
+    the_store_is_whole(story)
 
 
 def replicated(submission, *stories):
     for story in stories:
-        runs = submission.runs(story=story, devices=(6,), seeds=1, settings=ON_CUE)
-        runs.satisfy(NoWordTwice, *REPLICATED)
+        tell(submission, story, 6, ON_CUE, REPLICATED)
 
 
 @case(
@@ -412,7 +543,8 @@ def test_the_store_survives_crashes(submission):
     """When two replicas crash, one after the other, no operation is lost or executed twice."""
     runs = submission.runs(devices=(6,), seeds=1, settings=BUSY, **SHORT)
     runs.satisfy("all", "termination", all_calls_are_made)
-    replicated(submission, two_crash(PRIMARY), two_crash(BACKUP), the_new_backup_crashes_too)
+    replicated(submission, two_crash(PRIMARY, BACKUP), two_crash(BACKUP, PRIMARY))
+    replicated(submission, the_primary_is_alone_for_a_while)
 
 
 @case(
@@ -425,9 +557,9 @@ def test_the_store_survives_crashes(submission):
 )
 def test_no_two_primaries_answer(submission):
     """A replaced primary answers nothing, and a backup without the state does not take over."""
-    replicated(
-        submission, the_primary_is_cut_off, the_primary_hears_of_no_view, the_state_does_not_arrive
-    )
+    unaware = [the_primary_hears_of_no_view(*call) for call in (("get", "x"), ("append", "x", "q"))]
+    replicated(submission, the_primary_is_cut_off, *unaware)
+    replicated(submission, the_state_does_not_arrive, the_view_server_hears_nobody)
 
 
 @case(
@@ -440,5 +572,5 @@ def test_no_two_primaries_answer(submission):
 )
 def test_the_replicated_store_is_linearizable(submission):
     """Whatever is lost, late, cut off or crashes, the replicated store is linearizable."""
-    replicated(submission, the_past_comes_again)
-    submission.stress(runs=24).satisfy()
+    replicated(submission, the_backup_is_not_heard, the_backups_take_turns)
+    submission.stress(runs=10).satisfy()

@@ -5,17 +5,33 @@ from functools import partial
 
 from emulators.api.lectures import about, required
 from emulators.api.suites import Adversary, NotYetImplemented, case
-from lectures.lecture19_commit.given import ABORTED, COMMITTED, COORDINATOR, PREPARED, REFUSED
+from lectures.lecture19_commit.given import (
+    ABORTED,
+    COMMITTED,
+    COORDINATOR,
+    PREPARED,
+    REFUSED,
+    Decision,
+)
 from lectures.lecture19_commit.properties import entry_of
 
 NOBODY = -1
 SHORT, LONG = 0.3, 5.0  # seconds: less than any timeout of the text, and more than two
+PATIENCE, OUTAGE = 11.0, 65.0  # more than a coordinator waits for votes; more than many tries
 MOST_MESSAGES = 60  # of one run that are hit by a fault; a program that floods has more
+SAFETY = ("validity", "atomicity", "coordinator_rules", "participant_rules")
+ONLY_BANK_1_IS_IMPATIENT = {"clock": [{"device": [COORDINATOR, 2], "drift": -0.9}]}
 
 
 def runs(submission, closed=NOBODY, show="", **options):
-    usual = {"types": ("async",), "devices": (3,), "seeds": 1, "max_messages": 3_000}
+    usual = {"types": ("async",), "devices": (3,), "seeds": 1, "max_messages": 3_000, "mix": ()}
     return submission.runs(settings={"CLOSED": closed, "SHOW": show}, **usual | options)
+
+
+def far_away(bank):
+    """Return a network in which one bank is as slow as it may be, and all others are fast."""
+    slow = {"from": COORDINATOR, "to": bank, "both": True, "latency": "0.09s"}
+    return {"latency": "0.01s", "link": [slow]}
 
 
 # -- faults: what an adversary can do when a message is sent
@@ -38,22 +54,60 @@ def crash(outage):
     return lambda adversary, send: adversary.crash(send.device, outage)
 
 
-def both_crash(outage):
-    """The sender crashes, and so does the receiver when it has had the message."""
+def receiver_crashes(outage, after=0.15):
+    return lambda adversary, send: adversary.after(
+        after, partial(adversary.crash, send.envelope.destination, outage)
+    )
+
+
+def banks_crash(outage, *banks):
+    """Some banks crash when the message has arrived."""
 
     def fault(adversary, send):
-        adversary.crash(send.device, outage)
-        adversary.after(0.15, partial(adversary.crash, send.envelope.destination, outage))
+        for bank in banks:
+            adversary.after(0.15, partial(adversary.crash, bank, outage))
 
     return fault
 
 
-def crash_and_cut(bank):
-    """The sender crashes, and is soon back; but a bank is out of reach for a long time."""
+def cut_off(bank, seconds):
+    """A bank is out of reach when the message has arrived."""
+    return lambda adversary, send: adversary.after(
+        0.15, partial(adversary.cut, [bank], heal_after=seconds)
+    )
+
+
+def link_fails(seconds):
+    """The message is lost, and its sender and receiver cannot reach each other for a while."""
 
     def fault(adversary, send):
-        adversary.crash(send.device, SHORT)
-        adversary.after(0.15, partial(adversary.cut, [bank], heal_after=LONG))
+        adversary.lose(send)
+        adversary.cut([send.device], [send.envelope.destination], heal_after=seconds)
+
+    return fault
+
+
+def link_stalls(seconds):
+    """The message is late, and so are all that follow it to the same receiver meanwhile."""
+
+    def fault(adversary, send):
+        adversary.stalled[send.device, send.envelope.destination] = send.seconds + seconds
+
+    return fault
+
+
+def all_come_again(seconds):
+    def repeat_all(adversary):
+        for send in adversary.sends[:MOST_MESSAGES]:
+            adversary.repeat(send)
+
+    return lambda adversary, send: adversary.after(seconds, partial(repeat_all, adversary))
+
+
+def together(*faults):
+    def fault(adversary, send):
+        for part in faults:
+            part(adversary, send)
 
     return fault
 
@@ -66,34 +120,43 @@ class AtMessages(Adversary):
 
     def __init__(self, faults, sent):
         self.faults, self.sent = faults, sent
-        self.number, self.kinds = 0, set()
+        self.sends, self.kinds, self.stalled = [], set(), {}
 
     def on_log(self, event):
         if entry_of(event):
-            self.sent.update(range(self.number))
+            self.sent.update(range(len(self.sends)))
 
     def on_send(self, event):
-        kind = event.device, event.envelope.destination, event.envelope.cls
-        if kind not in self.kinds:
-            self.kinds.add(kind)
-            self.sent.add(self.number)
-        if self.number in self.faults:
-            self.faults[self.number](self, event)
-        self.number += 1
+        number, link = len(self.sends), (event.device, event.envelope.destination)
+        self.sends.append(event)
+        if (link, event.envelope.cls) not in self.kinds:
+            self.kinds.add((link, event.envelope.cls))
+            self.sent.add(number)
+        if number in self.faults:
+            self.faults[number](self, event)
+        if event.seconds < self.stalled.get(link, 0):
+            self.hold(event, self.stalled[link] - event.seconds)
 
 
-def at_each_message(submission, *choices, promises="all", before=None, **options):
-    """Judge the run with the faults `before`. Then add each fault of the first choice to each
-    later message of that run, and go on in the same way with the other choices.
+def at_each_message(submission, *choices, promises=("all",), **options):
+    """Judge a run without faults. Then add each fault of the first choice to each message of that
+    run, and go on in the same way with the later messages and the other choices.
     """
-    before, sent = before or {}, set()
-    same_run = replace(submission, seeds=1)  # another seed numbers the messages differently
-    runs(same_run, adversary=partial(AtMessages, before, sent), **options).satisfy(promises)
-    later = sorted(number for number in sent if number > max(before, default=-1))
-    for number in later[:MOST_MESSAGES] if choices else ():
-        for fault in choices[0]:
-            faults = before | {number: fault}
-            at_each_message(submission, *choices[1:], promises=promises, before=faults, **options)
+    same_run = runs(replace(submission, seeds=1), **options)  # as the messages are numbered
+
+    def judge(faults, choices):
+        sent = set()
+        replace(same_run, adversary=lambda config: AtMessages(faults, sent)).satisfy(*promises)
+        later = sorted(number for number in sent if number > max(faults, default=-1))
+        for number in later[:MOST_MESSAGES] if choices else ():
+            for fault in choices[0]:
+                judge(faults | {number: fault}, choices[1:])
+
+    judge({}, choices)
+
+
+def against_the_adversary(submission, runs, **bounds):
+    submission.stress(runs=runs, settings={"SHOW": ""}, **bounds).satisfy("all")
 
 
 class WhenAllHavePrepared(Adversary):
@@ -107,6 +170,61 @@ class WhenAllHavePrepared(Adversary):
             self.prepared.add(event.device)
             if len(self.prepared) == len(self.run.ids) - 1:
                 self.crash(COORDINATOR, restart_after=60)
+
+
+# -- stories
+
+
+def is_decision(message):
+    return isinstance(message, Decision)
+
+
+def votes_are_held(story):
+    """Let the coordinator decide without the vote of bank 1, and keep that from all banks."""
+    story.call("bank", (1, 2))
+    story.call("coordinator", (COORDINATOR,))
+    votes = story.hold(lambda message: message.source == 1, "the messages of bank 1")
+    return votes, story.lose(is_decision, "all decisions")
+
+
+def a_vote_comes_after_the_decision(story):
+    votes, decisions = votes_are_held(story)
+    story.wait(PATIENCE, lambda devices: decisions.events)
+    votes.end()
+    story.wait(SHORT)
+    decisions.end()
+    story.wait(LONG)
+
+
+def an_abort_is_cut_short(story):
+    votes_are_held(story)
+    crashed = story.crash_after(is_decision, "a Decision")
+    if story.reach(lambda devices: crashed.events, PATIENCE, "the coordinator has sent a Decision"):
+        story.restart(COORDINATOR)
+        story.heal()
+        story.wait(LONG)
+
+
+def a_bank_is_asked_before_it_votes(then_it_crashes):
+    def the_prepare_is_held(story):
+        def is_answer(message):
+            return (message.source, message.destination) == (2, 1)
+
+        story.call("bank", (1, 2))
+        story.hold(
+            lambda sent: (sent.source, sent.destination) == (COORDINATOR, 2),
+            "the messages of the coordinator to bank 2",
+        )
+        answers = story.lose(is_answer, "the answers of bank 2")
+        if then_it_crashes:
+            story.crash_after(is_answer, "an answer")
+        situation = "a bank answers another one before it has voted"
+        if story.reach(lambda devices: answers.events, PATIENCE, situation) and then_it_crashes:
+            story.restart(2)
+        story.heal()
+        story.wait(LONG)
+
+    return the_prepare_is_held
 
 
 # -- judgements
@@ -189,14 +307,18 @@ BOTH = ("sync", "async")
 @case("TwoPhaseCommit", task="2")
 def test_all_commit(submission):
     """If all can commit and nothing fails, all commit."""
-    runs(submission, types=BOTH, devices=(3, 4, 6), seeds=2).satisfy("all")
+    runs(submission, types=BOTH, devices=(3, 4, 6)).satisfy("all")
+    runs(submission, devices=(4,), network=far_away(2)).satisfy("all")
 
 
 @case("TwoPhaseCommit", task="2", needs=[test_all_commit])
 def test_one_no_aborts_all(submission):
     """If one account refuses, all abort."""
     for closed in (1, 2, 3):
-        runs(submission, closed, types=BOTH, devices=(4,), seeds=2).satisfy("all")
+        runs(submission, closed, types=BOTH, devices=(4,)).satisfy("all")
+    for closed, slow in ((1, 1), (1, 2), (2, 1), (2, 2)):
+        runs(submission, closed, network=far_away(slow)).satisfy("all")
+    against_the_adversary(submission, 6, faults=())
 
 
 # -- task 3
@@ -205,17 +327,20 @@ def test_one_no_aborts_all(submission):
 @case("TwoPhaseCommit", task="3", needs=[test_one_no_aborts_all])
 def test_a_lost_message(submission):
     """Whichever one or two messages are lost, all decide the same."""
-    at_each_message(submission, [lose], closed=2)
+    at_each_message(submission, [lose, link_fails(PATIENCE)], closed=2)
     at_each_message(submission, [lose], [lose])
+    at_each_message(submission, [link_fails(OUTAGE)])
 
 
 @case("TwoPhaseCommit", task="3", needs=[test_a_lost_message])
 def test_a_late_message(submission):
     """Whichever message comes late or twice, all decide the same, and once."""
-    at_each_message(submission, [twice(0), twice(LONG), late(0.7), late(1.5), late(LONG)])
-    at_each_message(submission, [twice(0), twice(LONG)], closed=2)
-    for choices in (([twice(0)], [lose]), ([lose], [twice(0)])):
-        at_each_message(submission, *choices)
+    at_each_message(submission, [twice(LONG), late(0.7), late(1.5), link_stalls(PATIENCE)])
+    at_each_message(submission, [twice(LONG), late(LONG)], closed=2)
+    at_each_message(submission, [lose], network={**far_away(2), "duplicate": 1})
+    at_each_message(submission, [link_stalls(3)], promises=SAFETY, network=ONLY_BANK_1_IS_IMPATIENT)
+    runs(submission, story=a_vote_comes_after_the_decision).satisfy(*SAFETY)
+    against_the_adversary(submission, 20, faults=("loss", "duplicate", "delay", "partition"))
 
 
 @case("TwoPhaseCommit", task="3", needs=[test_a_lost_message])
@@ -224,6 +349,8 @@ def test_a_device_that_stays_down(submission):
     for bank in (1, 2):
         runs(submission, network={"crash": [{"device": bank, "at": "0s"}]}).satisfy("all")
     at_each_message(submission, [crash(None)], devices=(4,))
+    at_each_message(submission, [together(twice(SHORT), crash(None))])
+    at_each_message(submission, [together(lose, banks_crash(None, 1))])
 
 
 # -- task 4
@@ -232,9 +359,8 @@ def test_a_device_that_stays_down(submission):
 @case("TwoPhaseCommit", points=2, task="4", needs=[test_a_lost_message])
 def test_a_crash_after_each_send(submission):
     """After whichever send a device crashes and restarts, all decide the same."""
-    outages = [crash(0), crash(SHORT), crash(LONG)]
-    at_each_message(submission, outages)
-    at_each_message(submission, outages, closed=2)
+    at_each_message(submission, [crash(0), crash(SHORT), crash(LONG)])
+    at_each_message(submission, [crash(0), crash(LONG)], closed=2)
     at_each_message(submission, [crash(SHORT)], types=("sync",), devices=(4,))
 
 
@@ -249,14 +375,25 @@ def test_the_uncertain_wait(submission):
 @case("TwoPhaseCommit", points=2, task="4", needs=[test_a_crash_after_each_send])
 def test_a_crash_and_another_fault(submission):
     """All decide the same if a crash follows another fault, or another fault follows it."""
-    at_each_message(submission, [both_crash(SHORT), both_crash(LONG), *map(crash_and_cut, (1, 2))])
+    forgets = [
+        together(receiver_crashes(SHORT), all_come_again(1)),
+        together(link_stalls(3), receiver_crashes(SHORT, after=2.5)),
+    ]
+    others = [
+        together(crash(LONG), receiver_crashes(LONG)),
+        together(lose, crash(None), receiver_crashes(SHORT)),
+        *(together(crash(SHORT), cut_off(bank, PATIENCE)) for bank in (1, 2)),
+    ]
+    at_each_message(submission, [*forgets, *others])
+    at_each_message(submission, forgets[:1], closed=2)
     at_each_message(submission, [lose, crash(SHORT)], [crash(SHORT)])
+    runs(submission, story=an_abort_is_cut_short).satisfy(*SAFETY)
 
 
 @case("TwoPhaseCommit", task="4", needs=[test_a_late_message, test_a_crash_and_another_fault])
 def test_against_the_adversary(submission):
     """All promises hold against losses, delays, copies, partitions and crashes together."""
-    submission.stress(runs=60, settings={"SHOW": ""}).satisfy("all")
+    against_the_adversary(submission, 40)
 
 
 # -- task 5
@@ -284,7 +421,10 @@ def test_asking_ends_the_wait(submission):
     """Without the coordinator, all decide if one has the decision, or has not voted yes."""
     at_each_message(submission, [crash(None)], devices=(4,))
     at_each_message(submission, [crash(None)], devices=(4,), closed=3, types=("sync",))
-    at_each_message(submission, [crash(None)], [lose, crash(LONG)])
+    at_each_message(submission, [crash(None)], [lose])
+    others = (cut_off(1, OUTAGE), banks_crash(SHORT, 1, 2))
+    at_each_message(submission, [together(crash(None), other) for other in others])
+    at_each_message(submission, [together(crash(None), banks_crash(None, 2))], devices=(4,))
 
 
 @case("CooperativeCommit", bonus=True, task="6", needs=[test_asking_ends_the_wait])
@@ -293,7 +433,7 @@ def test_asking_is_no_guessing(submission):
     runs(submission, devices=(3, 4), adversary=WhenAllHavePrepared).satisfy(
         the_uncertain_wait, "all"
     )
-    at_each_message(submission, [both_crash(LONG)], devices=(4,))
-    only_bank_1_is_impatient = {"clock": [{"device": [COORDINATOR, 2], "drift": -0.9}]}
-    at_each_message(submission, [late(3)], promises="atomicity", network=only_bank_1_is_impatient)
-    submission.stress(runs=40, settings={"SHOW": ""}).satisfy("all")
+    at_each_message(submission, [together(crash(LONG), receiver_crashes(LONG))], devices=(4,))
+    for story in map(a_bank_is_asked_before_it_votes, (False, True)):
+        runs(submission, story=story, network=ONLY_BANK_1_IS_IMPATIENT).satisfy(*SAFETY)
+    against_the_adversary(submission, 30)
