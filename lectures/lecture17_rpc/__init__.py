@@ -42,11 +42,11 @@ def _workload() -> Workload:
 
 
 _STORE = "linearizable=store"
-_OF_A_CALL = ("own_answers", "client_rules", "no_flood", "in_time", "all_answered", "termination")
+_OF_A_CALL = ("client_rules", "own_answers", "no_flood", "in_time", "all_answered", "termination")
 _ONCE = ("at_most_once", "server_rules", *_OF_A_CALL, _STORE)
 _REPLICATED = (
-    *("safe_views", "view_rules", "replica_rules", "one_primary", "own_answers", "client_rules"),
-    *("in_time", _STORE, "answered_unless_stuck"),
+    *("safe_views", "view_rules", "replica_rules", "one_primary", "server_rules", "client_rules"),
+    *("own_answers", "in_time", _STORE, "answered_unless_stuck"),
 )
 _CORNERS = {
     "any_first_call": Corner(share=0.5),

@@ -258,10 +258,10 @@ class ServerRules(NumberedCalls):
             operation, result = self.open[client], event.envelope.field("result")
             first = self.replied.setdefault(client, repr(result))
             if first != repr(result) and operation.name != "get":
-                rule = "rule 6: a copy gets the result that was kept"
+                rule = "rule 6 for servers: a copy gets the result that was kept"
                 self._report(f"after it has replied {first:.40}\n  {rule}", client, event)
             elif execution(operation, result) not in self.lines[client]:
-                rule = "rule 5: client and number name a request, and a new one is executed"
+                rule = "rule 5 for servers: client and number name a request, and it is executed"
                 self._report(f"which is not its result\n  {rule}", client, event)
             self._replies.setdefault(client, event)
 

@@ -16,7 +16,7 @@ from lectures.lecture17_rpc.views import Views
 
 REPLICAS = (1, 2, 3)
 SHORTEST_SILENCE, LONGEST_SILENCE = 0.7, 2.6
-_DUE_AFTER, _LONGEST_DELAY = 2.0, 1.1
+_DUE_AFTER, _LONGEST_DELAY = 2.0, 1.2
 """Seconds after which a replica is silent by the rules, and for which its view may then last."""
 _PROMOTION = (
     "rule 3 of task 4: if the primary is silent and the backup is not, the backup takes over"

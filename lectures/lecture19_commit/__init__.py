@@ -45,7 +45,7 @@ def _shown_scenario(constant: Constant) -> dict[str, Any]:
 
 
 _PROMISES = (
-    *("validity", "atomicity", "coordinator_rules", "participant_rules"),
+    *("coordinator_rules", "participant_rules", "validity", "atomicity"),
     *("no_needless_abort", "all_decide"),
 )
 

@@ -120,11 +120,11 @@ class Atomicity(OfAccounts):
         before = self.entries[bank]
         again = " a second time" if entry == before else f" after it has {before}"
         self.violated(
-            f"device {bank} {_VERBS[entry]}{again}",
+            f"device {bank} {_VERBS[entry]}{again}\n"
+            "  rules 5 and 8: a participant that has decided leaves its account alone",
             self._events[bank],
             event,
-            hint="a participant that has decided does nothing more with its account"
-            + ", also after a restart" * (bank in self._restarted),
+            hint="what does it still know after its restart?" * (bank in self._restarted),
             about=about.event(event),
             notes=[_VERBS[before], f"{_VERBS[entry]}{' again' * (entry == before)}"],
         )

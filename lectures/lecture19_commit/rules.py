@@ -35,7 +35,7 @@ _STORED = (
 )
 _SAME_VOTE = "rule 5: it stores the answer of its account, and gives that vote whenever it is asked"
 _WAITS = "rule 7: when it has voted yes, it never decides by itself"
-_FOLLOWS = "rule 8: it follows the Decision, once, and after that leaves its account alone"
+_FOLLOWS = "rule 8: it commits or aborts as the Decision says"
 _HELPS = "rule 10: it answers with what it has decided, and if it is uncertain, it cannot help"
 
 
@@ -129,8 +129,6 @@ class ParticipantRules(OfAccounts):
         self.promised: set[int] = set()  # they have sent a yes
         self.declined: set[int] = set()  # they have sent a no, or an ABORT of their own
         self.told: set[tuple[int, str]] = set()  # who may know which outcome from a message
-        self.decisions: set[int] = set()  # they have received a Decision
-        self.followed: set[int] = set()  # they have aborted after that
         self.asked: set[int] = set()  # uncertain, and have not answered their last Prepare
         self._said: dict[int, Event] = {}  # the first of these votes
         self._decisions: dict[int, Event] = {}
@@ -158,7 +156,6 @@ class ParticipantRules(OfAccounts):
                 self._prepares[bank] = event
         elif outcome := _outcome_in(envelope):
             self.told.add((bank, outcome))
-            self.decisions.add(bank)
             self._decisions[bank] = event
         elif not self._is_uncertain(envelope.sender):
             self.told |= {(bank, COMMIT), (bank, ABORT)}
@@ -222,10 +219,6 @@ class ParticipantRules(OfAccounts):
             if not self._may_choose(bank, outcome):
                 rule = _WAITS if self._is_uncertain(bank) else _FOLLOWS
                 self._report(bank, self._guess(bank, f"{outcome}s", outcome), rule, event)
-            elif entry == ABORTED and bank in self.followed:
-                self._report(bank, "aborts a second time", _FOLLOWS, event)
-            elif entry == ABORTED and bank in self.decisions:
-                self.followed.add(bank)
 
     def _guess(self, bank: int, deed: str, outcome: str) -> str:
         """Return in words that a participant does something for an outcome that it cannot know."""

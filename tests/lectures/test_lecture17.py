@@ -143,7 +143,7 @@ def replies_to(client):
 
 # -- task 1: retry
 
-OF_A_CALL = ("own_answers", "client_rules", "no_flood", "in_time")
+OF_A_CALL = ("client_rules", "own_answers", "no_flood", "in_time")
 CALLS = (("get", "y"), ("put", "x", ""), *[("append", "x", "p")] * 2, ("get", "x"), ("get", "x"))
 """With empty results, and with calls that equal the one before."""
 
@@ -304,8 +304,8 @@ def test_what_is_forgotten_is_not_executed_again(submission):
 # -- task 4: primary and backup
 
 REPLICATED = (
-    *("safe_views", "view_rules", "replica_rules", "one_primary", "own_answers", "client_rules"),
-    *("in_time", "linearizable=store"),
+    *("safe_views", "view_rules", "replica_rules", "one_primary", "server_rules", "client_rules"),
+    *("own_answers", "in_time", "linearizable=store"),
 )
 PRIMARY, BACKUP, SPARE, ADA, BOB = 1, 2, 3, 4, 5
 TAKEOVER = 10  # seconds within which a replica is replaced, and a call is answered
@@ -370,12 +370,12 @@ def the_store_is_whole(story):
         is_answered()
 
 
-def two_crash(first, second):
+def two_crash(first, second, write):
     def one_after_the_other(story):
         begins(story)
         calls(story, BOB, "put", "y", "o")()
         lost = story.lose(is_reply, "all replies")
-        waits = [calls(story, ADA, "append", "x", "p")]
+        waits = [calls(story, ADA, write, "x", "p")]
         story.reach(lambda devices: lost.events, TAKEOVER, "a reply is lost before a crash")
         story.crash(first)
         view_comes(story, second, SPARE)
@@ -392,6 +392,14 @@ def two_crash(first, second):
         the_store_is_whole(story)
 
     return one_after_the_other
+
+
+def is_never_heard(replica):
+    def it_is_missing_from_the_start(story):
+        isolates(story, replica)
+        begins(story)
+
+    return it_is_missing_from_the_start
 
 
 def the_primary_is_alone_for_a_while(story):
@@ -507,8 +515,8 @@ def the_backups_take_turns(story):
     view_comes(story, PRIMARY, BACKUP, confirmed=False)
     story.wait(0.6)
     old_messages_reach(story, PRIMARY)
+    story.wait(0.5)
     old_messages_reach(story, BACKUP)
-    story.wait(0.6)
     late.end()
     view_comes(story, PRIMARY, BACKUP)
     patient.end()
@@ -543,8 +551,10 @@ def test_the_store_survives_crashes(submission):
     """When two replicas crash, one after the other, no operation is lost or executed twice."""
     runs = submission.runs(devices=(6,), seeds=1, settings=BUSY, **SHORT)
     runs.satisfy("all", "termination", all_calls_are_made)
-    replicated(submission, two_crash(PRIMARY, BACKUP), two_crash(BACKUP, PRIMARY))
-    replicated(submission, the_primary_is_alone_for_a_while)
+    replicated(submission, two_crash(PRIMARY, BACKUP, "append"), two_crash(BACKUP, PRIMARY, "put"))
+    replicated(
+        submission, the_primary_is_alone_for_a_while, *map(is_never_heard, (PRIMARY, BACKUP))
+    )
 
 
 @case(

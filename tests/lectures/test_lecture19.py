@@ -19,7 +19,7 @@ NOBODY = -1
 SHORT, LONG = 0.3, 5.0  # seconds: less than any timeout of the text, and more than two
 PATIENCE, OUTAGE = 11.0, 65.0  # more than a coordinator waits for votes; more than many tries
 MOST_MESSAGES = 60  # of one run that are hit by a fault; a program that floods has more
-SAFETY = ("validity", "atomicity", "coordinator_rules", "participant_rules")
+SAFETY = ("coordinator_rules", "participant_rules", "validity", "atomicity")
 ONLY_BANK_1_IS_IMPATIENT = {"clock": [{"device": [COORDINATOR, 2], "drift": -0.9}]}
 
 
