@@ -141,6 +141,8 @@ def tried_lines(answer: Answer) -> Iterator[str]:
     yield f"  {_runs(tally.runs)} of {span(tally.sizes)} devices, with {tally.messages:,} messages"
     if tally.own_clocks:
         yield f"  in {tally.own_clocks:,} of them each device had its own clock"
+    if tally.eased:
+        yield f"  in {tally.eased:,} of them the adversary eased off, to have something to judge"
     if model.faults or tally.faults:
         yield f"  faults: {', '.join(faults_in_words(tally.faults)) or 'none has happened'}"
     if corners := sorted(tally.corners.keys() - {NO_MIX}):
@@ -207,6 +209,7 @@ def as_dict(answer: Answer) -> dict[str, Any]:
         "seed": answer.seed,
         "runs": tally.runs if answer.found is None else answer.found.number,
         "own_clocks": tally.own_clocks,
+        "eased": tally.eased,
         "devices": sorted(tally.sizes),
         "messages": tally.messages,
         "faults": {

@@ -18,6 +18,7 @@ from emulators.kernel.time_units import NEVER, ROUND, seconds, ticks
 from emulators.network.attack import Fault
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import Model
+from emulators.stress.easing import Ease
 from emulators.stress.survey import Survey, length_of
 from emulators.stress.timed_adversary import TimedAdversary
 from emulators.stress.traits import luck_of
@@ -34,13 +35,18 @@ _USUAL_STEPS, _MOST_STEPS = 6_000, 60_000
 
 
 def timed_adversary(
-    model: Model, survey: Survey, seed: int, to_the_end: bool, calm: bool = False
+    model: Model,
+    survey: Survey,
+    seed: int,
+    to_the_end: bool,
+    calm: bool = False,
+    ease: Ease = Ease.NONE,
 ) -> TimedAdversary:
     """Return the adversary of a timed run; for some seeds, one that causes a long outage."""
-    faults = [] if calm else _causes(model, survey)
+    faults = [] if calm or ease else _causes(model, survey)
     if faults and (luck := luck_of("long outage", seed)):
         return LongOutage(model, survey, seed, to_the_end, luck.choice(faults), luck)
-    return TimedAdversary(model, survey, seed, to_the_end, calm)
+    return TimedAdversary(model, survey, seed, to_the_end, calm, ease)
 
 
 def _causes(model: Model, survey: Survey) -> list[str]:

@@ -24,9 +24,12 @@ from emulators.runs.many_runs import many_runs
 from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.stdlib.loader import Program
 from emulators.stress.constellations import Constellation
+from emulators.stress.easing import Ease, Easing
 from emulators.stress.long_outage import timed_adversary
+from emulators.stress.other_walks import EasedWalk, RandomWalk
 from emulators.stress.survey import Survey, survey
 from emulators.stress.timed_adversary import TimedAdversary
+from emulators.stress.traits import luck_of
 from emulators.stress.trial import Flaw, Trial
 from emulators.stress.walk import Walk
 from emulators.stress.walk_extras import WalkExtras
@@ -75,7 +78,8 @@ class Tally:
     """What some runs have had: received `messages`, and `faults` by kind.
 
     `judged` counts the runs in which each property has held of something.
-    `corners` counts the runs that have had each corner of the workload.
+    `corners` counts the runs that have had each corner of the workload, `eased` those in which
+    the adversary has eased off.
     `unjudged` has a reason for properties that had nothing to judge, `todos` the missing parts.
     """
 
@@ -88,6 +92,7 @@ class Tally:
     unjudged: dict[str, str] = field(default_factory=dict)
     todos: list[str] = field(default_factory=list)
     corners: Counter[str] = field(default_factory=Counter)
+    eased: int = 0
 
     def note(self, trial: Trial) -> None:
         """Add a run that is over."""
@@ -116,6 +121,7 @@ class Tally:
         self.messages += later.messages
         self.faults += later.faults
         self.corners += later.corners
+        self.eased += later.eased
         self.judged += later.judged
         self.unjudged = {**later.unjudged, **self.unjudged}
         self.todos = self.todos or later.todos
@@ -163,23 +169,29 @@ class Attacker:
         """Do the runs of a series one by one; return each with its number, from 1 on."""
         models = series.models
         ways: dict[int, _Ways] = defaultdict(_Ways)
+        easing = Easing()
         for number in range(series.first + 1, series.first + series.runs + 1):
             if not go_on():
                 return
             luck, place = _luck_of(series, number)
             model = models[place]
             known = self.survey_of(model)
-            if number > 1 and luck.random() < _share_of_walks(model, known):
-                model, trial = self._walk(
-                    model, luck, ways[place] if series.first >= _SHORT * _SHORT_ONES else None
-                )
+            ease = easing.begin_run(f"{series.seed} {number}")
+            if is_walk := number > 1 and luck.random() < _share_of_walks(model, known):
+                kept = ways[place] if series.first >= _SHORT * _SHORT_ONES else None
+                model, trial = self._walk(model, luck, kept, ease, easing)
             else:
                 seed = luck.getrandbits(32)
                 model = model.mixed(seed) if number > 1 else model
-                adversary = timed_adversary(model, known, seed, known.judges_progress, number == 1)
-                trial = Trial(adversary.config, self.program, None, adversary).build()
-            flaw = trial.run()
+                adversary = timed_adversary(
+                    model, known, seed, known.judges_progress, number == 1, ease
+                )
+                trial = Trial(adversary.config, self.program, None, adversary, [easing]).build()
+            flaw, before = trial.run(), tally.judged.total()
             tally.note(trial)
+            tally.eased += bool(ease)
+            if trial.emulator.properties and (known.judges_safety or not is_walk):
+                easing.end_run(tally.judged.total() > before)
             yield number, model, trial, flaw
             trial.emulator.observers.clear()
             if not number % 8:
@@ -198,7 +210,9 @@ class Attacker:
 
     storms = timed_adversaries  # its name in earlier releases
 
-    def _walk(self, model: Model, luck: Random, ways: _Ways | None) -> tuple[Model, Trial]:
+    def _walk(
+        self, model: Model, luck: Random, ways: _Ways | None, ease: Ease, easing: Easing
+    ) -> tuple[Model, Trial]:
         seed, first = (ways and ways.choose(luck)) or (luck.getrandbits(32), ())
         model = model.mixed(seed)
 
@@ -209,8 +223,13 @@ class Attacker:
         known = self.survey_of(model)
         extras = WalkExtras() if first else WalkExtras.drawn(model, known, seed)
         is_kept = ways and not extras  # a way has only the steps of the walk itself
-        walk = Walk(extras.model_of(model), known, seed, luck, first, reached if is_kept else None)
-        trial = Trial(walk.config, self.program, observers=[walk, *extras.observers]).build()
+        make: Callable[..., Walk] = partial(EasedWalk, ease) if ease else Walk
+        if not (ease or first) and luck_of("random walk", seed, 1 if known.roles else 3):
+            make = RandomWalk
+        walk = make(extras.model_of(model), known, seed, luck, first, reached if is_kept else None)
+        trial = Trial(
+            walk.config, self.program, observers=[walk, easing, *extras.observers]
+        ).build()
         assert isinstance(trial.emulator.timing, StepTiming)
         trial.emulator.timing.steps = extras.steps(walk.steps(trial.emulator), trial.emulator)
         return model, trial

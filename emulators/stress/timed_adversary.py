@@ -20,12 +20,13 @@ from emulators.runs.failure_model import Model
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.stress.conspiracy import Conspiracy, with_liars
+from emulators.stress.easing import Ease
 from emulators.stress.liars import OF_TIMED_RUNS, TimedLiars
 from emulators.stress.lies import Lies
 from emulators.stress.novelty import Shape, changes, kind_of, shape_of
 from emulators.stress.races import Races
 from emulators.stress.survey import Survey, length_of
-from emulators.stress.traits import Impatience, equal_latency, luck_of
+from emulators.stress.traits import equal_latency, luck_of, slowness, traits_of
 from emulators.trace.events import RawEvent
 
 _OF_MESSAGES = [name for name in FAULTS if FAULT_KINDS[name].hits_message and name != "byzantine"]
@@ -37,17 +38,26 @@ _MOST_MESSAGES = 600
 class TimedAdversary(Adversary):
     """The adversary of one run, which is to have its `config`. A `calm` one causes no fault.
 
-    Without `to_the_end`, the run is cut off soon after it has healed.
+    Without `to_the_end`, the run is cut off soon after it has healed, unless it has some `ease`.
     """
 
     def __init__(
-        self, model: Model, survey: Survey, seed: int, to_the_end: bool, calm: bool = False
+        self,
+        model: Model,
+        survey: Survey,
+        seed: int,
+        to_the_end: bool,
+        calm: bool = False,
+        ease: Ease = Ease.NONE,
     ) -> None:
         self._model, self._survey, self._to_the_end = model, survey, to_the_end
         luck = self._luck = Random(seed)
         allowed = [] if calm else sorted(model.faults)
         self._faults = [fault for fault in allowed if luck.random() < 0.7] or allowed
         self._scale = survey.timeout * luck.choice((0.5, 1, 2, 2, 4))
+        self._longest_hold = 2 * self._scale
+        if {"partition", "restart"} & {*self._faults}:
+            self._scale *= slowness(seed)
         wanted = max(survey.duration, 4 * self._scale) * luck.choice((0.3, 0.6, 1, 2))
         self._length = min(wanted, length_of(model.config))
         self._liars = self._draw_liars()
@@ -57,6 +67,9 @@ class TimedAdversary(Adversary):
         self._conspirators: TimedLiars | None = None
         self._races = None if calm else Races.drawn(model, survey, seed)
         self._draw_style()
+        self._start, self._aftermath = 0, 3 * survey.timeout
+        if ease:
+            self._ease_off(ease, Random(f"ease {seed}"))
         self._rules: dict[Hashable, tuple[str, float, float]] = {}
         self._shapes: dict[int, Shape] = {}
         self._seen: dict[Hashable, int] = {}
@@ -66,7 +79,7 @@ class TimedAdversary(Adversary):
         self._losses, self._struck, self._busy = 0, -inf, 0
         self._is_over, self._healed = False, 0
         self._latency = 0 if calm else equal_latency(model, seed)
-        self._impatience = None if calm else Impatience.drawn(model, survey, seed)
+        self._traits = [] if calm else traits_of(model, survey, seed)
         self._luck_of_clients = luck_of("cut clients", seed) if model.cut_clients else None
         self.config = self._configured(seed)
 
@@ -89,6 +102,18 @@ class TimedAdversary(Adversary):
         self._echo = luck.choice((0, 0.5, 1)) * ("duplicate" in faults)
         self._respite = self._scale * luck.choice((0, 0.2, 0.7))
         self._blind = luck.choice((0, 1, 1, 3)) / min(self._survey.messages, _MOST_MESSAGES)
+
+    def _ease_off(self, ease: Ease, luck: Random) -> None:
+        timeout = self._survey.timeout
+        self._aftermath = 12 * timeout
+        if ease >= Ease.FEW_FAULTS:
+            self._rates = {fault: rate / 5 for fault, rate in self._rates.items()}
+            self._aim, self._eagerness = self._aim / 3, self._eagerness / 3
+            self._length /= 2
+        if ease >= Ease.CALM_START:
+            start = min(self._survey.duration, 6 * timeout) * luck.uniform(0.3, 1)
+            start = min(start, (self._model.faults_until or inf) / 2)
+            self._start, self._length = ticks(start), start + self._length
 
     def _configured(self, seed: int) -> RunConfig:
         """Return the configuration with the liars, and with its whole limit after the faults."""
@@ -120,12 +145,15 @@ class TimedAdversary(Adversary):
             return
         self._injector.level_latencies(self._latency)
         self._plan_healing()
+        for trait in self._traits:
+            trait.join(self.run, self._injector, lambda: self._may_begin)
         if self._echo:
             self.after(0.9 * self._length, self._remind_the_silent)
-        if self._strikes and self._luck.random() < 0.15:
+        if self._strikes and self._luck.random() < 0.15 and not self._start:
             self._strike(self._luck.choice(self._model.victims), self._luck.choice(self._strikes))
         if self._strikes and self._luck.random() < 0.6:
-            self.after(self._luck.random() * min(self._scale, self._length), self._stir)
+            wait = self._luck.random() * min(self._scale, self._length)
+            self.after(seconds(self._start) + wait, self._stir)
 
     def _plan_healing(self) -> None:
         self._heal_at(ticks(self._length))
@@ -134,12 +162,13 @@ class TimedAdversary(Adversary):
         self._healed = time
         self._injector.heal_at(time)
         if not self._to_the_end:
-            self._injector.end_at(time + ticks(3 * self._survey.timeout))
+            self._injector.end_at(time + ticks(self._aftermath))
 
     @property
     def _may_begin(self) -> bool:
         now, until = self.run.scheduler.now, self._model.faults_until
-        return bool(self._faults) and now < self._healed and (until is None or now <= ticks(until))
+        is_time = self._start <= now < self._healed and (until is None or now <= ticks(until))
+        return is_time and bool(self._faults)
 
     def _stir(self) -> None:
         """Strike at a blind moment, unless a fault is recent; the busiest device is a good aim."""
@@ -171,8 +200,6 @@ class TimedAdversary(Adversary):
         kind = kind_of(envelope)
         if sender != envelope[3]:
             self._decide_fate(event, kind)
-        if self._impatience is not None:
-            self._impatience.after_send(self, sender, kind)
         self._busy = sender if sender in self._model.victims else self._busy
         if self._strikes and sender == self._busy and self._luck.random() < self._blind:
             self._strike(sender, self._luck.choice(self._strikes))
@@ -214,7 +241,7 @@ class TimedAdversary(Adversary):
         if fault == "duplicate":
             self.repeat(event)
         elif fault == "delay":
-            longest = 2 * self._scale if model.longest_delay is None else model.longest_delay
+            longest = self._longest_hold if model.longest_delay is None else model.longest_delay
             self.hold(event, min(longest, self._survey.latency + share * share * longest))
             self._held[event[3][3]].append(event)
         elif model.most_losses is None or self._losses < model.most_losses:

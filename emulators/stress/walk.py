@@ -96,6 +96,9 @@ class Walk(Observer):
         if self._first:
             self._fresh.clear()
         self._is_passive = bool(self._others) and not any(map(self._acts_by_itself, self._victims))
+        yield from self._episodes()
+
+    def _episodes(self) -> Steps:
         for _ in range(self._style.episodes * (3 if self._is_passive else 1)):
             yield from self._episode()
             if (
@@ -103,7 +106,7 @@ class Walk(Observer):
             ):  # what it has done shows when another takes over
                 yield from self._episode()
             if self._reached is not None:
-                victims = [run.device_at(victim) for victim in self._victims]
+                victims = [self._run.device_at(victim) for victim in self._victims]
                 self._reached(self._lists.constellation(victims), len(self.taken))
 
     # -- an episode
@@ -358,9 +361,9 @@ class Walk(Observer):
                 Step("receive", device, 0, (envelope[1],), self._last_send(device))
             )
 
-    def _wake(self, device: int) -> Steps:
+    def _wake(self, device: int, at_least: float = 0) -> Steps:
         if not self._run.ports[device].ended:
-            wait = ticks(self._survey.wait_of(self._run.device_at(device)))
+            wait = ticks(max(at_least, self._survey.wait_of(self._run.device_at(device))))
             yield from self._take(Step("wake", device, wait, (), self._last_send(device)))
 
     def _last_send(self, device: int) -> int:
