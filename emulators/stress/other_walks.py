@@ -25,39 +25,53 @@ class RandomWalk(Walk):
     """
 
     def _episodes(self) -> Steps:
-        luck, style = self._luck, self._style
-        haste, lag = luck.choice((0.05, 0.15, 0.3)), luck.choice((0, 0.1, 0.3))
-        crashes = luck.choice((0, 0, 0.05)) * bool({"crash", "restart"} & self._model.faults)
-        repeats = luck.choice((0, 0, 0.15)) * ("duplicate" in self._model.faults)
+        luck, faults, usual = self._luck, self._model.faults, self._survey.messages
+        haste = luck.choice((0.5, 1, 2, 3)) / min(max(usual, 10), 30)
+        together, lag = luck.choice((0, 0, 0.5, 1)), luck.choice((0, 0.1, 0.3))
+        newest, shuffle = luck.random() < 0.5, luck.choice((0.1, 0.3, 1))
+        crashes = luck.choice((0, 0, 0.05)) * bool({"crash", "restart"} & faults)
+        repeats = luck.choice((0, 0, 0.15)) * ("duplicate" in faults)
         soon: list[RawEnvelope] = []
         late: list[RawEnvelope] = []
-        for _ in range(min(_MOST_STEPS, 20 + 4 * self._survey.messages)):
-            while self._fresh:
-                (late if luck.random() < lag else soon).append(self._fresh.popleft())
-            device = luck.choice(self._devices)
-            waiting = late if late and luck.random() < (0.1 if soon else 0.5) else soon
+        for _ in range(min(_MOST_STEPS, 20 + 4 * usual)):
+            self._sort_out(soon, late, lag)
+            device, last = luck.choice(self._devices), self.taken[-1].device
+            waiting = late if late and luck.random() < (0.05 if soon else 0.7) else soon
             if luck.random() < crashes and self._may_crash(device):
                 yield from self._take(Step("crash", device))
             elif luck.random() < repeats and (old := self._channels.old[device]):
                 yield from self._deliver(luck.choice(old))
-            elif waiting and luck.random() >= haste:
-                place = luck.randrange(len(waiting)) if luck.random() < 0.3 + style.shuffle else 0
-                first = self._channels.first_before(waiting[place])
-                if first is waiting[place]:
-                    del waiting[place]
-                if self._channels.is_new(first):
-                    yield from self._deliver(first)
+            elif last in self._waiting and luck.random() < haste:
+                yield from self._time_out(last)
+            elif waiting and luck.random() >= haste / 3:
+                place = luck.randrange(len(waiting)) if luck.random() < shuffle else -newest
+                yield from self._deliver_from(waiting, place)
             else:
-                yield from self._time_out(device)
+                count = luck.randint(2, len(self._devices)) if luck.random() < together else 1
+                for other in luck.sample(self._devices, count):
+                    yield from self._time_out(other)
+
+    def _sort_out(self, soon: list[RawEnvelope], late: list[RawEnvelope], lag: float) -> None:
+        """Let some of the new messages be late: single ones, or all of one sender."""
+        luck, fresh = self._luck, self._fresh
+        slow = luck.choice(fresh)[2] if fresh and luck.random() < lag else None
+        while fresh:
+            is_late = fresh[0][2] == slow or luck.random() < lag / 2
+            (late if is_late else soon).append(fresh.popleft())
+
+    def _deliver_from(self, waiting: list[RawEnvelope], place: int) -> Steps:
+        first = self._channels.first_before(waiting[place])
+        if first is waiting[place]:
+            del waiting[place]
+        if self._channels.is_new(first):
+            yield from self._deliver(first)
 
     def _time_out(self, device: int) -> Steps:
-        """Restart a device that is down, or let one time out: often the last that has sent."""
+        """Restart a device that is down, or let one time out."""
         if self._run.ports[device].ended:
             yield from self._restart(device)
-            return
-        if (last := self.taken[-1].device) in self._waiting and self._luck.random() < 0.4:
-            device = last
-        yield from self._wake(device, at_least=4 * self._survey.timeout)
+        else:
+            yield from self._wake(device, at_least=4 * self._survey.timeout)
 
 
 class EasedWalk(Walk):

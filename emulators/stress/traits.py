@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 _SHARES = {
     "long outage": 0.12,
-    "slow faults": 0.15,
+    "slow faults": 0.2,
     "early timeouts": 0.25,
     "stale answers": 0.2,
     "equal times": 0.1,

@@ -1,10 +1,11 @@
-"""Small programs whose mistakes need a long outage, an early timeout or equal times."""
+"""Small programs whose mistakes need one of the traits of a run."""
 
 import time
 
 from emulators.check.property import Property
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
+from emulators.operations import invoke, respond
 
 LONGEST_PAUSE = 2.0
 TRIES = 10**9
@@ -91,3 +92,36 @@ class Chatter(Device):
             for other in self.medium.neighbors:
                 self.medium.send(MessageStub(self.index, other))
             time.sleep(0.2)
+
+
+class Number(MessageStub):
+    def __init__(self, source, destination, value):
+        super().__init__(source, destination)
+        self.value = value
+
+
+class Counter(Device):
+    """Device 0 counts, and device 1 takes for granted that it hears the numbers in order."""
+
+    def run(self):
+        for value in range(5):
+            if self.index == 0:
+                self.medium.send(Number(0, 1, value))
+            else:
+                assert self.medium.wait_for_message().value == value
+
+
+class Client(Device):
+    """Device 0 reads from device 1. A read takes twelve exchanges, and it gives up at a timeout."""
+
+    def run(self):
+        while self.index:
+            self.medium.wait_for_message()
+            self.medium.send(MessageStub(1, 0))
+        for _ in range(3):
+            invoke(self, "read")
+            for _ in range(12):
+                self.medium.send(MessageStub(0, 1))
+                if not self.medium.wait_for_message(0.5):
+                    return
+            respond(self, None)

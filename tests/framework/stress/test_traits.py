@@ -1,6 +1,8 @@
-"""Some timed runs have a long outage, early timeouts, equal times, or clients that are cut off."""
+"""Some runs of `stress` have a trait of their own, such as a long outage or early timeouts."""
 
 from contextlib import closing
+from dataclasses import replace
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -11,9 +13,11 @@ from emulators.network.attack import Attack
 from emulators.runs.run import RunConfig, config_of, prepared
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stdlib.loader import Program
-from emulators.stress import series, traits
+from emulators.stress import easing, series, traits
+from emulators.stress.answer import tried_lines
 from emulators.stress.finds import shrink_run
 from emulators.stress.model import models_of
+from emulators.stress.search import stress
 from emulators.stress.series import Attacker, Series, Tally
 from emulators.stress.story import save, story_of
 from emulators.stress.trial import Trial
@@ -26,10 +30,10 @@ ANSWERED = (f"{PROGRAMS}:Answered",)
 
 @pytest.fixture
 def only(monkeypatch):
-    """Let all runs be timed ones, and have one trait."""
+    """Let all runs have one trait, and no other."""
 
     def give(trait):
-        monkeypatch.setattr(series, "_share_of_walks", lambda *_: 0)
+        monkeypatch.setattr(series, "_share_of_walks", lambda *_: trait == "random walk")
         monkeypatch.setattr(traits, "_SHARES", {name: name == trait for name in traits._SHARES})
 
     return give
@@ -171,3 +175,54 @@ def test_the_only_victim_is_cut_off_from_all():
 def test_on_request_a_client_is_cut_off_together_with_a_minority(only):
     only("cut clients")
     assert any(max(sides[0]) > 2 for sides in cuts(victims=[0, 1, 2], cut_clients=True))
+
+
+def test_a_random_walk_lets_a_device_time_out_that_sends_nothing_unasked(only):
+    only("random walk")
+    assert failing(config("Hasty"), ["delay"]).has_own_clocks
+
+
+def test_a_random_walk_keeps_the_order_of_fifo_channels(only):
+    only("random walk")
+    assert failing(config("Counter"), ["delay"])
+    assert not failing(replace(config("Counter"), fifo=True), ["delay"])
+
+
+def test_old_answers_come_in_place_of_a_new_one(only):
+    only("stale answers")
+    made = attacks(config("Client"), ["duplicate", "loss"], 10)
+    pairs = {
+        (one.kind, one.message.sender, other.kind, other.message.sender)
+        for attack in made
+        for one, other in pairwise(attack.faults)
+        if one.at is not None and one.message.number < other.message.number
+    }
+    assert ("repeat", 1, "lose", 0) in pairs
+
+
+def test_slow_faults_outlast_a_timeout_that_the_survey_does_not_see(only):
+    def longest():
+        made = attacks(config("Chatter"), ["restart"], 10)
+        return max(fault.lasts for attack in made for fault in attack.faults)
+
+    only("none")
+    usual = longest()
+    only("slow faults")
+    assert longest() > 2 * usual
+
+
+def searched(algorithm, runs=32):
+    run = config(algorithm, ("linearizable",))
+    return stress(models_of(run, faults=["loss", "partition", "delay"], devices=[2]), runs=runs)
+
+
+def test_where_few_runs_have_something_to_judge_the_adversary_eases_off_and_says_so(monkeypatch):
+    answer = searched("Client")
+    assert any("the adversary eased off" in line for line in tried_lines(answer))
+    monkeypatch.setattr(easing, "_EVIDENCE", 99)
+    assert answer.tally.judged.total() > max(16, 2 * searched("Client").tally.judged.total())
+
+
+def test_where_the_runs_have_something_to_judge_it_does_not_ease_off():
+    models = models_of(config("Caller", ANSWERED), faults=["loss", "delay"], devices=[2])
+    assert not stress(models, runs=16).tally.eased
