@@ -29,7 +29,7 @@ from emulators.stress.long_outage import timed_adversary
 from emulators.stress.other_walks import EasedWalk, RandomWalk
 from emulators.stress.survey import Survey, survey
 from emulators.stress.timed_adversary import TimedAdversary
-from emulators.stress.traits import luck_of
+from emulators.stress.traits import is_random_walk
 from emulators.stress.trial import Flaw, Trial
 from emulators.stress.walk import Walk
 from emulators.stress.walk_extras import WalkExtras
@@ -224,7 +224,7 @@ class Attacker:
         extras = WalkExtras() if first else WalkExtras.drawn(model, known, seed)
         is_kept = ways and not extras  # a way has only the steps of the walk itself
         make: Callable[..., Walk] = partial(EasedWalk, ease) if ease else Walk
-        if not (ease or first) and luck_of("random walk", seed, 1 if known.roles else 3):
+        if not (ease or first) and is_random_walk(model, known, seed):
             make = RandomWalk
         walk = make(extras.model_of(model), known, seed, luck, first, reached if is_kept else None)
         trial = Trial(

@@ -57,6 +57,12 @@ def slowness(seed: int) -> int:
     return 1 if luck is None else luck.choice((3, 3, 6))
 
 
+def is_random_walk(model: Model, survey: Survey, seed: int) -> bool:
+    """Return whether a walk is a random one. Episodes do better with roles or clients."""
+    has_parts = survey.roles or len(model.victims) < model.config.devices
+    return luck_of("random walk", seed, 1 if has_parts else 3) is not None
+
+
 def traits_of(model: Model, survey: Survey, seed: int) -> list[Trait]:
     """Return the traits of a run that cause faults of their own."""
     allowed = {

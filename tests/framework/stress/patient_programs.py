@@ -112,15 +112,15 @@ class Counter(Device):
 
 
 class Client(Device):
-    """Device 0 reads from device 1. A read takes twelve exchanges, and it gives up at a timeout."""
+    """Device 0 reads from device 1. A read takes forty exchanges, and it gives up at a timeout."""
 
     def run(self):
         while self.index:
             self.medium.wait_for_message()
             self.medium.send(MessageStub(1, 0))
-        for _ in range(3):
+        for _ in range(2):
             invoke(self, "read")
-            for _ in range(12):
+            for _ in range(40):
                 self.medium.send(MessageStub(0, 1))
                 if not self.medium.wait_for_message(0.5):
                     return

@@ -68,7 +68,7 @@ def test_a_long_outage_shows_a_back_off_without_a_cap_and_a_retry_that_gives_up(
     assert Trial(found, Program()).build().run().violation.reason == "device 0 has no answer"
 
 
-@pytest.mark.parametrize("kind", ["sync", "async"])
+@pytest.mark.parametrize("kind", [pytest.param("sync", marks=pytest.mark.slow), "async"])
 @pytest.mark.parametrize("cap", [0.25, 8])
 def test_a_back_off_with_a_cap_gets_over_a_long_outage_even_if_the_cap_is_above_the_limit(
     only, kind, cap
@@ -216,6 +216,7 @@ def searched(algorithm, runs=32):
     return stress(models_of(run, faults=["loss", "partition", "delay"], devices=[2]), runs=runs)
 
 
+@pytest.mark.slow
 def test_where_few_runs_have_something_to_judge_the_adversary_eases_off_and_says_so(monkeypatch):
     answer = searched("Client")
     assert any("the adversary eased off" in line for line in tried_lines(answer))
