@@ -8,6 +8,8 @@ from typing import Any
 
 from emulators.base.errors import SourceLocation, listed
 from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.kernel.time_units import seconds
+from emulators.network.attack import Attack
 from emulators.network.corners import NO_MIX, mix_in_words
 from emulators.runs.config import NO_CHECKS
 from emulators.runs.failure_model import Model
@@ -112,6 +114,7 @@ def find_lines(
         yield f"The run, with {sizes}{length}"
         if config.has_own_clocks:
             yield "  (each device has its own clock, and a message may take any time)"
+        yield from _conditions(config.attack or Attack())
         if is_told:
             yield from story.told(in_full)
         elif lacks_faults(why, len(faults)):
@@ -130,6 +133,20 @@ def find_lines(
     yield from indented(why.text() if why else ())
     if violation.hint:
         yield f"  try: {violation.hint}"
+
+
+def _conditions(attack: Attack) -> Iterator[str]:
+    """Return what an attack does to a run that none of its steps shows."""
+    if attack.healed is None:
+        return
+    healed = f"{seconds(attack.healed):.2f} s"
+    if attack.latency:
+        yield f"  (until {healed}, each message takes exactly {seconds(attack.latency):g} s)"
+    if attack.recovery and attack.faults and attack.end is None:
+        yield (
+            f"  (the faults end at {healed}, and the run gets {seconds(attack.recovery):.1f} s "
+            "more; --longest-outage sets a bound)"
+        )
 
 
 def tried_lines(answer: Answer) -> Iterator[str]:
