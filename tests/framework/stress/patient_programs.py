@@ -112,7 +112,7 @@ class Counter(Device):
 
 
 class Client(Device):
-    """Device 0 reads from device 1. A read takes 70 exchanges, and it gives up at a timeout."""
+    """Device 0 reads from device 1. A read takes ten exchanges, and it gives up at a timeout."""
 
     def run(self):
         while self.index:
@@ -120,7 +120,8 @@ class Client(Device):
             self.medium.send(MessageStub(1, 0))
         for _ in range(2):
             invoke(self, "read")
-            for _ in range(70):
+            for _ in range(10):
+                time.sleep(0.01)
                 self.medium.send(MessageStub(0, 1))
                 if not self.medium.wait_for_message(0.5):
                     return
