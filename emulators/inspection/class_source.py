@@ -93,8 +93,8 @@ def used_parts(classes: dict[str, ast.ClassDef], algorithm: str) -> Iterator[tup
 
 
 @lru_cache(maxsize=1024)  # a grader asks again and again
-def _names_in(function: Function) -> tuple[str, ...]:
-    return tuple(node.id for node in ast.walk(function) if isinstance(node, ast.Name))
+def _names_in(code: ast.AST) -> tuple[str, ...]:
+    return tuple(node.id for node in ast.walk(code) if isinstance(node, ast.Name))
 
 
 def defines(file: Path, name: str) -> bool:
@@ -106,11 +106,23 @@ def defines(file: Path, name: str) -> bool:
 
 
 def used_classes(file: Path, name: str) -> set[str]:
-    """Return the classes of a file that a class extends or names, directly or not."""
+    """Return the classes of a file that a class extends or names, directly or not.
+
+    It may name them in a method, or in a class attribute, as in ``node = LeaderNode``.
+    """
     try:
-        return {used for used, _ in used_parts(classes_in(file), name) if "." not in used} - {name}
+        classes = classes_in(file)
     except (OSError, SyntaxError):
         return set()
+    used: set[str] = set()
+    waiting = [name]
+    while waiting:
+        new = {part for part, _ in used_parts(classes, waiting.pop()) if part in classes} - used
+        used |= new
+        lines = (line for part in new for line in classes[part].body)
+        values = (line.value for line in lines if isinstance(line, (ast.Assign, ast.AnnAssign)))
+        waiting += [named for value in values if value for named in _names_in(value)]
+    return used - {name}
 
 
 def can_run(file: Path, name: str) -> bool:

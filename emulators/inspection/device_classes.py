@@ -39,8 +39,8 @@ _OPENS_BODY = re.compile(rb":[ \t]*(#.*)?$")
 def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[str]:
     """Return the names of the device classes in an exercise file, in its order.
 
-    These are the classes that extend Device, directly or not, and those whose ``__new__`` makes
-    devices. `importers` are the files, with their whole paths, that wait for what this one has.
+    These are the classes whose ``__new__`` makes devices, and all that extend these or Device.
+    `importers` are the files, with their whole paths, that wait for what this one has.
     What is imported from a lecture's folder is there to be extended, and is not among them.
     Raises SyntaxError and OSError.
     """
@@ -54,11 +54,9 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
     for node in tree.body:
         if not isinstance(node, ast.ClassDef):
             continue
-        extends = any(_is_device(base, devices) for base in node.bases)
-        if extends:
+        if node.name in makers or any(_is_device(base, devices) for base in node.bases):
             devices.add(node.name)
-        if (extends or node.name in makers) and node.name not in found:
-            found.append(node.name)
+            found += [node.name] * (node.name not in found)
     own = {*found, *_ROOTS, _SYSTEM}
     return found + [name for name in imported if name not in own and "." not in name]
 

@@ -3,6 +3,7 @@
 import pytest
 
 from emulators.course.unfinished import adds_nothing_to, is_given, open_parts
+from emulators.inspection.class_source import used_classes
 from emulators.runs.run import EXERCISES
 from tests.framework.grading.submitting import GREETER, handed_in, verdicts
 from tests.framework.grading.suites import Outcome, judging
@@ -84,6 +85,27 @@ def test_a_class_that_earns_nothing_stands_in_only_if_no_other_is_left(
     (tmp_path / f"exercise{lecture}.py").write_text(source, encoding="utf-8")
     submission = judging(lecture, tmp_path).submission
     assert (dict(submission.found), submission.others) == (found, others)
+
+
+LEADER = """
+class LeaderNode(Node):
+    beats = 0
+class {}(ReplicationNetwork):
+    node = LeaderNode
+"""
+
+
+def test_a_class_that_extends_a_maker_of_devices_in_its_file_is_not_missing(tmp_path):
+    template = (EXERCISES / "exercise15.py").read_text(encoding="utf-8")
+    file = tmp_path / "exercise15.py"
+    file.write_text(template + LEADER.format("LeaderNetwork"), encoding="utf-8")
+    submission = judging(15, tmp_path).submission
+    assert (submission.has("LeaderNetwork"), submission.remark) == (True, "")
+
+
+def test_a_class_that_an_attribute_names_is_used(tmp_path):
+    (tmp_path / "leader.py").write_text(LEADER.format("Led"), encoding="utf-8")
+    assert used_classes(tmp_path / "leader.py", "Led") == {"LeaderNode"}
 
 
 OVERRIDES = """
