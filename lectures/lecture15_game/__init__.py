@@ -2,14 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Algorithm, Assumptions, Command, Constant, Lecture, Limits
+from emulators.api.lectures import (
+    Algorithm,
+    Assumptions,
+    Command,
+    Constant,
+    Corner,
+    Lecture,
+    Limits,
+)
 from lectures.lecture15_game.picture import PICTURE
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import Workload
+    from emulators.api.lectures import Declared, Workload
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -33,6 +42,26 @@ def _workload() -> Workload:
     return WORKLOAD
 
 
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture15_game.majorities import Majorities, WriteBack
+    from lectures.lecture15_game.stamps import OwnStamps
+
+    return [kind.factory() for kind in (OwnStamps, Majorities, WriteBack)]
+
+
+def _of_a_leader() -> Sequence[Declared]:
+    from lectures.lecture15_game.majorities import MajoritiesOfALeader
+
+    return [MajoritiesOfALeader.factory()]
+
+
+_CORNERS = {
+    "many_writes": Corner(constants={"SHARE_OF_READS": 0.4}),
+    "equal_times": Corner(constants={"LONGEST_BREAK": 0}),
+    "two_digit_indices": Corner(devices=11, share=0.05),
+}
+# The gateway takes the nodes in turn, so the requests of all clients meet at a slow one.
+_ONE_NODE = Corner(network={"pause": [{"device": "last", "factor": 15}]})
 _ANY_DELAY = Assumptions(
     victims=lambda devices, constant: range(1 + constant("NUMBER_OF_CLIENTS", 3), devices),
     cut_clients=True,
@@ -40,21 +69,27 @@ _ANY_DELAY = Assumptions(
     devices=(7, 9),
     # With one client, no later write hides what has become of an earlier one.
     constants={"NUMBER_OF_CLIENTS": (1, 3), "OPERATIONS_PER_CLIENT": (8,)},
+    corners={**_CORNERS, "one_node": _ONE_NODE},
 )
 _WITH_A_LEADER = _ANY_DELAY._replace(
     longest_delay=4.0,
     devices=(7, 8),
     constants={"ROUTING": ("leader",), "OPERATIONS_PER_CLIENT": (8,)},
+    corners=_CORNERS,
 )
 
 LECTURE = Lecture(
     "The replication game",
     algorithms={
         "ReplicationNetwork": Algorithm(roles=("Node", "Gateway", "Client"), requires=_requires),
-        "LeaderNetwork": Algorithm(devices=_WITH_A_LEADER.devices, assumes=_WITH_A_LEADER),
+        "LeaderNetwork": Algorithm(
+            devices=_WITH_A_LEADER.devices, assumes=_WITH_A_LEADER, properties=_of_a_leader
+        ),
+        "WriteAllNetwork": Algorithm(promises=("linearizable",)),  # it asks no majority
         "Server": Algorithm(only_extended=True),
     },
-    promises=("linearizable",),
+    promises=("linearizable", "own_stamps", "majorities", "write_back"),
+    properties=_properties,
     survives=("loss", "duplicate", "delay", "partition", "crash"),
     assumes=_ANY_DELAY,
     limits=Limits(rounds=5000, time=500.0, messages=1_000_000),

@@ -1,14 +1,18 @@
-"""Lecture 15: the replication game. Judged is what the clients see: reads, writes and answers.
+"""Lecture 15: the replication game. Judged is what the clients see, and what a node knows when it
+answers them.
 
-The networks are those of the levels, harder ones that make a mistake show within few runs, and
-those of adversaries.
+The rules show a mistake within a few operations, so their runs are short. Only the shares of
+operations that are answered take whole games.
 """
 
 from collections import Counter
+from contextlib import suppress
+from functools import partial
+from itertools import product
 from typing import NamedTuple
 
-from emulators.api.lectures import ROUND, Limits, Network, about
-from emulators.api.suites import Adversary, case
+from emulators.api.lectures import ROUND, Limits, Network, about, parts, peek, seconds
+from emulators.api.suites import CouldNotRun, Stage, case
 
 GATEWAY = 0
 CLIENTS = 3
@@ -16,11 +20,6 @@ FIRST = GATEWAY + CLIENTS + 1  # the first node
 LIMITS = Limits(rounds=5000, time=500, messages=60_000)
 CRASH = 40  # the round in which a node crashes
 CALM = 150  # rounds after which whoever takes over has done so
-
-
-def level(number):
-    """What the scenario of a level says."""
-    return Network.load(f"game-{number}").plain()
 
 
 def late(rounds, probability=0.5):
@@ -33,48 +32,12 @@ def late(rounds, probability=0.5):
     }
 
 
+LEVEL_1, LEVEL_2 = 1, 2
 PROMPT = {"from": GATEWAY, "both": True, "latency": "0.5r:1r", "loss": 0}
 VERY_LATE = {"latency": late(40), "delay_self": False, "link": [PROMPT]}
-ONE_IS_SLOW = {
-    "latency": "1r:3r",
-    "delay_self": False,
-    "link": [{"from": FIRST, "to": "all", "latency": late(30, 0.8)}, PROMPT],
-}
+OVERTAKING = {"latency": "0.5r:4r", "delay_self": False, "link": [PROMPT]}
+OFTEN_LATE = {**VERY_LATE, "latency": late(8, 0.4)}
 LOSSY = {"latency": "1r:2r", "loss": 0.3, "delay_self": False, "link": [PROMPT]}
-
-
-def crash_of_any(devices, seed):
-    """On every seed another node crashes. Nobody is late, so no answer can be missed for that."""
-    node = FIRST + seed % (devices - FIRST)
-    return {"latency": "1r:3r", "crash": [{"device": node, "at": f"{CRASH}r"}]}
-
-
-class KeepsAWriteSecret(Adversary):
-    """For ten seconds no other node hears of the first write, and no other write gets through.
-
-    The node that has it crashes as soon as it tells the gateway that it is written, or reads it.
-    """
-
-    value = None
-    is_over = False
-
-    def on_send(self, event):
-        """Lose a message, or crash its sender."""
-        message, sender, destination = event.envelope, event.device, event.envelope.destination
-        if self.is_over or sender == destination:
-            return
-        if sender == GATEWAY and message.is_a("ClientWriteRequest"):
-            if self.value is None:
-                self.value = message.field("value")
-                self.after(10, lambda: setattr(self, "is_over", True))
-            else:
-                self.lose(event)
-        elif sender >= FIRST and self.value is not None:
-            tells = self.value in message.carried() or message.is_a("ClientWriteResponse")
-            if tells and destination == GATEWAY:
-                self.crash(sender)
-            elif tells:
-                self.lose(event)
 
 
 def attacked(submission, **options):
@@ -82,20 +45,201 @@ def attacked(submission, **options):
     return submission.stress(limits=LIMITS, **options)
 
 
-def runs(submission, settings=(), **options):
-    """Runs with as many clients as the scenarios count on."""
-    is_changed = submission.constant("NUMBER_OF_CLIENTS", CLIENTS) != CLIENTS
-    clients = {"NUMBER_OF_CLIENTS": CLIENTS} if is_changed else {}
-    options = {"max_messages": LIMITS.messages, **options}
-    return submission.runs(settings={**clients, **dict(settings)}, **options)
+def runs(submission, settings=(), types=("async",), *, network, **options):
+    """Runs in a network or on a level, with three clients and those settings that the file has."""
+    wanted = {"NUMBER_OF_CLIENTS": CLIENTS, **dict(settings)}
+    if isinstance(network, int):
+        wanted["level"], network = network, Network.load(f"game-{network}").plain()
+    options |= {"network": network, "max_messages": LIMITS.messages}
+    changed = {
+        name: value
+        for name, value in wanted.items()
+        if submission.has_constant(name) and submission.constant(name, None) != value
+    }
+    return submission.runs(settings=changed, types=types, **options)
 
 
-def with_a_secret_write(submission, settings=()):
-    """Short runs, mostly of reads, in which one write reaches one node only."""
-    workload = {"OPERATIONS_PER_CLIENT": 12, "SHARE_OF_READS": 0.85}
-    known = {name: value for name, value in workload.items() if submission.constant(name, 0)}
-    options = {"types": ("async",), "devices": (7,), "seeds": 4, "network": level(1)}
-    return runs(submission, {**known, **dict(settings)}, adversary=KeepsAWriteSecret, **options)
+def games(submission, network, settings=(), devices=(8,)):
+    """Whole games with the usual workload, one with rounds and one without."""
+    options = {"devices": devices, "seeds": 1, "network": network, "mix": ()}
+    return runs(submission, settings, ("sync", "async"), **options)
+
+
+def short(submission, network, devices, operations=6, seeds=1, **options):
+    """Runs of a few operations of each client, half of them writes."""
+    workload = {"OPERATIONS_PER_CLIENT": operations, "SHARE_OF_READS": 0.5}
+    return runs(submission, workload, devices=devices, seeds=seeds, network=network, **options)
+
+
+def with_a_crash(submission, *judgements, settings=()):
+    """Judge a game for each node, which crashes. Nobody is late, so that costs no answer."""
+    for node, kind in zip(range(FIRST, FIRST + 4), ("async", "sync", "sync", "async"), strict=True):
+        network = {"latency": "1r:3r", "crash": [{"device": node, "at": f"{CRASH}r"}]}
+        options = {"devices": (8,), "seeds": 1, "network": network, "mix": ()}
+        runs(submission, settings, (kind,), **options).satisfy(*judgements)
+
+
+# -- stories, in which the clients do only what they are asked to
+
+
+def tell(submission, story, *judgements, devices=(7,), seeds=1, settings=()):
+    """Judge the runs of a story, unless the given clients have been changed too much for that."""
+    if submission.has_constant("LONGEST_BREAK"):
+        idle = {"LONGEST_BREAK": 10**9, **dict(settings)}
+        options = {"devices": devices, "seeds": seeds, "network": OVERTAKING}
+        with suppress(CouldNotRun):
+            runs(submission, idle, story=story, **options).satisfy(*judgements)
+
+
+class Clients:
+    """The given clients and their gateway, as a story uses them."""
+
+    PATIENCE = 9  # seconds; a client gives up before
+
+    def __init__(self, story):
+        self.story = story
+        self.nodes = [*range(FIRST, len(story.devices))]
+        story.call("client", range(GATEWAY + 1, FIRST))
+        story.call("node", self.nodes)
+        given = {GATEWAY: ("next_node",), GATEWAY + 1: ("read", "write", "last")}
+        if not all(hasattr(story.device(at), name) for at in given for name in given[at]):
+            story.nothing_to_judge("the gateway or the clients are not the given ones")
+
+    def idle(self, devices):
+        """The clients that wait for no answer."""
+        clients = range(GATEWAY + 1, FIRST)
+        return [index for index in clients if not self.story.device(index).last.endswith("…")]
+
+    def begin(self, operation, node):
+        """Let a client begin to read or write at a node, or at the leader; return the client."""
+        story = self.story
+        clients = story.wait(self.PATIENCE, self.idle) or story.nothing_to_judge("all clients wait")
+        before = self.nodes[self.nodes.index(node) - 1]
+        with story.told_as(f"{story.name(clients[0])} begins to {operation}"):
+            any(story.cue(GATEWAY, "next_node") == before for _ in self.nodes)
+            story.cue(clients[0], operation)
+            story.wait(0.15)  # the gateway hands it on
+        return clients[0]
+
+    def do(self, operation, node, within=PATIENCE):
+        """Let a client read or write, and wait for the end of that."""
+        client = self.begin(operation, node)
+        self.story.wait(within, lambda devices: client in self.idle(devices))
+
+    def finish(self):
+        """Wait for the end of all operations."""
+        self.story.wait(self.PATIENCE, lambda devices: len(self.idle(devices)) == CLIENTS)
+
+    def read_everywhere(self):
+        """Wait for the end of all operations, and then let each node serve a read."""
+        self.finish()
+        for node in self.nodes:
+            self.begin("read", node)
+        self.finish()
+
+
+def between_nodes(message):
+    """Whether a message goes from one node to another."""
+    return message.source != message.destination and GATEWAY not in ends_of(message)
+
+
+def ends_of(message):
+    """The sender and the receiver of a message."""
+    return message.source, message.destination
+
+
+def writes_meet(story):
+    """All clients write at once, at one node or at several; then all nodes are read."""
+    clients, draw = Clients(story), story.random
+    for is_at_one in (True, False, True, False):
+        nodes = draw.sample(clients.nodes, CLIENTS)
+        for node in nodes[:1] * CLIENTS if is_at_one else nodes:
+            clients.begin("write", node)
+        clients.read_everywhere()
+
+
+def operations_are_overtaken(story):
+    """Operations stop, at once or halfway, while others read and write; then they go on."""
+    clients, draw = Clients(story), story.random
+    for operation, is_deaf in product(("write", "read"), (False, True)):
+        overtake(clients, operation, is_deaf, round(draw.uniform(0.2, 0.8), 1), draw.choice((1, 4)))
+    a_node_is_behind(story)
+
+
+def a_node_is_behind(story):
+    """A node hears of a write late, and is read before."""
+    overtake(Clients(story), "read", True, 0, 0.15)
+
+
+def overtake(clients, operation, is_deaf, after, longer):
+    """After some seconds a node hears nobody, or only one node hears it; it gets more to do."""
+    story = clients.story
+    slow, near, far = story.random.sample(clients.nodes, 3)
+    if operation == "read" and after:
+        clients.begin("write", far)
+    clients.begin(operation, slow)
+    story.wait(after)
+    if is_deaf:
+        held = story.hold(
+            lambda message: between_nodes(message) and message.destination == slow,
+            f"the messages of other nodes for {story.name(slow)}",
+        )
+    else:
+        held = story.hold(
+            lambda one: between_nodes(one) and one.source == slow and one.destination != near,
+            f"the messages of {story.name(slow)} for nodes other than {story.name(near)}",
+        )
+    clients.do("read", near, within=2)
+    clients.do("write", far, within=2)
+    clients.begin(story.random.choice(("read", "write")) if after else "read", slow)
+    story.wait(longer)
+    held.end()
+    clients.read_everywhere()
+
+
+def a_write_reaches_few(story, fate=Stage.hold):
+    """A write reaches less than a majority, which is read; then the nodes hear of nobody."""
+    clients = Clients(story)
+    story.wait(1)  # for a leader
+    clients.do("write", story.random.choice(clients.nodes))
+    first = story.sent(lambda one: one.source == GATEWAY and peek.is_a(one, "ClientWriteRequest"))
+    if not first:
+        story.nothing_to_judge("the gateway hands on no write")
+    writer = first[0].envelope.destination
+    others = [node for node in clients.nodes if node != writer]
+    few = [writer]
+    new = values_but(first[0].message.value)
+    fate(
+        story,
+        lambda one: between_nodes(one) and one.destination not in few and new & numbers_of(one),
+        "the messages with a new value for nodes that serve no client",
+    )
+    clients.begin("write", writer)
+    story.wait(2)
+    few += story.random.sample(others, len(others) // 2 - 1)
+    for node in reversed(few):
+        clients.begin("read", node)
+    clients.finish()
+    fate(story, between_nodes, "all messages between nodes")
+    for operation, node in (("read", writer), ("read", others[0]), ("write", others[1])):
+        clients.begin(operation, node)
+    clients.finish()
+    story.heal()
+    clients.read_everywhere()
+
+
+def values_but(*written):
+    """The values of the first writes of the given clients, without some."""
+    return {100 * client + count for client in range(1, FIRST) for count in (1, 2, 3)} - {*written}
+
+
+a_write_is_lost = partial(a_write_reaches_few, fate=Stage.lose)
+
+
+def numbers_of(message):
+    """The whole numbers in a message, but for those that a server counts."""
+    own = [part for name, part in vars(message).items() if name not in ("number", "answers")]
+    return {part for part in parts(own) if type(part) is int}
 
 
 # -- what is seen of a run
@@ -248,6 +392,28 @@ def nothing_stale_is_read(run):
     return None
 
 
+def settled_reads_agree(run):
+    """When all writes are done, all nodes have the same value."""
+    everything = operations(run)
+    first = {}  # by the number of writes before it
+    for read in (one for one in everything if one.is_read and one.answer is not None):
+        writes = [
+            one for one in everything if not one.is_read and one.call.time <= read.answer.time
+        ]
+        if all(one.answer is not None and one.answer.time < read.call.time for one in writes):
+            other = first.setdefault(len(writes), read)
+            if other.value != read.value:
+                return run.wrong(
+                    f"client {other.call.device} reads {other.value} and client "
+                    f"{read.call.device} reads {read.value}, though nobody is writing",
+                    other.answer,
+                    read.answer,
+                    hint="task 2: all nodes must take the same of two values for the newer one",
+                    about=[*about_read(run, read), *about_read(run, other)],
+                )
+    return None
+
+
 # -- given: gateway and clients
 
 
@@ -282,7 +448,7 @@ def every_request_goes_to_a_node(run):
 )
 def test_the_gateway_hands_on_requests(submission):
     """The gateway hands every request of a client to one node."""
-    runs(submission, devices=(7, 8), seeds=1, network=level(1)).satisfy(
+    short(submission, LEVEL_1, (7, 8), types=("sync", "async"), mix=()).satisfy(
         every_request_goes_to_a_node
     )
 
@@ -291,17 +457,15 @@ def test_the_gateway_hands_on_requests(submission):
 
 GAME = "ReplicationNetwork"
 
-
-def played(submission, number, **options):
-    """Runs on a level."""
-    settings = {"level": number} if submission.constant("level", -1) >= 0 else {}
-    return runs(submission, network=level(number), settings=settings, **options)
+COPIES = ("own_stamps", nothing_stale_is_read, settled_reads_agree)
+MAJORITIES = ("majorities", *COPIES)
 
 
 @case(GAME, task="1", hint="what does an endpoint return, and when?")
 def test_without_faults_clients_are_answered(submission):
     """Without faults, reads and writes are answered."""
-    played(submission, 1, devices=(7, 8), seeds=2).satisfy(share(0.9))
+    games(submission, LEVEL_1, devices=(7,)).satisfy(share(0.9))
+    short(submission, LEVEL_1, (8,), mix=()).satisfy(share(0.5))
 
 
 @case(
@@ -313,7 +477,10 @@ def test_without_faults_clients_are_answered(submission):
 )
 def test_what_is_written_can_be_read_everywhere(submission):
     """Without faults, a read finds what was written before, whatever node is asked."""
-    played(submission, 1, devices=(7, 8), seeds=2).satisfy(nothing_stale_is_read)
+    tell(submission, a_node_is_behind, *COPIES, devices=(7, 8))
+    tell(submission, writes_meet, *COPIES, devices=(7, 8), seeds=2)
+    short(submission, LEVEL_1, (7,), operations=20, types=("sync",)).satisfy(*COPIES)
+    short(submission, OVERTAKING, (8, 11), operations=10, mix=()).satisfy(*COPIES)
 
 
 @case(
@@ -325,8 +492,11 @@ def test_what_is_written_can_be_read_everywhere(submission):
 )
 def test_no_read_misses_a_finished_write(submission):
     """When messages are late and overtake each other, a read finds the last write that is done."""
-    runs(submission, devices=(8,), seeds=4, network=VERY_LATE).satisfy(nothing_stale_is_read)
-    played(submission, 2, devices=(9,), seeds=1).satisfy(nothing_stale_is_read)
+    tell(submission, operations_are_overtaken, *MAJORITIES, devices=(7, 8))
+    tell(submission, writes_meet, *MAJORITIES, devices=(7, 9))
+    tell(submission, a_write_reaches_few, *MAJORITIES, devices=(8,))
+    short(submission, LEVEL_2, (7, 8, 9, 10, 11), operations=3).satisfy(*MAJORITIES)
+    short(submission, VERY_LATE, (7, 8), types=("sync",), seeds=2).satisfy(*MAJORITIES)
 
 
 @case(
@@ -338,9 +508,10 @@ def test_no_read_misses_a_finished_write(submission):
 )
 def test_the_register_is_linearizable(submission):
     """All operations fit one order, also while writes are slow: linearizable."""
-    five_nodes = {"devices": (9,), "settings": {"NUMBER_OF_CLIENTS": CLIENTS}}
-    attacked(submission, runs=100, faults=("delay",), **five_nodes).satisfy()
-    runs(submission, devices=(7,), seeds=5, network=ONE_IS_SLOW).satisfy("linearizable")
+    tell(submission, a_write_reaches_few, "all", devices=(7, 8, 9, 11), seeds=2)
+    tell(submission, operations_are_overtaken, "all", devices=(7, 9))
+    short(submission, OFTEN_LATE, (8, 9), operations=12, seeds=2).satisfy("all")
+    attacked(submission, runs=10, faults=("delay",)).satisfy()
 
 
 @case(
@@ -352,9 +523,7 @@ def test_the_register_is_linearizable(submission):
 )
 def test_a_node_may_crash(submission):
     """When one node crashes, whichever, reads and writes go on."""
-    runs(submission, devices=(8,), seeds=4, network=crash_of_any).satisfy(
-        share(0.3, since=CALM), nothing_stale_is_read
-    )
+    with_a_crash(submission, share(0.3, since=CALM), *MAJORITIES)
 
 
 @case(
@@ -366,7 +535,7 @@ def test_a_node_may_crash(submission):
 )
 def test_lost_messages_are_sent_again(submission):
     """When every third message between nodes is lost, many operations are still answered."""
-    runs(submission, devices=(8,), seeds=4, network=LOSSY).satisfy(share(0.4))
+    games(submission, LOSSY).satisfy(share(0.4), *MAJORITIES)
 
 
 @case(
@@ -378,10 +547,11 @@ def test_lost_messages_are_sent_again(submission):
 )
 def test_all_levels_are_linearizable(submission):
     """With loss, a crash, partitions and doubled messages, too, it is linearizable."""
-    with_a_secret_write(submission).satisfy("linearizable")
-    attacked(submission, runs=40, devices=(7,), longest_delay=4).satisfy()
-    for number in (3, 4, 5, 6):
-        played(submission, number, devices=(8,), seeds=1).satisfy("linearizable")
+    tell(submission, a_write_is_lost, "all", devices=(7, 8, 9))
+    short(submission, {**LOSSY, "duplicate": 0.2}, (9,), seeds=2).satisfy("all")
+    attacked(submission, runs=6, devices=(7, 8), longest_delay=4).satisfy()
+    for level, kind in ((5, "sync"), (6, "async")):
+        short(submission, level, (8,), types=(kind,), mix=()).satisfy("all")
 
 
 # -- bonus: a leader
@@ -415,12 +585,58 @@ def one_node_gets_all(run):
     return None
 
 
+def is_claim(message):
+    """Whether a message tells the gateway of a leader."""
+    return peek.is_a(message, "LeaderMessage")
+
+
+def the_leader_is_cut_off(story, place, operations):
+    """The follower in some place misses writes, and the leader is cut off. Another node takes over,
+    and serves some operations; then the gateway hears from the old leader again.
+    """
+    clients = Clients(story)
+    if not story.reach(lambda devices: story.sent(is_claim), 15, "a node says that it leads"):
+        return
+    story.wait(2)
+    old = story.sent(is_claim)[-1].device
+    behind, values = [node for node in clients.nodes if node != old][place], values_but()
+    missed = story.lose(
+        lambda one: between_nodes(one) and one.destination == behind and values & numbers_of(one),
+        f"the values for {story.name(behind)}",
+    )
+    for _ in range(3):
+        clients.do("write", old)
+    apart = story.lose(
+        lambda message: between_nodes(message) and old in ends_of(message),
+        f"the messages between {story.name(old)} and the other nodes",
+    )
+    since, its_own = story.now, f"the LeaderMessages of {story.name(old)}"
+    held = story.hold(lambda message: is_claim(message) and message.source == old, its_own)
+
+    def rivals(devices):
+        return story.sent(lambda message: is_claim(message) and message.source != old, since)
+
+    if story.reach(rivals, seconds(CALM * ROUND), "another node says that it leads"):
+        missed.end()
+        for operation in operations:
+            clients.do(operation, old)
+        story.lose(lambda one: is_claim(one) and one.source != old, "the other LeaderMessages")
+        # No message is more than 40 rounds late: the older ones are lost.
+        held.events[:] = [event for event in held.events if event.seconds > story.now - 3.5]
+        held.end()
+        story.wait(0.2)
+        clients.do("read", old, within=2)
+        apart.end()
+        for operation in ("read", "write", "read"):
+            clients.do(operation, old, within=2)
+        story.heal()
+        clients.read_everywhere()
+
+
 @case(LEADER, bonus=True, task="6", hint="who decides that it is the leader, and who hears of it?")
 def test_a_leader_gets_the_requests(submission):
     """A leader tells the gateway so, and answers the clients."""
-    runs(submission, devices=(7, 8), seeds=2, network=level(1), settings=LED).satisfy(
-        one_node_gets_all, share(0.8)
-    )
+    games(submission, LEVEL_1, LED, devices=(7,)).satisfy(one_node_gets_all, share(0.8))
 
 
 @case(
@@ -433,9 +649,7 @@ def test_a_leader_gets_the_requests(submission):
 )
 def test_another_leader_takes_over(submission):
     """When a node crashes, the leader or another, reads and writes go on."""
-    runs(submission, devices=(8,), seeds=4, network=crash_of_any, settings=LED).satisfy(
-        share(0.3, since=CALM)
-    )
+    with_a_crash(submission, share(0.3, since=CALM), "all", settings=LED)
 
 
 @case(
@@ -448,5 +662,9 @@ def test_another_leader_takes_over(submission):
 )
 def test_two_leaders_do_no_harm(submission):
     """Though leaders are cut off and come back, it is linearizable."""
-    with_a_secret_write(submission, LED).satisfy("linearizable")
-    attacked(submission, runs=40, devices=(7,), faults=("delay", "loss", "partition")).satisfy()
+    tell(submission, a_write_is_lost, "all", devices=(7, 8), settings=LED)
+    for place, operations in product((0, 1), (("write", "read"), ("read", "write"))):
+        story = partial(the_leader_is_cut_off, place=place, operations=operations)
+        tell(submission, story, "all", settings=LED)
+    tell(submission, writes_meet, "all", settings=LED)
+    attacked(submission, runs=8, devices=(7,), faults=("delay", "loss", "partition")).satisfy()
