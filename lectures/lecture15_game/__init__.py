@@ -50,9 +50,9 @@ def _properties() -> Sequence[Declared]:
 
 
 def _of_a_leader() -> Sequence[Declared]:
-    from lectures.lecture15_game.majorities import MajoritiesOfALeader
+    from lectures.lecture15_game.majorities import MajoritiesOfALeader, WriteBackOfALeader
 
-    return [MajoritiesOfALeader.factory()]
+    return [kind.factory() for kind in (MajoritiesOfALeader, WriteBackOfALeader)]
 
 
 _CORNERS = {
@@ -85,7 +85,6 @@ LECTURE = Lecture(
         "LeaderNetwork": Algorithm(
             devices=_WITH_A_LEADER.devices, assumes=_WITH_A_LEADER, properties=_of_a_leader
         ),
-        "WriteAllNetwork": Algorithm(promises=("linearizable",)),  # it asks no majority
         "Server": Algorithm(only_extended=True),
     },
     promises=("linearizable", "own_stamps", "majorities", "write_back"),

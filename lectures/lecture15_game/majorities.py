@@ -26,6 +26,12 @@ class Answer(NamedTuple):
     value: Any
     news: News
 
+    @property
+    def heard(self) -> list[int]:
+        """The nodes from which its node has heard since they knew of the request, and that node."""
+        nodes = (node for node, (number, _) in enumerate(self.news) if number >= self.number)
+        return sorted({self.node, *nodes} - {GATEWAY})
+
 
 class Answers(NodeRule):
     """Base class: follows what each node knows of the others, and has each answer judged.
@@ -33,9 +39,13 @@ class Answers(NodeRule):
     A value is known to be older than another if it was `done`, that is written or read, before a
     client began to write or read the other. Any other value may be newer, so an answer that relies
     on one is judged again after each read.
+
+    Tasks 1 and 2 have nodes that ask nobody. So reads, and writes, are judged from the first one on
+    for which a node has `consulted` another.
     """
 
-    vacuous = ("judged", "no node has answered")
+    vacuous = ("judged", "no node has consulted another and then answered")
+    consulted: frozenset[str] = frozenset()
     storing = ""
     """The hint for an answer whose value a majority lacks."""
 
@@ -95,7 +105,10 @@ class Answers(NodeRule):
                 name, value = self.requests.pop(number)
                 value = value if name == "write" else message.field("value")
                 self._answers[number] = event
-                self.judge(Answer(device, number, name, frozen(value), self.news[device]))
+                answer = Answer(device, number, name, frozen(value), self.news[device])
+                if name in self.consulted or len(answer.heard) > 1:
+                    self.consulted |= {name}
+                    self.judge(answer)
         elif not self.are_values_seen:
             self.are_values_seen = not self.written.isdisjoint(numbers_in(message) or ())
         self.sent_with[message.serial] = self.news[device]
@@ -191,12 +204,12 @@ class Majorities(Answers):
     def judge(self, answer: Answer) -> None:
         """Report an answer without a majority."""
         self.judged += 1
-        heard = {answer.node, *(one for one in self.nodes if answer.news[one][0] >= answer.number)}
+        heard = answer.heard
         if answer.name in self.asking and 2 * len(heard) <= len(self.nodes):
             self.report(
                 answer,
                 f"answers a {answer.name} for which it has heard from {len(heard)} of "
-                f"{len(self.nodes)} nodes: {named(sorted(heard))}",
+                f"{len(self.nodes)} nodes: {named(heard)}",
                 "task 3: more than half of the nodes must answer, each counted once; "
                 "what they said before the request came does not count",
             )
@@ -216,7 +229,7 @@ class WriteBack(Answers):
 
     name = "write_back"
     sentence = "A node answers a read only with a value that no later read can miss."
-    vacuous = ("judged", "no node has answered a read")
+    vacuous = ("judged", "no node has consulted another and then answered a read")
     events_only = True
     storing = "task 4: a later read may ask just these nodes, and must not return an older value"
 
@@ -225,3 +238,9 @@ class WriteBack(Answers):
         if answer.name == "read":
             self.judged += 1
             self.require_stored(answer)
+
+
+class WriteBackOfALeader(WriteBack):
+    """The same for all reads: those that a leader answers by itself, too."""
+
+    consulted = frozenset({"read"})

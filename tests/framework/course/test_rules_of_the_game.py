@@ -62,9 +62,12 @@ def test_values_that_cannot_be_seen_in_messages_are_no_false_alarm(tmp_path, pac
     assert violations(tmp_path, ("        self.value = value\n", hidden), seeds=2) == {}
 
 
-def test_only_a_leader_may_read_without_asking(tmp_path):
-    old = '"""As before; but what a majority has already need not be written back to it."""'
-    local = (old, "return ClientReadResponse(None)")
-    assert violations(tmp_path, local, algorithm="LeaderNetwork", seeds=1) == {}
-    others = ("    node = Node\n", "    node = type('Idle', (Node,), {'quorum': lambda self: 1})\n")
-    assert "majorities" in violations(tmp_path, others, seeds=1)
+def test_reads_that_never_ask_are_those_of_task_2(tmp_path):
+    assert violations(tmp_path, algorithm="WriteAllNetwork", seeds=1) == {}
+
+
+@pytest.mark.parametrize(("algorithm", "broken"), [("Leader", []), ("Replication", ["majorities"])])
+def test_only_a_leader_may_answer_some_reads_by_itself(tmp_path, algorithm, broken):
+    start = "-> ClientReadResponse | None:\n"
+    local = (start, f"{start}        if request.number > 8: return ClientReadResponse(None)\n")
+    assert [*violations(tmp_path, local, algorithm=f"{algorithm}Network", seeds=1)] == broken
