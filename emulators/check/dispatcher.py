@@ -49,9 +49,8 @@ class _Follower(NamedTuple):
 class Dispatcher:
     """The dispatcher for those properties of a run that have the same `Property.watches`.
 
-    `heard` counts the events of each kind that it has passed on.
-    It looks at the device of an event before any property hears of it. What that raises is the
-    fault of each property that follows the devices.
+    It looks at the device of an event before any of them hears of it. What that raises is the
+    fault of each that follows the devices. `heard` counts the events of each kind.
     """
 
     def __init__(self, run: Simulation, watches: tuple[str, ...]) -> None:

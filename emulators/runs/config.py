@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
 from emulators.base.errors import UsageError, shown_path
@@ -152,7 +152,7 @@ class RunConfig(ConfigOptions):
 
     @property
     def _subject(self) -> tuple[int, str, Callable[[], Path]]:
-        file = _FileFinder(self.lecture, self.exercises)
+        file = _finder(self.lecture, self.exercises)
         return self.lecture, self.stands_for or self.algorithm, file
 
     @property
@@ -248,14 +248,10 @@ def exercise_file(config: RunConfig) -> Path:
     return _exercise_file(config.lecture, config.exercises)
 
 
-class _FileFinder(NamedTuple):
-    """Function that returns an exercise file; those that look for the same one are equal."""
-
-    lecture: int
-    exercises: Path
-
-    def __call__(self) -> Path:
-        return _exercise_file(*self)
+@remembered
+def _finder(lecture: int, exercises: Path) -> Callable[[], Path]:
+    """Return a function that finds an exercise file; the same one, for those who remember it."""
+    return partial(_exercise_file, lecture, exercises)
 
 
 @remembered

@@ -235,6 +235,6 @@ class Lens:
 @lru_cache(maxsize=16)
 def _are_stored(kind: type, names: tuple[str, ...]) -> bool:
     """Return whether no code of a class computes one of some attributes, perhaps from others."""
-    if hasattr(kind, "__getattr__") or kind.__getattribute__ is not object.__getattribute__:
+    if any(vars(base).keys() & {"__getattr__", "__getattribute__"} for base in kind.__mro__[:-1]):
         return False
     return not any(hasattr(type(class_attribute(kind, name)), "__get__") for name in names)

@@ -1,0 +1,18 @@
+"""What is known of a program's files is kept for many runs, and no longer."""
+
+import pytest
+
+from emulators.base.usage_error import UsageError
+from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.many_runs import many_runs
+
+
+def test_a_file_is_looked_for_once_in_many_runs_and_anew_after_them(tmp_path):
+    config, file = RunConfig(1, "Gossip", exercises=tmp_path), tmp_path / "exercise1.py"
+    file.touch()
+    with many_runs():
+        assert exercise_file(config) == file
+        file.unlink()
+        assert exercise_file(config) == file
+    with pytest.raises(UsageError, match="there is no file"):
+        exercise_file(config)
