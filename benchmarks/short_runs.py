@@ -5,8 +5,8 @@
     python3 -m benchmarks.short_runs --solutions benchmarks/data/other_styles
 
 Some mutants of each lecture are drawn. Each is tested by the first case of its `caught_by`, as
-`grade` does it. The messages are counted in the recording: one that is received is a step for
-whoever replays it.
+`grade` does it. The messages are counted in the recording: those that are received, as reports
+count them, and those that are sent.
 """
 
 from __future__ import annotations
@@ -80,7 +80,7 @@ def rows(runs: Sequence[Shown]) -> Iterator[list[str]]:
             f"{sum(count <= BAR for count in received)} of {len(group)}",
             f"{median(received):g}",
             f"{max(received):,}",
-            f"{median(run.sent for run in group):g}",
+            f"{sum(run.sent <= BAR for run in group)} of {len(group)}",
             f"{sum(run.seconds for run in group):.1f} s",
         ]
 
@@ -105,7 +105,7 @@ def main(
         f"at most {BAR} received",
         "median",
         "most",
-        "median sent",
+        f"at most {BAR} sent",
         "the cases take",
     ]
     report("Messages of the run that a failed case records", heads, [*rows(runs)] if runs else [])

@@ -213,7 +213,7 @@ class Runs:
 
     def _retold(self, run: GradedRun, deadline: int) -> GradedRun:
         """Tell the story of a run again; at the `deadline` it gives up on what it expects."""
-        config = replace(run.config, attack=None)
+        config = replace(run.config, attack=None, checks=())
         runner = self.adversary and self.adversary(config)
         assert isinstance(runner, StoryRunner)
         runner.deadlines[run.expects_since] = deadline

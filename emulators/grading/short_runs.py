@@ -119,11 +119,12 @@ class _Parts:
     def causal_past(self, shown: _Shown) -> _Shown:
         """Return those steps of a run that lead to the events of its violation."""
         run, part = shown.run, None
-        events = run.violations[0].events
-        if events and _is_complete(run) and run.statistics.sent <= LONGEST:
+        violation = run.violations[0]
+        has_place = violation.events or violation.changed is not None
+        if has_place and _is_complete(run) and run.statistics.sent <= LONGEST:
             with contextlib.suppress(Exception):
                 unjudged = replace(run.config, checks=(NO_CHECKS,))
-                if config := causal_past(model_of_run(run.config), unjudged, events):
+                if config := causal_past(model_of_run(run.config), unjudged, violation):
                     part = self._in_same_words(run, replace(config, checks=run.config.checks))
         is_better = part is not None and 4 * part.statistics.received <= 3 * shown.messages
         return _Shown(part, ", those that lead to the violation") if part and is_better else shown

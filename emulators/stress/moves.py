@@ -12,6 +12,7 @@ from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from emulators.check.property import frozen
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import ticks
 from emulators.network.attack import Arguments, Attack, Cue, Invention, Step
@@ -134,7 +135,8 @@ class Move(NamedTuple):
 
     One that is `joined` has a message that arrives together with that of the move before.
     In place of a message that a liar has changed or made up, it has an `invention`.
-    One that `is_guilty` has an event that shows the violation of its run.
+    One that `is_guilty` has an event that shows the violation of its run. One that
+    `is_repeated` has a message that says what the last one of its kind on its channel has said.
     """
 
     number: int
@@ -149,6 +151,7 @@ class Move(NamedTuple):
     switches: tuple[tuple[int, int], ...] = ()
     call: Call = ("", ())
     is_guilty: bool = False
+    is_repeated: bool = False
 
 
 def cues_of(attack: Attack | None) -> dict[str, Call]:
@@ -177,6 +180,7 @@ class Transcript(Observer):
         self.moves: list[Move] = []
         self._cues = cues or {}
         self._beginnings: list[int] = []
+        self._contents: dict[Hashable, Hashable] = {}
         self._draws, self._origins = draws, _Origins()
         self._names: dict[int, Origin] = {}
         self._clocks: dict[int, int] = defaultdict(int)
@@ -252,7 +256,11 @@ class Transcript(Observer):
         assert self._run is not None
         kind, _, device, subject = event
         if kind == "receive" and (subject[2] != device or self._delays_self):
-            self._begin(kind, device, self._names[subject[1]])
+            self._begin(kind, device, origin := self._names[subject[1]])
+            content = frozen(subject[5])
+            if self._contents.get(origin[:3]) == content:
+                self._change(-1, is_repeated=True)
+            self._contents[origin[:3]] = content
         elif kind == "crash" and self._run.lifecycle.is_cut_short:
             self._change(self._latest[device], sends=self._sends[device])
         elif kind in ("crash", "restart"):
@@ -297,7 +305,7 @@ class Transcript(Observer):
         """End with the device that has run last: it may have changed without any event."""
         if device is not None and self._time(device) > self._clocks[device]:
             self._begin("wake", device)
-        elif device in self._latest:
+        if device in self._latest:
             self._change(self._latest[device], is_guilty=True)
 
     def mark(self, guilty: Iterable[RawEvent]) -> None:

@@ -8,13 +8,14 @@ carry meaning, and only faults are left out. So each variant is possible whereve
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from itertools import takewhile
 from operator import itemgetter
 from typing import Any, NamedTuple
 
+from emulators.check.violation import Violation
 from emulators.explore.counterexample.delta_debugging import grouped_by_device, minimize, with_fewer
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler
@@ -216,7 +217,13 @@ class Shrinker:
             has_time = self._left > 0 and self._go_on()
             first = replay([_START, *(best or original).moves], loose) if has_time else None
             if first is not None:
-                at_once = (_causal_past, _without_waits, _later_start, _without_groups)
+                at_once = (
+                    _causal_past,
+                    _without_heartbeats,
+                    _without_waits,
+                    _later_start,
+                    _without_groups,
+                )
                 changes = (*at_once, with_fewer, _causal_past, _simpler, with_fewer)
                 late = () if loose else (grouped_by_device,)
                 affordable = map(self._affordable, (*changes, *late))
@@ -252,8 +259,8 @@ def cost_of(trial: Trial) -> int:
     return _OF_SETUP + trial.scheduler.steps + trial.emulator.sent
 
 
-def causal_past(model: Model, config: RunConfig, guilty: Sequence[RawEvent]) -> RunConfig | None:
-    """Return a run of only those moves that lead to the `guilty` events; None if it has rounds.
+def causal_past(model: Model, config: RunConfig, violation: Violation) -> RunConfig | None:
+    """Return a run of only those moves that lead to a violation; None if it has rounds.
 
     No device can tell it from the beginning of the given run, whatever bounds the `model` has.
     """
@@ -263,9 +270,10 @@ def causal_past(model: Model, config: RunConfig, guilty: Sequence[RawEvent]) -> 
     transcript = Transcript(draws, cues_of(config.attack))
     whole = _trial(replace(config, attack=config.attack or Attack()), program, draws, transcript)
     whole.run()
-    transcript.close(whole.last_device)
-    transcript.mark(guilty)
-    ((_, *moves),) = _causal_past([_START, *transcript.moves])
+    transcript.close(violation.changed)
+    transcript.mark(violation.events)
+    last = max((move.number for move in transcript.moves if move.is_guilty), default=-1)
+    ((_, *moves),) = _causal_past([_START, *transcript.moves[: last + 1]])
     given = {owner: drawn for owner, drawn in draws.taken.items() if _is_before_run(owner)}
     draws = KeptDraws.after(given, config.seed or 0)
     player = Player(moves, _allowing(model, whole.size), draws, 0, loose=False)
@@ -354,6 +362,30 @@ def _causal_past(moves: list[Move]) -> Iterator[list[Move]]:
     yield [moves[0], *reversed(kept)]
 
 
+def _without_heartbeats(moves: list[Move]) -> Iterator[list[Move]]:
+    """Leave out the receipts that bring nothing new, and then the timeouts."""
+    yield from _without_idle(moves, lambda move: move.is_repeated)
+    yield from _without_idle(moves, lambda move: move.kind == "wake" and move.wait > 0)
+
+
+def _without_idle(moves: list[Move], may_go: Callable[[Move], bool]) -> Iterator[list[Move]]:
+    """Leave out some moves whose messages no other move needs: all, or else those of a device."""
+    length = len(moves)
+    for device in (None, *sorted({move.device for move in moves if may_go(move)})):
+        senders, kept = set(), []
+        for move in reversed(moves):
+            is_idle = may_go(move) and device in (None, move.device) and not move.is_guilty
+            if not is_idle or move.number in senders:
+                senders.add(move.message and move.message.move)
+                kept.append(move)
+        if len(kept) < len(moves):
+            yield kept[::-1]
+        if device is None and len(moves) < length:
+            break
+    if len(moves) < length:
+        yield from _causal_past(moves)
+
+
 def _later_start(moves: list[Move]) -> Iterator[list[Move]]:
     """Leave out the beginning of a run, up to the first guilty move, or not quite as far."""
     length = len(moves)
@@ -364,18 +396,18 @@ def _later_start(moves: list[Move]) -> Iterator[list[Move]]:
 
 
 def _without_groups(moves: list[Move]) -> Iterator[list[Move]]:
-    """Leave out all receipts that have something in common, or all but the first or the last."""
+    """Leave out all receipts that have something in common."""
+    tried = set()
     for common in _IN_COMMON:
         sizes = Counter(common(move.message) for move in moves if move.message)
         for value, _ in sizes.most_common():
-            for dropped in (slice(None), slice(1, None), slice(-1)):
-                group = [move for move in moves if move.message and common(move.message) == value]
-                numbers, length = {move.number for move in group[dropped]}, len(moves)
-                if len(numbers) > 1 and not any(move.is_guilty for move in group[dropped]):
-                    yield [move for move in moves if move.number not in numbers]
-                if len(moves) < length:
-                    yield from _causal_past(moves)
-                    break
+            group = [move for move in moves if move.message and common(move.message) == value]
+            numbers, length = frozenset(move.number for move in group), len(moves)
+            if numbers not in tried and group[1:] and not any(move.is_guilty for move in group):
+                tried.add(numbers)
+                yield [move for move in moves if move.number not in numbers]
+            if len(moves) < length:
+                yield from _causal_past(moves)
 
 
 def _without_waits(moves: list[Move]) -> Iterator[list[Move]]:

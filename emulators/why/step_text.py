@@ -351,4 +351,5 @@ def fate_of(graph: Graph, serial: int) -> str:
     )
     if lost := next(losses, None):
         return f"was lost ({reason})" if (reason := getattr(lost[3], "reason", "")) else "was lost"
-    return "was not received" + " so far" * history.is_cut
+    is_cut_off = history.run is not None and history.run.stopped_by == "moves"
+    return "was not received" + " so far" * (history.is_cut or is_cut_off)

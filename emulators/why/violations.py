@@ -155,7 +155,9 @@ def _judges(tracer: Tracer, violation: Violation) -> list[PropertyInterface]:
 def _is_violated_alike(tracer: Tracer, violation: Violation) -> bool:
     """Return whether a replay has the violation, as far as a property of it can tell."""
     judges = _judges(tracer, violation) if violation.property not in _OF_WAITING else []
-    return not judges or any(judge.violation for judge in judges)
+    guards = tracer.run.properties if tracer.run else []
+    kept = (guard.judge for guard in guards if isinstance(guard.judge, RecordedViolation))
+    return not judges or any(judge.violation for judge in (*judges, *kept))
 
 
 def _send_like(tracer: Tracer, events: Sequence[RawEvent]) -> RawEvent | None:

@@ -117,3 +117,22 @@ class InOrder(Property):
         if number < self.latest.get(channel, 0):
             self.violated("overtaken", event)
         self.latest[channel] = number
+
+
+class Nagging(Device):
+    """Device 0 asks device 1 again and again, and never gets an answer."""
+
+    def run(self):
+        while True:
+            if self.index == 0:
+                self.medium.send(Word(0, 1, 1))
+            self.medium.wait_for_message(0.2)
+
+
+class Answered(Property):
+    """Somebody answers."""
+
+    name = "answered"
+
+    def end(self, run):
+        self.violated("nobody answers")

@@ -12,7 +12,7 @@ from emulators.network.scenario import Network
 from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, config_of, open_recording, prepared
 from emulators.stdlib.loader import Program
-from emulators.stress.finds import shrink_run
+from emulators.stress.finds import shrink_run, up_to_repetition
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
 from emulators.stress.series import Attacker, Series, Tally
@@ -203,3 +203,13 @@ def test_figure_8_is_made_as_short_as_in_the_paper(tmp_path):
 def test_the_right_raft_is_not_broken_also_by_walks_that_go_on_from_others(tmp_path):
     models = raft_models(tmp_path)
     assert Attacker(models).do(Series(models, 0, 192, 80)).found is None
+
+
+@pytest.mark.slow
+def test_a_failure_of_progress_ends_where_it_repeats_itself():
+    nagging = config("Nagging", "Answered", seed=1, max_time=20)
+    find = up_to_repetition(shrink_run(nagging, QUICK, faults=[]))
+    assert find.repeats
+    assert find.run.size.messages < 12 < find.before.messages
+    assert find.run.config.finding.reason == find.run.flaw.violation.reason
+    assert shrink_run(find.run.config, QUICK, faults=[]).before == find.before
