@@ -25,8 +25,10 @@ from emulators.stress.trial import Trial
 
 _SHORT = 12
 """Messages of a run that is shown as it is."""
-EFFORT = 16_000
-"""What it may cost to shrink a run, in steps of the scheduler; a sixth, if it is readable."""
+EFFORT = 8_000
+"""What it may cost to shrink a long run, in steps of the scheduler: about a second."""
+_MOST_EFFORT, _VARIANTS = 36_000, 100
+"""Where each variant is dear, the effort grows: up to so much, for so many variants."""
 LONGEST = 3_000
 """Messages of a run that is still shrunk: that repeats it many times."""
 _SPARE = 100
@@ -187,9 +189,15 @@ def _shrunk(
             shrink = partial(shrink_run, bounded, confirms=lambda config: bool(judged(config)))
         else:
             return None
-    effort = EFFORT if part.statistics.received > READABLE else EFFORT // 6
-    find = shrink(effort)
+    find = shrink(_effort(part))
     return judged(find.run.config) if find is not None and find.shortening else None
+
+
+def _effort(run: GradedRun) -> int:
+    """Return what it may cost to shrink a run. Where something is missing, little can go."""
+    if run.statistics.received <= READABLE:
+        return EFFORT // 4
+    return min(_MOST_EFFORT, EFFORT + _VARIANTS * run.work * _is_complete(run))
 
 
 def _broken_promise(config: RunConfig) -> tuple[str, ...]:
