@@ -18,9 +18,9 @@ from emulators.runs.failure_model import Model
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.stdlib.loader import Program
+from emulators.stress.byzantine.repertoire import Repertoire
 from emulators.stress.lies import Vocabulary
 from emulators.stress.novelty import shape_of
-from emulators.stress.repertoire import Repertoire
 from emulators.stress.trial import Trial
 from emulators.trace.events import RawEvent
 

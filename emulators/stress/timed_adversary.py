@@ -19,9 +19,9 @@ from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import Model
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.faults.thread_switches import ThreadSwitches
-from emulators.stress.conspiracy import Conspiracy, with_liars
+from emulators.stress.byzantine.conspiracy import Conspiracy, with_liars
+from emulators.stress.byzantine.liars import OF_TIMED_RUNS, TimedLiars
 from emulators.stress.easing import Ease
-from emulators.stress.liars import OF_TIMED_RUNS, TimedLiars
 from emulators.stress.lies import Lies
 from emulators.stress.novelty import Shape, changes, kind_of, shape_of
 from emulators.stress.races import Races

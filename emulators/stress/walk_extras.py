@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from emulators.network.attack import Step
 from emulators.runs.failure_model import Model
-from emulators.stress.conspiracy import Conspiracy, with_liars
-from emulators.stress.liars import OF_WALKS, WalkingLiars
+from emulators.stress.byzantine.conspiracy import Conspiracy, with_liars
+from emulators.stress.byzantine.liars import OF_WALKS, WalkingLiars
 from emulators.stress.races import Races
 from emulators.stress.survey import Survey
 

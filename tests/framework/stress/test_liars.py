@@ -10,7 +10,7 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.network.attack import Attack, Fault, Invention, Step
 from emulators.runs.config import RunConfig
 from emulators.stdlib.loader import Program
-from emulators.stress.conspiracy import Conspiracy, with_liars
+from emulators.stress.byzantine.conspiracy import Conspiracy, with_liars
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
 from emulators.stress.series import Attacker, Series, Tally

@@ -23,8 +23,8 @@ from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import Model
 from emulators.simulation.faults.inventor import Inventor
+from emulators.stress.byzantine.repertoire import role_of, topic_of
 from emulators.stress.lies import Vocabulary, places_of
-from emulators.stress.repertoire import role_of, topic_of
 from emulators.stress.survey import Survey
 from emulators.trace.events import RawEnvelope
 

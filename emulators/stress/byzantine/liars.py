@@ -9,7 +9,7 @@ from emulators.kernel.time_units import ROUND, ticks
 from emulators.network.attack import Fault, Invention, Step
 from emulators.simulation.faults.attack_injector import AttackInjector
 from emulators.simulation.faults.inventor import Inventor
-from emulators.stress.conspiracy import Conspiracy, changed
+from emulators.stress.byzantine.conspiracy import Conspiracy, changed
 from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
