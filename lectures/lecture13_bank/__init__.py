@@ -6,7 +6,15 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Algorithm, Assumptions, Command, Constant, Lecture, Limits
+from emulators.api.lectures import (
+    Algorithm,
+    Assumptions,
+    Command,
+    Constant,
+    Corner,
+    Lecture,
+    Limits,
+)
 from lectures.lecture13_bank.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -15,8 +23,12 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture13_bank import properties as own
+    from lectures.lecture13_bank import rules
 
-    return own.Conservation, own.ConsistentCut, own.ChannelStates, own.CompleteRecords
+    return (
+        *(own.Conservation, own.ConsistentCut, own.ChannelStates, own.CompleteRecords),
+        *(rules.TokenRules, rules.ClosingRule, rules.MoneyRules),
+    )
 
 
 def _workload() -> Workload:
@@ -51,6 +63,9 @@ LECTURE = Lecture(
         "consistent_cut",
         "channel_states",
         "complete_records",
+        "token_rules",
+        "closing_rule",
+        "money_rules",
         "termination",
     ),
     survives=("delay",),
@@ -59,10 +74,19 @@ LECTURE = Lecture(
         devices=(4, 7),
         constants={"SNAPSHOTS": (2, 4), "TRANSFERS": (4, 10)},
         limits=Limits(rounds=2000, time=200.0, messages=20_000),
+        corners={
+            "equal_values": Corner(),
+            "empty_values": Corner(),
+            "equal_times": Corner(),
+            "long_backlog": Corner(),
+            "one_node": Corner(share=0.2),
+            "many_snapshots": Corner(constants={"SNAPSHOTS": 11}, share=0.1),
+            "two_digit_indices": Corner(devices=13, share=0.02),
+        },
     ),
     limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
     properties=_properties,
-    reads=("Transfer", "SNAPSHOTS", "SCRIPT", "FIFO"),
+    reads=("Transfer", "balance", "records", "SNAPSHOTS", "SCRIPT", "FIFO"),
     picture=PICTURE,
     workload=_workload,
     network=_channels,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from numbers import Number
 from typing import Any
 
-from emulators.api.lectures import draw
+from emulators.api.lectures import draw, mix
 from emulators.api.students import Device, MessageStub
 
 
@@ -65,6 +65,7 @@ class CommandingDevice(Device):
 
 
 _MOST_AMOUNT = 100
+_BURST = 4  # transfers at once, with a long backlog
 
 
 class Record:
@@ -94,9 +95,9 @@ class Node(Device):
     def __init__(self, index: int, number_of_devices: int, medium: Any) -> None:
         super().__init__(index, number_of_devices, medium)
         self.number = index  # of the node, in a script
-        self.balance = 0
+        self.balance = 0  # the grader reads this
         self.others: list[int] = []  # the other nodes: there is a channel to and from each
-        self.records: dict[int, Record] = {}  # snapshot -> what is written down for it
+        self.records: dict[int, Record] = {}  # by snapshot; the grader reads this
         self._commanders: list[int] = []  # in a script, master and observer
         self._is_created = False
         self._sent: list[int] = []  # destinations of what was sent since the last reply
@@ -261,12 +262,17 @@ class Node(Device):
             self._transfers_left = 0
             self._say_done()
         elif draw(self, 2):
-            self._transfers_left -= 1
-            if self.balance > 0:
-                other = self.others[draw(self, len(self.others))]
-                self.send_money(other, 1 + draw(self, min(self.balance, _MOST_AMOUNT)))
+            for _ in range(mix.count(1, long=min(self._transfers_left, _BURST))):
+                self._transfer()
             if not self._transfers_left:
                 self._say_done()
+
+    def _transfer(self) -> None:
+        self._transfers_left -= 1
+        if self.balance > 0:
+            other = mix.node(self.others[draw(self, len(self.others))], self.others)
+            usual = 1 + draw(self, min(self.balance, _MOST_AMOUNT))
+            self.send_money(other, mix.value(usual, min(self.balance, 10), empty=self.balance))
 
     def _say_done(self) -> None:
         self.medium.send(Reply(self.index, self._master, "Done", [], []))

@@ -197,7 +197,7 @@ class ConsistentCut(Snapshots):
         """Return the rule that would have kept a transfer behind the cut."""
         token = self._tokens.get((snapshot, channel))
         if token is None or token.envelope.serial > self._transfers[channel][place].envelope.serial:
-            return "a node sends its tokens as soon as it has recorded, before any money"
+            return "rules 1 and 2: a node sends its tokens as soon as it has recorded"
         return "the token was sent first: a node records at the first token, and channels are FIFO"
 
     def not_judged(self) -> str:
@@ -258,7 +258,7 @@ class ChannelStates(Snapshots):
             self.violated(
                 f"snapshot {snapshot}: {name} is complete before both ends have recorded",
                 event,
-                hint="a channel is complete when the token has come on it",
+                hint="rule 4: a channel is complete when the token has come on it",
                 about=about.value(channel[1], "records", snapshot, "open"),
             )
             return
@@ -270,11 +270,11 @@ class ChannelStates(Snapshots):
                 place for place, amount in later if amount in found and amount not in expected
             ]
             self.violated(
-                f"snapshot {snapshot}: the state of {name} is {_list(found)}, "
-                f"but {_list(expected)} was on its way",
+                f"snapshot {snapshot}: the state of {name} is {in_words(found)}, "
+                f"but {in_words(expected)} was on its way",
                 *(self._transfers[channel][place] for place in sorted(places)),
                 event,
-                hint="record what comes on a channel after the own record and before the token",
+                hint="rule 3: record what comes on a channel after the record and before the token",
                 about=self.about_channel(snapshot, channel, found),
             )
 
@@ -445,5 +445,6 @@ def _count(number: int, noun: str) -> str:
     return f"{number} {noun}{'s' * (number != 1)}"
 
 
-def _list(amounts: list[int]) -> str:
+def in_words(amounts: list[int]) -> str:
+    """Return the amounts of a channel as a text."""
     return ", ".join(map(str, amounts)) or "nothing"

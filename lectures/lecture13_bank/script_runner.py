@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from itertools import permutations
 from typing import Any, NamedTuple
 
-from emulators.api.lectures import StudentError, draw, words
+from emulators.api.lectures import StudentError, draw, mix, words
 from lectures.lecture13_bank.nodes import Command, CommandingDevice
 
 
@@ -395,15 +395,15 @@ class Master(CommandingDevice):
 
     def _run_freely(self, balance: int, transfers: int, snapshots: int) -> None:
         for node in range(self.number_of_devices - 2):
-            self._create_node(node, balance)
+            self._create_node(node, mix.value(balance, equal=balance) if node else balance)
         for node in self._nodes:
             self.ask(node, "Go", 0 if self._is_by_hand else transfers)
         for _ in range(snapshots):
-            for _ in range(self._draw(5)):
+            for _ in range(0 if mix.has("equal_times") else self._draw(5)):
                 self.medium.wait_for_next_round()
             if self._is_by_hand:
                 break
-            node = self._draw(len(self._nodes))
+            node = mix.node(self._draw(len(self._nodes)), [*self._nodes])
             self._snapshots.append(Snapshot(node, list(self._nodes.values()), self._money))
             start = [len(self._snapshots), node]
             self.medium.send(Command(self.index, self._observer, "Start", start))

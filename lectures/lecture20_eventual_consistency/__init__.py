@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Corner, Lecture, Limits
 from lectures.lecture20_eventual_consistency.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -25,10 +25,12 @@ def _of_replicas(meaning: str, is_exact: bool) -> Sequence[Declared]:
 
 def _of_quorums() -> Sequence[Declared]:
     from lectures.lecture20_eventual_consistency import quorum_properties as of
+    from lectures.lecture20_eventual_consistency import quorum_rules as rules
 
     return [
         *(of.OnlySiblings, of.FreshReads, of.SiblingsAtHome),
         *(of.HandedOff, of.Quorums, of.SloppilyAvailable),
+        *(rules.NodeRules, rules.GetRule),
     ]
 
 
@@ -39,13 +41,29 @@ def _workload() -> Workload:
 
 
 _VALUES = ("right_values", "convergence", "no_update_lost")
-_ASSUMES = Assumptions(longest_delay=2.0, faults_until=3.0, devices=(2, 4))
+_TIMES = {"long_backlog": Corner(share=0.15), "equal_times": Corner(network={"clock": []})}
+_UPDATES = {
+    **_TIMES,
+    "busy_users": Corner(share=0.5),
+    "equal_values": Corner(),
+    "empty_values": Corner(share=0.2),
+    "similar_values": Corner(share=0.15),
+}
+_ASSUMES = Assumptions(
+    longest_delay=2.0, faults_until=3.0, devices=(2, 4), corners={**_UPDATES, "removes": Corner()}
+)
+_ONCE = _ASSUMES._replace(corners={**_UPDATES, "extra_states": Corner()})
+_CART = _ASSUMES._replace(
+    faults_until=5.0,
+    devices=(7, 8),
+    corners={**_TIMES, "blind_puts": Corner(), "two_digit_indices": Corner(devices=12, share=0.05)},
+)
 
 
 def _sent_once(meaning: str) -> Algorithm:
     """Return an algorithm in which every message brings all that its sender has seen."""
     exact = partial(_of_replicas, meaning, is_exact=True)
-    return Algorithm(_VALUES, survives=("delay", "duplicate"), properties=exact)
+    return Algorithm(_VALUES, survives=("delay", "duplicate"), assumes=_ONCE, properties=exact)
 
 
 def _shared(meaning: str) -> Algorithm:
@@ -67,6 +85,8 @@ LECTURE = Lecture(
             (
                 "right_values",
                 "quorums",
+                "node_rules",
+                "get_rule",
                 "available",
                 "no_update_lost",
                 "handed_off",
@@ -74,7 +94,7 @@ LECTURE = Lecture(
             ),
             devices=(7, 8),
             properties=_of_quorums,
-            assumes=_ASSUMES._replace(faults_until=5.0, devices=(7, 8)),
+            assumes=_CART,
         ),
     },
     promises=("available", "few_messages", *_VALUES),

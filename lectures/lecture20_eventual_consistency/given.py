@@ -7,13 +7,15 @@ import threading
 from collections.abc import Collection
 from typing import Any
 
-from emulators.api.lectures import index_for
+from emulators.api.lectures import index_for, mix
 from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 
 MOST_UPDATES = 5  # of each user
 BUSY_FOR = 2.0  # seconds in which the users make their updates
 LOOK_EVERY = 0.25  # seconds after which a user looks whether the value has changed
 GROCERIES = ("tea", "jam")
+_SIMILAR = ("tea", "tea1", "tea:1", "Tea")
+_FIRST_UPDATE = 0.01  # seconds, so that `run` has begun
 
 
 class DataType:
@@ -50,7 +52,9 @@ class BaseCounter(DataType):
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
         """Return a step up or down."""
-        return random.choice(("increment", "increment", "decrement")), random.randint(1, 9)
+        method = random.choice(("increment", "increment", "decrement"))
+        amount = random.randint(1, 9)
+        return method, mix.value(amount, empty=amount)
 
 
 class BaseRegister(DataType):
@@ -58,8 +62,10 @@ class BaseRegister(DataType):
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return a write of a text that nobody else writes."""
-        return "write", f"{random.choice('abcdefgh')}{serial}"
+        """Return a write of a text that, as a rule, nobody else writes."""
+        return "write", mix.value(
+            f"{random.choice('abcdefgh')}{serial}", equal="ab"[serial % 3 // 2]
+        )
 
 
 class BaseSet(DataType):
@@ -68,7 +74,8 @@ class BaseSet(DataType):
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
         """Return an add or a remove. There are few elements, so that updates conflict."""
-        return random.choice(("add", "remove")), random.choice((*GROCERIES, GROCERIES[0]))
+        elements = _SIMILAR if mix.has("similar_values") else (*GROCERIES, GROCERIES[0])
+        return random.choice(("add", "remove")), mix.value(random.choice(elements), GROCERIES[0])
 
 
 class GrowingSet(DataType):
@@ -93,14 +100,56 @@ class GrowingSet(DataType):
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
         """Return an add of an element that nobody else adds."""
-        return "add", chr(ord("A") + serial % 26) + "'" * (serial // 26)
+        return "add", _letter(serial)
+
+
+class TwoPhaseSet(DataType):
+    """A set in which a removed element never comes back. Unlike `GrowingSet`, it can shrink."""
+
+    def __init__(self, index: int, number_of_replicas: int) -> None:
+        super().__init__(index, number_of_replicas)
+        self.added: set[str] = set()
+        self.removed: set[str] = set()
+
+    def add(self, element: str) -> None:
+        """Put a new element into the set."""
+        self.added.add(element)
+
+    def remove(self, element: str) -> None:
+        """Take an element out, if it is there."""
+        self.removed |= self.added & {element}
+
+    def value(self) -> set[str]:
+        """Return the elements."""
+        return self.added - self.removed
+
+    def merge(self, other: TwoPhaseSet) -> None:
+        """Take in the adds and removes of another replica."""
+        self.added |= other.added
+        self.removed |= other.removed
+
+    @staticmethod
+    def draw_update(serial: int) -> tuple[str, Any]:
+        """Return an add of an element that nobody else adds, or a remove of an earlier one."""
+        if serial and random.random() < 0.4:
+            return "remove", _letter(random.randrange(serial))
+        return "add", _letter(serial)
+
+
+def _letter(serial: int) -> str:
+    return chr(ord("A") + serial % 26) + "'" * (serial // 26)
+
+
+def in_words(value: Any) -> str:
+    """Return a value as a text, in which an empty text can be seen."""
+    return str(value) or '""'
 
 
 class Elements(list[Any]):
     """The elements of a set in their order, so that it is written the same way in every run."""
 
     def __repr__(self) -> str:
-        return f"{{{', '.join(map(str, self))}}}"
+        return f"{{{', '.join(map(in_words, self))}}}"
 
 
 def snapshot(value: Any) -> Any:
@@ -145,7 +194,7 @@ class Watched(Device):
 
     def _look(self) -> None:
         value = snapshot(self.value())
-        if value != self._shown and (self._shown is not ... or value):
+        if value != self._shown and (self._shown is not ... or value or mix.has("empty_values")):
             self._read()
 
     def _read(self) -> None:
@@ -165,6 +214,11 @@ class Watched(Device):
         print(f"Device {self.index} shows {snapshot(self.value())}")
 
 
+def _moment() -> float:
+    """Return a random time for an update."""
+    return max(_FIRST_UPDATE, mix.pause(random.uniform(_FIRST_UPDATE, BUSY_FOR)))
+
+
 class Replica(Watched):
     """Base class of replicas. Each has its `data`, and a user who updates it while `run` waits."""
 
@@ -172,11 +226,14 @@ class Replica(Watched):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
+        if self.data_type is GrowingSet and mix.has("removes"):
+            self.data_type = TwoPhaseSet
         self.data = self.data_type(index, number_of_devices)
         self._next_serial = index
+        fewest = MOST_UPDATES if mix.has("busy_users") else 1
         self._plans = [
-            self.medium.set_timer(random.uniform(0.01, BUSY_FOR), self._use)
-            for _ in range(random.randint(1, MOST_UPDATES))
+            self.medium.set_timer(_moment(), self._use)
+            for _ in range(mix.count(random.randint(fewest, MOST_UPDATES), long=MOST_UPDATES))
         ]
 
     def value(self) -> Any:
@@ -199,7 +256,7 @@ class Replica(Watched):
             invoke(self, method, argument)
             self.updated(getattr(self.data, method)(argument))
             self._respond()
-        print(f"Device {self.index}: {method} {argument}, and now shows {self._shown}")
+        print(f"Device {self.index}: {method} {in_words(argument)}, and now shows {self._shown}")
 
     def dismiss_user(self) -> None:
         """Cancel the random updates, so that a test can make its own."""
@@ -214,6 +271,16 @@ class Replica(Watched):
 
 class SendOnce(Replica):
     """Replica that sends its data to all others after each update, and never again."""
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
+        super().__init__(index, number_of_devices, medium)
+        if mix.has("extra_states"):  # as anti-entropy sends them: an empty one, and a merged one
+            for moment in (_FIRST_UPDATE / 2, random.uniform(0, BUSY_FOR + 1)):
+                self._plans.append(self.medium.set_timer(moment, self._share))
+
+    def _share(self) -> None:
+        with self._turn:
+            self.updated(None)
 
     def updated(self, result: Any) -> None:
         """Tell all others."""
@@ -235,6 +302,7 @@ class SendOnce(Replica):
 HOME = (0, 1, 2)  # the nodes on which the cart belongs
 STAND_INS = (3, 4)
 R, W = 2, 2  # nodes that must answer a get, and a put
+_MOST_PUTS = 24  # of all clients together, with a long backlog
 
 
 class StorageNode(Watched):
@@ -260,11 +328,15 @@ class Shopper(Device):
 
     def run(self) -> None:
         """Read and write, with pauses."""
-        for number in range(1, random.randint(1, MOST_UPDATES) + 1):
+        nodes = len(HOME + STAND_INS)
+        most = max(2, _MOST_PUTS // (self.number_of_devices - nodes))
+        siblings = Elements()
+        for number in range(1, mix.count(random.randint(1, MOST_UPDATES), long=most) + 1):
             self._pause()
-            siblings = self.user_gets()
+            if not mix.has("blind_puts") or random.random() < 0.5:
+                siblings = self.user_gets()
             self._pause()
-            value = f"{chr(ord('a') + (self.index - len(HOME + STAND_INS)) % 26)}{number}"
+            value = f"{chr(ord('a') + (self.index - nodes) % 26)}{number}"
             self.user_puts(value)
             print(f"Device {self.index} has read {siblings}, and put {value}")
 
@@ -290,6 +362,6 @@ class Shopper(Device):
         self._is_dismissed = True
 
     def _pause(self) -> None:
-        end = self.medium.now + random.uniform(0, BUSY_FOR / 4)
+        end = self.medium.now + mix.pause(random.uniform(0, BUSY_FOR / 4))
         while self.medium.now < end or self._is_dismissed:
             self.medium.wait_for_next_round()

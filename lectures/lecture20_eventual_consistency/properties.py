@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Envelope, Event, Property, about, seconds, ticks
-from lectures.lecture20_eventual_consistency.given import LOOK_EVERY
+from lectures.lecture20_eventual_consistency.given import LOOK_EVERY, in_words
 from lectures.lecture20_eventual_consistency.specifications import (
     Objection,
     Specification,
@@ -154,6 +154,7 @@ class History(Observed):
         self.carried: dict[int, Numbers] = {}
         self.unread: dict[int, Numbers] = defaultdict(frozenset)
         self._events: list[list[Event]] = []  # the call of each update, and its answer
+        self._running: dict[int, int] = {}  # replica -> its update that has no answer yet
 
     def value_of(self, device: int) -> Any:
         """Return what a replica has shown last."""
@@ -171,6 +172,7 @@ class History(Observed):
         if method != "read" and not self._specification.is_void(update, self.value_of(device)):
             self.updates.append(update)
             self._events.append([event])
+            self._running[device] = number
             self.surely[device] |= {number}
             self.perhaps[device] |= {number}
 
@@ -192,14 +194,17 @@ class History(Observed):
     def on_respond(self, event: Event) -> None:
         """Note what a value proves."""
         super().on_respond(event)
+        if (number := self._running.pop(event.device, None)) is not None:
+            self._events[number].append(event)
+        self.examine(event)
+
+    def examine(self, event: Event) -> None:
+        """Compare a result with the updates that its replica has seen."""
         device, value = event.device, event.subject
-        for events in self._events:
-            if events == [self._calls[device]]:
-                events.append(event)
         seen = self.named(self.surely[device]), self.named(self.perhaps[device])
         if objection := self._specification.objection(value, *seen):
             self.on_wrong_value(event, objection)
-        else:
+        elif not self.is_exact:
             self.surely[device] |= {*self._specification.proven(value, *seen)}
 
     def on_wrong_value(self, event: Event, objection: Objection) -> None:
@@ -256,6 +261,11 @@ class EventualHistory(History, Eventual):
 
     _has_lost = False
 
+    def examine(self, event: Event) -> None:
+        """Note what a result proves, unless the messages have told that."""
+        if not self.is_exact:
+            super().examine(event)
+
     def on_lose(self, event: Event) -> None:
         """Note that the network has lost something."""
         super().on_lose(event)
@@ -264,8 +274,8 @@ class EventualHistory(History, Eventual):
     def hint_for_unheard(self, device: int) -> str:
         """Return what the run shows if an update never reaches a device."""
         if self._has_lost:
-            return f"device {device} never hears of this: who tells it, if a message is lost?"
-        return f"no message was lost, but nobody tells device {device}"
+            return f"rule 5: who tells device {device} of this, if a message is lost?"
+        return f"rule 5: no message was lost, but nobody tells device {device}"
 
     def about_unheard(self, update: Update) -> list[about.Subject]:
         """Return why the replica of an update does not pass it on."""
@@ -299,10 +309,44 @@ class NoUpdateLost(EventualHistory):
 
 
 class Convergence(EventualHistory):
-    """Property that the last results are equal."""
+    """Property that the last results are equal, and so are those of the same updates."""
 
     name = "convergence"
     sentence = f"After {CATCH_UP} seconds without an update or a fault, all replicas agree."
+
+    def __init__(self, specification: Specification, is_exact: bool) -> None:
+        super().__init__(specification, is_exact)
+        self.values: dict[Numbers, Any] = {}  # the first result of each set of updates
+        self._results: dict[Numbers, Event] = {}
+
+    def examine(self, event: Event) -> None:
+        """Report a result that differs from an earlier one of the same updates."""
+        if not self.is_exact:
+            return
+        device, seen = event.device, self.surely[event.device]
+        before = self._results.setdefault(seen, event)
+        if self.values.setdefault(seen, event.subject) == event.subject:
+            return
+        values = before.subject, event.subject
+        writes = [update for update in self.named(seen) if update.argument in values][-2:]
+        other = "it" if before.device == device else f"device {before.device}"
+        self.violated(
+            f"device {device} shows {in_words(event.subject)}, "
+            f"but with the same updates {other} has shown {in_words(before.subject)}",
+            *(self._events[update.number][0] for update in writes),
+            *(before, event),
+            hint="rule 4: the same updates give the same value, in any order of merging"
+            + "; what decides between these two?" * (len(writes) == 2),
+            about=[
+                *(about.call(replica, "merge") for replica in {device, before.device}),
+                *(about.call(update.device, update.method, update.argument) for update in writes),
+            ][:3],
+        )
+
+    def end(self, run: RunView) -> None:
+        """Judge the last results, unless a merge has shown the mistake."""
+        if self.violation is None:
+            super().end(run)
 
     def judge_the_end(self) -> None:
         """Report two replicas that differ."""
@@ -312,7 +356,7 @@ class Convergence(EventualHistory):
                 self._differ(first, other)
 
     def _differ(self, first: int, other: int) -> None:
-        values = [self.value_of(device) for device in (first, other)]
+        values = [in_words(self.value_of(device)) for device in (first, other)]
         reason = f"in the end device {first} shows {values[0]} and device {other} shows {values[1]}"
         unshared = self.named(self.perhaps[first] ^ self.perhaps[other])
         if unshared:
@@ -326,7 +370,7 @@ class Convergence(EventualHistory):
                 about=self.about_unheard(update),
             )
             return
-        hint = "both have seen the same updates" * self.is_exact
+        hint = "rule 4: both have seen the same updates" * self.is_exact
         merges = [about.call(device, "merge") for device in (first, other)]
         calls = (self._calls[device] for device in (first, other) if device in self._calls)
         self.violated(
@@ -368,7 +412,7 @@ class Available(Property):
 
     def on_end(self, event: Event) -> None:
         """Report a replica that stops."""
-        hint = "a replica serves for ever: its run must not return"
+        hint = "rule 6: a replica serves for ever: its run must not return"
         self.violated(
             f"device {event.device} stops, and answers its user no more",
             event,
@@ -387,7 +431,7 @@ class Available(Property):
             self.violated(
                 f"device {device} keeps its user waiting for “{call.subject}”",
                 call,
-                hint="an update changes the replica's own data; the others hear of it later",
+                hint="rule 6: an update changes the replica's own data; others hear of it later",
                 notes=["waits"],
                 about=[about.call(device, "updated"), about.call(device, call.subject.name)],
             )
@@ -418,6 +462,7 @@ class FewMessages(Property):
                 f"device {channel[0]} sends device {channel[1]} {self._sent[channel]} messages "
                 f"in {seconds(event.time):.1f} seconds",
                 event,
+                hint="rule 7: at most 25 messages a second on average, and 50 more",
                 about=about.message(event),
             )
 

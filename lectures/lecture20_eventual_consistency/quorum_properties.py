@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Event, Property, about, seconds
@@ -16,7 +17,8 @@ ANSWER_WITHIN = 3
 """Seconds without a fault in which a client that reaches a quorum has to answer."""
 _NODES = HOME + STAND_INS
 _QUORUMS = {"get": R, "put": W}
-_REPLACES = "a put replaces all that its client has read and written"
+_RULES = {"put": 10, "get": 11}
+_REPLACES = "rule 9: a put replaces all that its client has read and written"
 
 
 class Puts(Observed):
@@ -78,6 +80,10 @@ class Puts(Observed):
         """Return those of some values that replace a value."""
         return [later for later in among if value in self.replaced[later]]
 
+    def lacking(self, values: Iterable[str], held: list[str]) -> list[str]:
+        """Return those of some values that are neither `held`, nor replaced by one that is."""
+        return [value for value in values if value not in held and not self.successors(value, held)]
+
     def looked_at(self) -> str:
         """Return how many puts there were."""
         return f"{len(self.replaced)} puts"
@@ -97,7 +103,7 @@ class OnlySiblings(Puts):
             return
         values, returns = self.written(event.subject), f"device {event.device} gets {event.subject}"
         if not isinstance(event.subject, list) or len(values) < len(event.subject):
-            hint = "get returns a set of the values alone, without their vectors"
+            hint = "rule 11: get returns a set of the values alone, without their vectors"
             reason = f"{returns}, which is no set of values that were put"
             self.violated(reason, event, hint=hint, about=about.call(event.device, "get"))
         for value in values:
@@ -131,14 +137,13 @@ class FreshReads(Puts):
         """Judge the result of a get."""
         super().on_respond(event)
         values = self.written(event.subject)
-        for value in self.due[event.device]:
-            if value not in values and not self.successors(value, values):
-                self.violated(
-                    f"device {event.device} gets {event.subject} after the put of {value}",
-                    *(self._puts[value], event),
-                    about=[about.call(event.device, "get"), self.about_put(value)],
-                    notes=["is finished", f"lacks {value}"],
-                )
+        for value in self.lacking(self.due[event.device], values):
+            self.violated(
+                f"device {event.device} gets {event.subject} after the put of {value}",
+                *(self._puts[value], event),
+                about=[about.call(event.device, "get"), self.about_put(value)],
+                notes=["is finished", f"lacks {value}"],
+            )
 
 
 class SiblingsAtHome(Puts, Eventual):
@@ -195,6 +200,7 @@ class HandedOff(Eventual):
                 self.violated(
                     f"in the end device {node}, a stand-in, holds {self.shown[node]}",
                     self._calls[node],
+                    hint="rule 13: a stand-in offers a version until a home node confirms it",
                     about=[*self.about_value(node), about.device(node)],
                 )
 
@@ -255,7 +261,8 @@ class Quorums(Property):
             self.violated(
                 f"device {event.device} ends “{call.subject}”, and has heard {heard}",
                 *(call, event),
-                hint="each node counts once, and only with an answer to this operation",
+                hint=f"rule {_RULES[call.subject.name]}: each node counts once, "
+                "and only with an answer to this operation",
                 about=about.call(event.device, call.subject.name),
             )
 
@@ -309,6 +316,7 @@ class SloppilyAvailable(Observed):
                     f"and does not finish “{call.subject}”",
                     call,
                     about=[about.device(client), about.call(client, call.subject.name)],
+                    hint="rule 12: a client asks again and again, and any two nodes will do",
                     notes=["waits"],
                 )
 

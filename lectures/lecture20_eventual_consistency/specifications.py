@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from lectures.lecture20_eventual_consistency.given import Elements
+from lectures.lecture20_eventual_consistency.given import Elements, in_words
 
 
 class Update(NamedTuple):
@@ -24,7 +24,7 @@ class Update(NamedTuple):
     perhaps: frozenset[int]
 
     def __str__(self) -> str:
-        return f"{self.method} {self.argument}"
+        return f"{self.method} {in_words(self.argument)}"
 
 
 class Objection(NamedTuple):
@@ -36,6 +36,7 @@ class Objection(NamedTuple):
 
 
 Updates = list[Update]
+_IS_A_SET = "rule 3: the value is a set of the elements with an add that no remove has undone"
 
 
 class Specification:
@@ -65,15 +66,15 @@ class Sum(Specification):
         """Object unless the sure updates and some of the others add up to the value."""
         least = sum(map(_step, surely))
         sums = {least}
-        for update in perhaps:
-            if update not in surely:
-                sums |= {total + _step(update) for total in sums}
+        sure = {update.number for update in surely}
+        for step in (_step(update) for update in perhaps if update.number not in sure):
+            sums |= {total + step for total in sums}
         if any(value == total for total in sums):
             return None
         but = f"the updates add up to {least}" if len(sums) == 1 else "no updates add up to that"
         return Objection(
             f"shows {value}, but {but}",
-            "each update counts once, however old a state is and however often it comes",
+            "rule 1: each update counts once, however old a state is and however often it comes",
             {update: f"{_step(update):+}" for update in perhaps},
         )
 
@@ -90,19 +91,20 @@ class LastWrite(Specification):
         writes = [write for write in perhaps if write.argument == value]
         if value is None and not surely:
             return None
+        text, rule = in_words(value), "rule 2: a register shows None at first, then the last write"
         if value is None:
-            reason = f"shows None, although {surely[-1].argument} was written"
-            return Objection(reason, "", {surely[-1]: "is lost"})
+            reason = f"shows None, although {in_words(surely[-1].argument)} was written"
+            return Objection(reason, rule, {surely[-1]: "is lost"})
         if not writes:
-            return Objection(f"shows {value}, which no write has brought", "", {})
+            return Objection(f"shows {text}, which no write has brought", rule, {})
         overwritten = {number for write in surely for number in write.surely}
         if any(write.number not in overwritten for write in writes):
             return None
         later = [write for write in surely if writes[-1].number in write.surely]
         return Objection(
-            f"shows {value}, although {later[0].argument} was written after it",
-            "a write replaces every write that its replica has seen, whatever the clocks show",
-            {writes[-1]: "comes back", later[0]: f"overwrites {value}"},
+            f"shows {text}, although {in_words(later[0].argument)} was written after it",
+            "rule 2: a write replaces all that its replica has seen, whatever the clocks show",
+            {writes[-1]: "comes back", later[0]: f"overwrites {text}"},
         )
 
     def proven(self, value: Any, surely: Updates, perhaps: Updates) -> Iterable[int]:
@@ -119,7 +121,7 @@ class AddWins(Specification):
     def objection(self, value: Any, surely: Updates, perhaps: Updates) -> Objection | None:
         """Object to an element without a living add, and to the lack of one with such an add."""
         if not isinstance(value, Elements):
-            return Objection(f"shows {value}, which is no set", "", {})
+            return Objection(f"shows {value}, which is no set", _IS_A_SET, {})
         for element in value:
             if not _living(element, surely, perhaps):
                 return _unwanted(element, surely, perhaps)
@@ -154,10 +156,10 @@ def _living(element: Any, surely: Updates, perhaps: Updates) -> Updates:
 def _unwanted(element: Any, surely: Updates, perhaps: Updates) -> Objection:
     adds = _of("add", perhaps, element)
     if not adds:
-        return Objection(f"shows {element}, which no add has brought", "", {})
+        return Objection(f"shows {in_words(element)}, which no add has brought", _IS_A_SET, {})
     return Objection(
-        f"shows {element}, although it was removed",
-        "a remove undoes every add that it has seen, and no merge brings these back",
+        f"shows {in_words(element)}, although it was removed",
+        "rule 3: a remove undoes every add that it has seen, and no merge brings these back",
         dict.fromkeys(adds, "is undone")
         | dict.fromkeys(_of("remove", surely, element), "has seen the add"),
     )
@@ -165,10 +167,11 @@ def _unwanted(element: Any, surely: Updates, perhaps: Updates) -> Objection:
 
 def _lacking(add: Update, removes: Updates) -> Objection:
     notes = {add: "is lost"} | dict.fromkeys(removes, "has not seen that add")
+    element = in_words(add.argument)
     if not removes:
-        return Objection(f"lacks {add.argument}, which nobody has removed", "", notes)
+        return Objection(f"lacks {element}, which nobody has removed", _IS_A_SET, notes)
     return Objection(
-        f"lacks {add.argument}, although no remove has seen its add at device {add.device}",
-        "each add counts by itself, on any replica, also if the element is there already",
+        f"lacks {element}, although no remove has seen its add at device {add.device}",
+        "rule 3: each add counts by itself, on any replica, also if the element is there already",
         notes,
     )

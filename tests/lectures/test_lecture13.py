@@ -6,15 +6,17 @@ its messages, and everything else that is no `Transfer` is a token.
 
 import re
 
-from emulators.api.lectures import about, textbook
+from emulators.api.lectures import about
 from emulators.api.suites import case
 from lectures.lecture13_bank.properties import role_of
+from lectures.lecture13_bank.rules import BeginRule
+from lectures.lecture13_bank.script_runner import nodes
 
 BANK = "Bank"
 START = ("begin_snapshot",)
 TOKENS = ("begin_snapshot", "receive_token")
 LONG = {"max_rounds": 2000, "max_time": 200, "max_messages": 20_000}
-ALL = ("complete_records", "conservation", "channel_states", "consistent_cut", textbook.Termination)
+OUTCOMES = ("complete_records", "conservation", "channel_states", "consistent_cut", "termination")
 
 
 def role(event):
@@ -22,49 +24,9 @@ def role(event):
     return role_of(event.envelope.cls)
 
 
-def who_begins_sends_tokens_first(run):
-    """Who begins records its balance, and sends a token to each other node before any money."""
-    nodes = set(range(run.config.devices - 2))
-    if not any(run.messages(of="Transfer")):
-        return run.nothing_to_judge("no money is sent")
-    missing = {}  # who begins at present -> the nodes without a token, and None without a record
-    begun = {}
-    for event in run.trace.of("receive", "send", "cut"):
-        me = event.device
-        if event.kind == "cut":
-            missing.get(me, set()).discard(None)
-        elif event.kind == "send" and role(event) == "token":
-            missing.get(me, set()).discard(event.message.destination)
-        elif event.kind == "receive" or role(event) == "Transfer":
-            if missing.get(me):
-                return begins_badly(run, begun[me], missing[me])
-            if is_begin(event, nodes):
-                missing[me], begun[me] = (nodes - {me}) | {None}, event
-    if not begun:
-        return run.nothing_to_judge("no node is told to begin a snapshot")
-    late = [me for me in sorted(missing) if missing[me]]
-    return begins_badly(run, begun[late[0]], missing[late[0]]) if late else None
-
-
-def is_begin(event, nodes):
-    """Whether a node is asked to begin a snapshot."""
-    is_order = event.kind == "receive" and role(event) == "Command"
-    return is_order and event.device in nodes and event.message.name == "Begin"
-
-
-def begins_badly(run, begun, missing):
-    """Say what a node that begins does not do before it does anything else."""
-    without = sorted(missing - {None})
-    lack = f"sends node {without[0]} no token" if without else "does not record its balance"
-    return run.wrong(
-        f"node {begun.device} begins snapshot {begun.message.arguments[0]} and {lack} "
-        "before it does anything else",
-        begun,
-        about=[
-            about.ignored(begun),
-            about.missing(begun.device, "SnapshotToken" if without else "record"),
-        ],
-    )
+def against_the_adversary(submission, runs, **options):
+    """Runs with two to four nodes; one case has twenty."""
+    return submission.stress(runs=runs, devices=(4, 5, 6), **options)
 
 
 # -- task 2: the marker rules
@@ -78,7 +40,7 @@ def begins_badly(run, begun, missing):
 )
 def test_who_begins_sends_tokens(submission):
     """The node that begins a snapshot records, and at once sends a token to all others."""
-    submission.runs(devices=(4, 6), seeds=5, **LONG).satisfy(who_begins_sends_tokens_first)
+    submission.runs(devices=(4, 6), seeds=2, **LONG).satisfy(BeginRule)
 
 
 @case(
@@ -91,7 +53,7 @@ def test_who_begins_sends_tokens(submission):
 )
 def test_every_record_is_completed(submission):
     """Every node records for each snapshot, and closes all its channels."""
-    submission.stress(runs=20).satisfy("complete_records", textbook.Termination, each=True)
+    against_the_adversary(submission, 10).satisfy("closing_rule", "complete_records", "termination")
 
 
 @case(
@@ -104,7 +66,7 @@ def test_every_record_is_completed(submission):
 )
 def test_every_cut_is_consistent(submission):
     """No money is received before a cut that is sent after it."""
-    submission.stress(runs=32).satisfy("consistent_cut", textbook.Termination, each=True)
+    against_the_adversary(submission, 12).satisfy("token_rules", "consistent_cut", "termination")
 
 
 @case(
@@ -116,8 +78,8 @@ def test_every_cut_is_consistent(submission):
 )
 def test_channels_are_exactly_what_is_on_its_way(submission):
     """The state of a channel is the money that was on its way."""
-    one = submission.stress(runs=40, settings={"SNAPSHOTS": 1})
-    one.satisfy("channel_states", textbook.Termination, each=True)
+    one = against_the_adversary(submission, 16, settings={"SNAPSHOTS": 1})
+    one.satisfy("money_rules", "channel_states")
 
 
 @case(
@@ -129,7 +91,9 @@ def test_channels_are_exactly_what_is_on_its_way(submission):
 )
 def test_every_snapshot_has_all_money(submission):
     """Every snapshot has all the money of the bank, also when several are taken at a time."""
-    submission.stress(runs=24, settings={"SNAPSHOTS": 6}, types=("sync", "async")).satisfy(*ALL)
+    against_the_adversary(submission, 24, types=("sync", "async")).satisfy("all")
+    crowded = ("equal_values", "long_backlog", "many_snapshots")
+    submission.runs(devices=(5,), seeds=1, mix=crowded, **LONG).satisfy("all")
 
 
 @case(
@@ -140,7 +104,9 @@ def test_every_snapshot_has_all_money(submission):
 )
 def test_twenty_nodes(submission):
     """Twenty nodes: every snapshot has all the money."""
-    submission.runs(devices=(22,), seeds=1, **LONG).satisfy(*ALL)
+    few = {"SNAPSHOTS": 2}
+    runs = submission.runs(devices=(22,), types=("async",), seeds=1, settings=few, **LONG)
+    runs.satisfy(*OUTCOMES)
 
 
 # -- scripts: one message after the other, so that it is known what has to come out
@@ -176,6 +142,19 @@ Receive 1 2            # the 100
 ReceiveAll
 CollectState {snapshot}
 PrintSnapshot {snapshot}
+"""
+NEWCOMER = """
+BeginSnapshot 3
+ReceiveAll
+CreateNode 10 40
+Send 10 3 20
+Send 10 3 20
+Send 1 10 1000
+BeginSnapshot 3
+Receive 10 3
+ReceiveAll
+CollectState
+PrintSnapshot
 """
 STATE = re.compile(r"(Node \d+|channel\(\d+->\d+\)) = -?\d+")
 
@@ -222,8 +201,9 @@ def _list(lines):
 
 
 def script(text):
-    """Options: three nodes, observer and master do what a script says."""
-    return {"devices": (5,), "seeds": 3, "settings": {"SCRIPT": CREATED + text}, **LONG}
+    """Options: nodes, observer and master do what a script says."""
+    text = CREATED + text
+    return {"devices": (nodes(text) + 2,), "seeds": 1, "settings": {"SCRIPT": text}, **LONG}
 
 
 @case(
@@ -252,4 +232,7 @@ def test_two_snapshots_of_one_script_differ(submission):
     )
     submission.runs(**script(TWO_AT_A_TIME.format(snapshot=2))).satisfy(
         prints("Node 1 = 700", "Node 2 = 400", "channel(1->2) = 300", "channel(2->1) = 100")
+    )
+    submission.runs(**script(NEWCOMER)).satisfy(
+        "all", prints("Node 2 = 500", "channel(1->10) = 1000", "channel(10->3) = 40")
     )

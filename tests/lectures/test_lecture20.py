@@ -1,8 +1,17 @@
 """Lecture 20: three replicated data types, anti-entropy, and sloppy quorums."""
 
+from functools import partial
+from itertools import permutations, product
+
 from emulators.api.lectures import about
 from emulators.api.suites import case
-from lectures.lecture20_eventual_consistency.given import BUSY_FOR, HOME, STAND_INS, snapshot
+from lectures.lecture20_eventual_consistency.given import (
+    BUSY_FOR,
+    HOME,
+    MOST_UPDATES,
+    STAND_INS,
+    snapshot,
+)
 from lectures.lecture20_eventual_consistency.properties import CATCH_UP
 from lectures.lecture20_eventual_consistency.quorum_properties import ANSWER_WITHIN
 
@@ -13,6 +22,13 @@ SLOW = {"latency": "0s:1s", "duplicate": 0.3}
 """Messages overtake each other, and many updates are concurrent."""
 STEADY = ({"latency": "0s"}, {"latency": "0.02s"})
 """No chance delay gives a replica its turn to send."""
+AT_ONCE = ("busy_users", "equal_times")
+"""Clocks that agree, and many updates at the same instants."""
+ODD_VALUES = ("busy_users", "empty_values", "equal_values", "extra_states", "similar_values")
+AT_EACH_STEP = ("right_values", "available", "few_messages")
+CART_RULES = ("right_values", "quorums", "node_rules", "get_rule", "few_messages")
+OUTAGE = 70
+"""Seconds after which a pause that doubles without a bound is far too long."""
 MOMENT = 0.2
 """Seconds in which a message arrives."""
 
@@ -72,7 +88,7 @@ def steps(*moments):
 def tell(submission, story):
     """Run a story in which no message arrives between the updates of one moment."""
     runs = submission.runs(story=story, devices=(2,), seeds=1, network={"latency": "0.1s"}, **ASYNC)
-    runs.satisfy("right_values")
+    runs.satisfy("right_values", "convergence")
 
 
 def has_operations(submission, devices):
@@ -84,9 +100,12 @@ def has_operations(submission, devices):
 def in_any_order(submission):
     """Run a data type with SendOnce: without losses all holds, with them each value is right."""
     submission.runs(devices=(2, 3), seeds=2, **ASYNC).satisfy(*VALUES)
-    submission.runs(devices=(2, 3, 4), seeds=8, network=SLOW, **ASYNC).satisfy(*VALUES)
+    submission.runs(devices=(2, 3), seeds=1, mix=AT_ONCE, **ASYNC).satisfy(*VALUES)
+    submission.runs(devices=(3,), seeds=1, mix=ODD_VALUES, **ASYNC).satisfy(*VALUES)
+    submission.runs(devices=(2, 3), seeds=6, network=SLOW, **ASYNC).satisfy(*VALUES)
     lossy = SLOW | {"loss": 0.3}
-    submission.runs(devices=(3, 5), seeds=6, network=lossy, **ASYNC).satisfy("right_values")
+    submission.runs(devices=(3, 5), seeds=3, network=lossy, **ASYNC).satisfy("right_values")
+    submission.stress(runs=4).satisfy(*VALUES)
 
 
 # -- task 1
@@ -114,19 +133,16 @@ def test_the_counter_in_any_order(submission):
 # -- task 2
 
 
-def two_write_at_once(story):
+def write_in_turns(story):
+    """Some replicas write at once, a dozen times. Between these moments, all messages arrive."""
     begin(story)
-    for first, second in ("ab", "dc"):
-        story.cue(0, "do_update", "write", first)
-        story.cue(1, "do_update", "write", second)
+    turns = story.random.sample([*range(len(story.devices))] * MOST_UPDATES, k=18)
+    while turns:
+        together = story.random.choice((1, 1, 2))
+        for writer in turns[:together]:
+            story.cue(writer, "do_update", "write", story.random.choice("abcdef"))
+        turns = turns[together:]
         story.wait(MOMENT)
-        story.expect(
-            lambda devices: values_of(devices)[0] == values_of(devices)[1],
-            "both replicas show the same",
-            otherwise=all_values,
-            hint="of two concurrent writes, both replicas have to choose the same",
-            about=[about.call(0, "merge"), about.call(1, "merge"), about.call(0, "write")],
-        )
 
 
 @case("RegisterOnce", task="2", hint="is a new stamp larger than all that its replica has seen?")
@@ -134,7 +150,10 @@ def test_the_last_writer_wins(submission):
     """A write replaces all that its replica has seen, and of concurrent writes one wins."""
     writers = zip((0, 0, 0, 1, 0, 1, 1, 0), "tsrwbzca", strict=True)
     tell(submission, steps(*([(writer, "write", text), text] for writer, text in writers)))
-    tell(submission, two_write_at_once)
+    chain = ([(number % 2, "write", text), text] for number, text in enumerate(["a", "", *"aab"]))
+    tell(submission, steps(*chain))
+    submission.runs(devices=(2, 3), seeds=1, mix=AT_ONCE, **ASYNC).satisfy(*VALUES)
+    submission.runs(story=write_in_turns, devices=(4,), seeds=2, **ASYNC).satisfy(*VALUES)
 
 
 @case("RegisterOnce", task="2", needs=[test_the_last_writer_wins])
@@ -186,7 +205,7 @@ def test_the_set_in_any_order(submission):
 # -- task 4
 
 
-def cut_off_for_long(story):
+def cut_off(story, seconds):
     begin(story)
     last = story.devices[-1].index
     story.cue(0, "do_update", "add", "A")
@@ -194,18 +213,78 @@ def cut_off_for_long(story):
     story.cut([last])
     story.cue(0, "do_update", "add", "B")
     story.cue(last, "do_update", "add", "C")
-    story.wait(20)
+    story.wait(seconds)
     story.heal()
     all_show(story, ["A", "B", "C"], within=CATCH_UP)
+
+
+def add_and_remove(story):
+    """The value shrinks, and comes back to what it was: only the data tells what is new."""
+    begin(story)
+    story.cue(0, "do_update", "add", "A")
+    all_show(story, ["A"], within=CATCH_UP)
+    story.cut([1])
+    story.cue(0, "do_update", "remove", "A")
+    story.wait(1)
+    story.heal()
+    all_show(story, [], within=CATCH_UP)
+
+
+def an_update_overtakes_the_answers(story):
+    begin(story)
+    late = story.hold(lambda sent: sent.destination == 0, "the messages for replica 0")
+    story.cue(0, "do_update", "add", "A")
+    all_show(story, ["A"], within=CATCH_UP)
+    story.wait(2)
+    story.lose(lambda sent: sent.source == 0, "the messages of replica 0")
+    story.cue(0, "do_update", "add", "B")
+    story.wait(story.random.choice((MOMENT, 2)))
+    late.end()
+    story.wait(1)
+    story.heal()
+    all_show(story, ["A", "B"], within=CATCH_UP)
+
+
+def spoil(story, links):
+    """Lose the messages on some random links, and hold those on others back; return the rules."""
+    fates = {link: story.random.choice((story.lose, story.hold, None)) for link in links}
+    return [
+        fate(
+            lambda sent, spoiled=spoiled: (sent.source, sent.destination) in spoiled,
+            f"the messages {', '.join(f'{one} -> {other}' for one, other in spoiled)}",
+        )
+        for fate in (story.lose, story.hold)
+        if (spoiled := [link for link in links if fates[link] == fate])
+    ]
+
+
+def end_later(story, rules):
+    """End some rules, so that old messages arrive after new ones, and let some time pass."""
+    for rule in rules:
+        rule.end()
+    story.wait(story.random.choice((MOMENT, 1, 2)))
+
+
+def update_on_bad_links(story):
+    begin(story)
+    replicas, elements, rules = range(len(story.devices)), [*"ABCD"], []
+    for element in elements:
+        before, rules = rules, spoil(story, [*permutations(replicas, 2)])
+        story.cue(story.random.choice(replicas), "do_update", "add", element)
+        end_later(story, before)
+    story.heal()
+    all_show(story, elements, within=CATCH_UP)
 
 
 @case("AntiEntropy", task="4", hint="does a replica send again and again, and merge what arrives?")
 def test_updates_spread(submission):
     """Every update reaches every replica, without a flood of messages."""
     has_operations(submission, devices=2)
-    submission.runs(devices=(2, 3, 5), seeds=1, **ASYNC).satisfy("all")
+    submission.runs(devices=(2, 5), seeds=1, **ASYNC).satisfy("all")
     for network in STEADY:
         submission.runs(devices=(2, 3), seeds=1, network=network, **ASYNC).satisfy("all")
+    runs = submission.runs(story=add_and_remove, devices=(2,), seeds=1, mix=("removes",), **ASYNC)
+    runs.satisfy(*AT_EACH_STEP)
 
 
 @case(
@@ -216,24 +295,29 @@ def test_updates_spread(submission):
 )
 def test_replicas_catch_up(submission):
     """Replicas answer during a long partition, and catch up after it."""
-    runs = submission.runs(story=cut_off_for_long, devices=(2, 4), seeds=1, **ASYNC)
-    runs.satisfy("right_values", "available", "few_messages")
+    for story, devices, seeds in (
+        (partial(cut_off, seconds=OUTAGE), (2,), 1),
+        (partial(cut_off, seconds=3), (4,), 1),
+        (an_update_overtakes_the_answers, (2, 3), 1),
+        (update_on_bad_links, (2, 3), 4),
+    ):
+        submission.runs(story=story, devices=devices, seeds=seeds, **ASYNC).satisfy(*AT_EACH_STEP)
 
 
 @case("AntiEntropy", task="4", needs=[test_replicas_catch_up])
 def test_anti_entropy_against_an_adversary(submission):
     """All replicas agree in the end, whatever was lost, late or repeated."""
-    submission.stress(runs=18).satisfy("all")
+    submission.stress(runs=8).satisfy("all")
 
 
 # -- task 5
 
 
 def together(submission):
-    has_operations(submission, devices=2)
     halves = {"partition": [{"groups": "halves", "start": "0.5s", "heal": "2s"}]}
-    submission.runs(devices=(4,), seeds=1, network=halves, **ASYNC).satisfy("all")
-    submission.stress(runs=6).satisfy("all")
+    runs = submission.runs(devices=(4,), seeds=1, network=halves, mix=("busy_users",), **ASYNC)
+    runs.satisfy("all")
+    submission.stress(runs=3).satisfy("all")
 
 
 @case("SharedCounter", task="5", needs=[test_the_counter_in_any_order, test_replicas_catch_up])
@@ -265,11 +349,8 @@ def apart(devices, seed):
     return {"partition": [{"groups": [others, side], "heal": "6s"}]}
 
 
-SLOW_CONFIRMATIONS = {
-    "partition": [{"link": [home, 5], "heal": "6s"} for home in HOME],
-    "link": [{"from": [*HOME], "to": [*STAND_INS], "latency": "0.93s"}],
-}
-"""The only client puts on the stand-ins, while their offers wait for an answer."""
+SLOW_ANSWERS = {"latency": "0.55s"}
+"""Each answer comes after the client has asked again."""
 
 
 def go_shopping(story):
@@ -283,13 +364,16 @@ def go_shopping(story):
     return clients
 
 
-def finish(story, client, *call):
-    story.cue(client, *call)
+def finish(story, client, *call, within=ANSWER_WITHIN):
+    """Let a client finish a call, or else the one that it has begun."""
+    if call:
+        story.cue(client, *call)
     story.until(
         lambda _: not story.device(client).user_waits,
-        within=ANSWER_WITHIN,
+        within=within,
         expected=f"client {client} finishes",
         otherwise=f"client {client} does not finish",
+        hint="rule 12: a client asks again, any two nodes will do, and late answers count",
         about=lambda _: [
             about.device(client),
             *story.about_last(lambda sent: sent.source == client),
@@ -332,7 +416,8 @@ def a_put_overtakes_a_confirmation(story):
     story.cut([client], HOME)
     late = story.hold(between(HOME, STAND_INS), "the messages from home nodes to stand-ins")
     finish(story, client, "user_puts", "a1")
-    story.wait(3)
+    story.reach(lambda _: late.events, 3, "a home node answers a stand-in")
+    story.wait(1)
     story.lose(between(STAND_INS, HOME), "the messages from stand-ins to home nodes")
     finish(story, client, "user_puts", "a2")
     late.end()
@@ -354,27 +439,73 @@ def a_get_finds_less_than_the_one_before(story):
     only_at_home(story, ["a2"], about.call(client, "put"), about.call(client, "get"))
 
 
+def long_outages(story):
+    """Each home node is alone, one client has only the stand-ins, and the other one nobody."""
+    client, other = go_shopping(story)
+    story.cut([HOME[0]])
+    finish(story, other, "user_puts", "b1")
+    story.heal()
+    story.cut(*([home] for home in HOME), [*STAND_INS, client], [other])
+    finish(story, client, "user_puts", "a1")
+    finish(story, client, "user_gets")
+    story.cue(other, "user_gets")
+    story.wait(OUTAGE / 2)
+    story.heal()
+    story.cut(STAND_INS)
+    finish(story, other)
+    story.heal()
+    only_at_home(story, ["a1", "b1"])
+
+
+def slow_answers(story):
+    (client,) = go_shopping(story)
+    finish(story, client, "user_puts", "a1", within=CATCH_UP)
+    finish(story, client, "user_gets", within=CATCH_UP)
+
+
+def shop_on_bad_links(story):
+    clients, nodes, rules = go_shopping(story), HOME + STAND_INS, []
+    links = [*permutations(nodes, 2), *product(clients, HOME), *product(HOME, clients)]
+    for number in range(1, 5):
+        before, rules = rules, spoil(story, links)
+        for client, letter in zip(clients, "ab", strict=True):
+            if story.random.random() < 0.7:
+                finish(story, client, "user_gets", within=CATCH_UP)
+            finish(story, client, "user_puts", f"{letter}{number}", within=CATCH_UP)
+        end_later(story, before)
+
+
 @case("Dynamo", bonus=True, task="6")
 def test_concurrent_puts_are_siblings(submission):
     """A put replaces what its client has read or written, and nothing else."""
     has_operations(submission, devices=6)
-    submission.runs(devices=(6, 7, 8), seeds=2, **ASYNC).satisfy("all", "fresh_reads")
+    submission.runs(devices=(6, 7), seeds=1, **ASYNC).satisfy("all", "fresh_reads")
+    busy = {"seeds": 1, "max_time": BUSY_FOR + 1, **ASYNC}
+    for devices, mix in ((7, ("long_backlog",)), (8, ("equal_times", "blind_puts")), (12, ())):
+        submission.runs(devices=(devices,), mix=mix, **busy).satisfy(*CART_RULES, "fresh_reads")
 
 
 @case("Dynamo", bonus=True, task="6", needs=[test_concurrent_puts_are_siblings])
 def test_stand_ins_hand_off(submission):
     """Any two nodes are enough for a client, and what stand-ins hold gets home."""
-    submission.runs(devices=(7,), seeds=3, network=apart, **ASYNC).satisfy("all")
+    submission.runs(devices=(7,), seeds=2, network=apart, **ASYNC).satisfy("all")
     for story, devices in (
         (a_put_overtakes_a_confirmation, 6),
         (a_get_finds_less_than_the_one_before, 7),
+        (long_outages, 7),
     ):
         runs = submission.runs(story=story, devices=(devices,), seeds=1, **ASYNC)
-        runs.satisfy("right_values", "quorums", "few_messages")
-    submission.runs(devices=(6,), seeds=4, network=SLOW_CONFIRMATIONS, **ASYNC).satisfy("all")
+        runs.satisfy(*CART_RULES)
+    slow = submission.runs(story=slow_answers, devices=(6,), seeds=1, network=SLOW_ANSWERS, **ASYNC)
+    slow.satisfy(*CART_RULES)
 
 
 @case("Dynamo", bonus=True, task="6", needs=[test_stand_ins_hand_off])
 def test_dynamo_against_an_adversary(submission):
     """No put is lost, whatever messages are lost, late or repeated."""
-    submission.stress(runs=10).satisfy("all")
+    repeated = {"duplicate": 0.5}
+    runs = submission.runs(
+        story=shop_on_bad_links, devices=(7,), seeds=4, network=repeated, **ASYNC
+    )
+    runs.satisfy(*CART_RULES)
+    submission.stress(runs=4, devices=(7,)).satisfy("all")

@@ -1,0 +1,134 @@
+"""Rules of the bonus about what nodes hold and tell, each judged when a value shows the mistake.
+
+The messages are the student's own, so a version is known only by its value, in `value()` of a node.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from emulators.api.lectures import Event, about
+from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, R, snapshot
+from lectures.lecture20_eventual_consistency.quorum_properties import Puts
+
+
+def _value(node: Any) -> Any:
+    return snapshot(node.value())
+
+
+class Holdings(Puts):
+    """Base class of rules that look at what the nodes hold."""
+
+    vacuous = ("replaced", "there was no put")
+
+    def held_by(self, node: int) -> list[str]:
+        """Return the values that a node holds now, which its user may not have seen yet."""
+        return self.written(self.summary(node, _value))
+
+
+class NodeRules(Holdings):
+    """Property that a node keeps exactly its siblings, and a stand-in until they are at home."""
+
+    name = "node_rules"
+    sentence = (
+        "A node drops a version when it holds a later one, or has handed it off, and only then."
+    )
+
+    def on_respond(self, event: Event) -> None:
+        """Compare what a node shows with what it has shown before."""
+        before = self.written(self.shown.get(event.device))
+        super().on_respond(event)
+        if event.device in HOME + STAND_INS:
+            held = self.written(event.subject)
+            self._judge_siblings(event, held)
+            for value in self.lacking(before, held):
+                self._judge_loss(event, value)
+
+    def _judge_siblings(self, event: Event, held: list[str]) -> None:
+        for value in held:
+            for later in self.successors(value, held):
+                self.violated(
+                    f"device {event.device} holds {event.subject}, "
+                    f"although {later} replaces {value}",
+                    *(self._puts[value], self._puts[later], event),
+                    hint="rules 8 and 9: a put replaces all that its client has read or written, "
+                    "and a node keeps no version that another of its own replaces",
+                    about=[self.about_put(later), *self.about_value(event.device)],
+                    notes=["is replaced", f"knows {value}"],
+                )
+
+    def _judge_loss(self, event: Event, value: str) -> None:
+        node = event.device
+        if node in HOME:
+            reason = f"device {node} drops {value}, and holds nothing that replaces it"
+            rule = "rules 8 and 9: a put replaces only what its client has read or written"
+        elif self.down or not all(self.lacking([value], self.held_by(home)) for home in HOME):
+            return
+        else:
+            reason = f"device {node}, a stand-in, forgets {value}, which no home node has"
+            rule = "rule 13: a stand-in keeps a version until a home node has confirmed that one"
+        self.violated(
+            reason,
+            *(self._puts[value], event),
+            hint=rule,
+            about=[*self.about_value(node), *map(self.about_put, self.written(event.subject)[-1:])],
+            notes=["", f"lacks {value}"],
+        )
+
+
+class GetRule(Holdings):
+    """Property that a get returns what the nodes of its quorum hold."""
+
+    name = "get_rule"
+    sentence = f"A get returns all that {R} nodes which have answered held, or what replaces it."
+
+    def __init__(self) -> None:
+        super().__init__()
+        # For each client in a get: what each node has held all the time, and who was heard of.
+        self.due: dict[int, dict[int, list[str]]] = {}
+        self.heard: dict[int, set[int]] = {}
+
+    def on_invoke(self, event: Event) -> None:
+        """Note what the nodes hold when a get begins."""
+        super().on_invoke(event)
+        if event.subject.name == "get":
+            held = {node: self.written(self.shown.get(node)) for node in HOME + STAND_INS}
+            self.due[event.device], self.heard[event.device] = held, set()
+
+    def on_send(self, event: Event) -> None:
+        """Leave out what a stand-in has handed off before its answer."""
+        node, due = event.device, self.due.get(event.envelope.destination, {})
+        if node in STAND_INS and due.get(node):
+            held = self.held_by(node)
+            due[node] = [value for value in due[node] if value in held]
+
+    def on_receive(self, event: Event) -> None:
+        """Note a node that may have answered."""
+        super().on_receive(event)
+        if event.envelope.sender in self.due.get(event.device, ()):
+            self.heard[event.device].add(event.envelope.sender)
+
+    def on_crash(self, event: Event) -> None:
+        """Expect nothing of a node that has lost its state."""
+        super().on_crash(event)
+        for due in self.due.values():
+            due[event.device] = []
+
+    def on_respond(self, event: Event) -> None:
+        """Judge the result of a get."""
+        super().on_respond(event)
+        if (due := self.due.pop(event.device, None)) is None:
+            return
+        heard, values = sorted(self.heard.pop(event.device)), self.written(event.subject)
+        missed = [(node, lack[0]) for node in heard if (lack := self.lacking(due[node], values))]
+        if len(heard) >= R > len(heard) - len(missed):
+            node, value = missed[0]
+            self.violated(
+                f"device {event.device} gets {event.subject}, "
+                f"although device {node} has answered and holds {value}",
+                *(self._puts[value], self._calls[event.device], event),
+                hint="rule 11: each node, also a stand-in, answers with all its versions, "
+                "and get returns the siblings of all answers to this operation",
+                about=[about.call(event.device, "get"), about.call(node, "value")],
+                notes=["", "", f"lacks {value}"],
+            )
