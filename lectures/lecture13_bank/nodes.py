@@ -135,11 +135,11 @@ class Node(Device):
             message = self._next()
             if isinstance(message, Command):
                 getattr(self, f"_{message.name.lower()}")(message, *message.arguments)
-            elif message is not None:
-                self._take(message)
-            else:
+            elif message is None:
                 self._transfer_now_and_then()
                 self.medium.wait_for_next_round()
+            elif self._is_created:  # before that, it has no channels
+                self._take(message)
             if self._is_by_hand:
                 self._report_records()
 

@@ -106,6 +106,8 @@ class Snapshots(Property):
         taken = {by: len(places) for (by, to), places in self.taken.items() if to == node}
         if snapshot not in self.money:
             self.money[snapshot] = dict(self.balances)
+        if node in self.balances and node not in self.money[snapshot]:  # it has joined since
+            return
         self.cuts[snapshot, node] = sent, taken
         self.cut(event, snapshot, node)
 

@@ -160,6 +160,7 @@ class Recording(Rules):
         self.has_money = False
         self.queues: dict[Channel, tuple[int, ...]] = {}  # serial numbers
         self.balances: dict[int, int] = {}
+        self.members: dict[int, set[int]] = {}  # snapshot -> the nodes there were when it began
         self.at_cut: dict[Key, int] = {}  # the balance
         self.caught: dict[Key, dict[int, tuple[int, ...]]] = {}  # the amounts of each channel
         self.tokens: dict[Key, set[int]] = {}  # the nodes whose tokens have come
@@ -182,7 +183,7 @@ class Recording(Rules):
 
     def on_cut(self, event: Event) -> None:
         """Note the balance that a node has to record."""
-        if (node := event.device) in self.numbers:
+        if (node := event.device) in self.members.setdefault(event.subject, {*self.numbers}):
             key = event.subject, node
             self.recorded.add(key)
             self.at_cut[key] = self.balances[node]

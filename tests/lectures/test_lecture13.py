@@ -203,7 +203,8 @@ def _list(lines):
 def script(text):
     """Options: nodes, observer and master do what a script says."""
     text = CREATED + text
-    return {"devices": (nodes(text) + 2,), "seeds": 1, "settings": {"SCRIPT": text}, **LONG}
+    devices = (nodes(text) + 2,)
+    return {"devices": devices, "seeds": 1, "settings": {"SCRIPT": text}, "mix": (), **LONG}
 
 
 @case(
@@ -233,6 +234,6 @@ def test_two_snapshots_of_one_script_differ(submission):
     submission.runs(**script(TWO_AT_A_TIME.format(snapshot=2))).satisfy(
         prints("Node 1 = 700", "Node 2 = 400", "channel(1->2) = 300", "channel(2->1) = 100")
     )
-    submission.runs(**script(NEWCOMER)).satisfy(
+    submission.runs(types=("sync",), **script(NEWCOMER)).satisfy(
         "all", prints("Node 2 = 500", "channel(1->10) = 1000", "channel(10->3) = 40")
     )

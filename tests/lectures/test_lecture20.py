@@ -1,7 +1,7 @@
 """Lecture 20: three replicated data types, anti-entropy, and sloppy quorums."""
 
 from functools import partial
-from itertools import permutations, product
+from itertools import permutations
 
 from emulators.api.lectures import about
 from emulators.api.suites import case
@@ -205,17 +205,20 @@ def test_the_set_in_any_order(submission):
 # -- task 4
 
 
-def cut_off(story, seconds):
+def cut_off(story, seconds, writers):
+    """The last replica is cut off, once for each group of `writers`, which update meanwhile."""
     begin(story)
-    last = story.devices[-1].index
+    last, letters, elements = story.devices[-1].index, iter("BCDE"), ["A"]
     story.cue(0, "do_update", "add", "A")
-    all_show(story, ["A"], within=CATCH_UP)
-    story.cut([last])
-    story.cue(0, "do_update", "add", "B")
-    story.cue(last, "do_update", "add", "C")
-    story.wait(seconds)
-    story.heal()
-    all_show(story, ["A", "B", "C"], within=CATCH_UP)
+    all_show(story, elements, within=CATCH_UP)
+    for group in writers:
+        story.cut([last])
+        for writer in group:
+            elements.append(next(letters))
+            story.cue(story.devices[writer], "do_update", "add", elements[-1])
+        story.wait(seconds)
+        story.heal()
+        all_show(story, elements, within=CATCH_UP)
 
 
 def add_and_remove(story):
@@ -296,8 +299,8 @@ def test_updates_spread(submission):
 def test_replicas_catch_up(submission):
     """Replicas answer during a long partition, and catch up after it."""
     for story, devices, seeds in (
-        (partial(cut_off, seconds=OUTAGE), (2,), 1),
-        (partial(cut_off, seconds=3), (4,), 1),
+        (partial(cut_off, seconds=OUTAGE, writers=[(0, -1)]), (2,), 1),
+        (partial(cut_off, seconds=3, writers=[(0,), (-1,), (1,)]), (4,), 1),
         (an_update_overtakes_the_answers, (2, 3), 1),
         (update_on_bad_links, (2, 3), 4),
     ):
@@ -385,6 +388,11 @@ def held_by(story, nodes):
     return values_of(map(story.device, nodes))
 
 
+def holdings(story):
+    nodes = HOME + STAND_INS
+    return ", ".join(f"{story.name(node)} holds {held_by(story, [node])[0]}" for node in nodes)
+
+
 def only_at_home(story, values, *steps_before):
     """Expect that the home nodes alone hold some values, after some steps, given as subjects."""
     nodes = HOME + STAND_INS
@@ -399,10 +407,7 @@ def only_at_home(story, values, *steps_before):
         lambda _: held_by(story, nodes) == right,
         within=CATCH_UP,
         expected=f"the home nodes hold {snapshot(values)}, and the stand-ins nothing",
-        otherwise=lambda _: ", ".join(
-            f"{story.name(node)} holds {held}"
-            for node, held in zip(nodes, held_by(story, nodes), strict=True)
-        ),
+        otherwise=lambda _: holdings(story),
         about=subjects,
     )
 
@@ -463,16 +468,25 @@ def slow_answers(story):
     finish(story, client, "user_gets", within=CATCH_UP)
 
 
-def shop_on_bad_links(story):
-    clients, nodes, rules = go_shopping(story), HOME + STAND_INS, []
-    links = [*permutations(nodes, 2), *product(clients, HOME), *product(HOME, clients)]
-    for number in range(1, 5):
-        before, rules = rules, spoil(story, links)
-        for client, letter in zip(clients, "ab", strict=True):
-            if story.random.random() < 0.7:
-                finish(story, client, "user_gets", within=CATCH_UP)
-            finish(story, client, "user_puts", f"{letter}{number}", within=CATCH_UP)
-        end_later(story, before)
+def shop_at_any_two_nodes(story):
+    """Each operation reaches two random nodes. These hear nothing of the others until the end."""
+    clients, nodes = go_shopping(story), HOME + STAND_INS
+    story.lose(between(nodes, nodes), "the messages between nodes")
+    for number in range(1, 7):
+        client = story.random.choice(clients)
+        for call in (("user_puts", f"{'ab'[clients.index(client)]}{number}"), ("user_gets",)):
+            far = story.random.sample(nodes, k=len(nodes) - 2)
+            rule = story.lose(between(clients, far), f"the requests to {story.name(*far)}")
+            finish(story, client, *call, within=CATCH_UP)
+            rule.end()
+    story.heal()
+    story.until(
+        lambda _: held_by(story, nodes) == held_by(story, HOME[:1]) * len(HOME) + [[], []],
+        within=CATCH_UP,
+        expected="the home nodes hold the same, and the stand-ins nothing",
+        otherwise=lambda _: holdings(story),
+        hint="rule 13: stand-ins hand off, and the home nodes run anti-entropy",
+    )
 
 
 @case("Dynamo", bonus=True, task="6")
@@ -505,7 +519,7 @@ def test_dynamo_against_an_adversary(submission):
     """No put is lost, whatever messages are lost, late or repeated."""
     repeated = {"duplicate": 0.5}
     runs = submission.runs(
-        story=shop_on_bad_links, devices=(7,), seeds=4, network=repeated, **ASYNC
+        story=shop_at_any_two_nodes, devices=(7,), seeds=3, network=repeated, **ASYNC
     )
     runs.satisfy(*CART_RULES)
     submission.stress(runs=4, devices=(7,)).satisfy("all")
