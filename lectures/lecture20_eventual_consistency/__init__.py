@@ -50,7 +50,10 @@ _UPDATES = {
     "similar_values": Corner(share=0.15),
 }
 _ASSUMES = Assumptions(
-    longest_delay=2.0, faults_until=3.0, devices=(2, 4), corners={**_UPDATES, "removes": Corner()}
+    longest_delay=2.0,
+    faults_until=3.0,
+    devices=(2, 4),
+    corners={**_UPDATES, "other_data_type": Corner()},
 )
 _ONCE = _ASSUMES._replace(corners={**_UPDATES, "extra_states": Corner()})
 _CART = _ASSUMES._replace(

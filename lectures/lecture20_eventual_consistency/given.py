@@ -104,20 +104,26 @@ class GrowingSet(DataType):
 
 
 class TwoPhaseSet(DataType):
-    """A set in which a removed element never comes back. Unlike `GrowingSet`, it can shrink."""
+    """A set in which a removed element never comes back. Its updates return their deltas."""
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         super().__init__(index, number_of_replicas)
         self.added: set[str] = set()
         self.removed: set[str] = set()
 
-    def add(self, element: str) -> None:
-        """Put a new element into the set."""
-        self.added.add(element)
+    def add(self, element: str) -> TwoPhaseSet:
+        """Put a new element into the set, and return the delta."""
+        return self._change({element}, set())
 
-    def remove(self, element: str) -> None:
-        """Take an element out, if it is there."""
-        self.removed |= self.added & {element}
+    def remove(self, element: str) -> TwoPhaseSet:
+        """Take an element out if it is there, and return the delta."""
+        return self._change(set(), self.value() & {element})
+
+    def _change(self, added: set[str], removed: set[str]) -> TwoPhaseSet:
+        delta = TwoPhaseSet(self.index, self.number_of_replicas)
+        delta.added, delta.removed = added, removed
+        self.merge(delta)
+        return delta
 
     def value(self) -> set[str]:
         """Return the elements."""
@@ -226,7 +232,7 @@ class Replica(Watched):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        if self.data_type is GrowingSet and mix.has("removes"):
+        if self.data_type is GrowingSet and mix.has("other_data_type"):
             self.data_type = TwoPhaseSet
         self.data = self.data_type(index, number_of_devices)
         self._next_serial = index

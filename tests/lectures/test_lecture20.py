@@ -25,9 +25,11 @@ STEADY = ({"latency": "0s"}, {"latency": "0.02s"})
 AT_ONCE = ("busy_users", "equal_times")
 """Clocks that agree, and many updates at the same instants."""
 ODD_VALUES = ("busy_users", "empty_values", "equal_values", "extra_states", "similar_values")
+WITH_DELTAS = ("other_data_type",)
+"""In place of `GrowingSet`, a set that can shrink and whose updates return deltas."""
 AT_EACH_STEP = ("right_values", "available", "few_messages")
-CART_RULES = ("right_values", "quorums", "node_rules", "get_rule", "few_messages")
-OUTAGE = 70
+CART_RULES = ("right_values", "quorums", "node_rules", "get_rule", "available", "few_messages")
+OUTAGE = 72
 """Seconds after which a pause that doubles without a bound is far too long."""
 MOMENT = 0.2
 """Seconds in which a message arrives."""
@@ -237,7 +239,7 @@ def an_update_overtakes_the_answers(story):
     begin(story)
     late = story.hold(lambda sent: sent.destination == 0, "the messages for replica 0")
     story.cue(0, "do_update", "add", "A")
-    all_show(story, ["A"], within=CATCH_UP)
+    story.reach(lambda _: late.events, 3, "a message for replica 0 is held back")
     story.wait(2)
     story.lose(lambda sent: sent.source == 0, "the messages of replica 0")
     story.cue(0, "do_update", "add", "B")
@@ -286,7 +288,7 @@ def test_updates_spread(submission):
     submission.runs(devices=(2, 5), seeds=1, **ASYNC).satisfy("all")
     for network in STEADY:
         submission.runs(devices=(2, 3), seeds=1, network=network, **ASYNC).satisfy("all")
-    runs = submission.runs(story=add_and_remove, devices=(2,), seeds=1, mix=("removes",), **ASYNC)
+    runs = submission.runs(story=add_and_remove, devices=(2,), seeds=1, mix=WITH_DELTAS, **ASYNC)
     runs.satisfy(*AT_EACH_STEP)
 
 
@@ -298,13 +300,16 @@ def test_updates_spread(submission):
 )
 def test_replicas_catch_up(submission):
     """Replicas answer during a long partition, and catch up after it."""
-    for story, devices, seeds in (
-        (partial(cut_off, seconds=OUTAGE, writers=[(0, -1)]), (2,), 1),
-        (partial(cut_off, seconds=3, writers=[(0,), (-1,), (1,)]), (4,), 1),
-        (an_update_overtakes_the_answers, (2, 3), 1),
-        (update_on_bad_links, (2, 3), 4),
+    for story, devices, seeds, mix in (
+        (partial(cut_off, seconds=OUTAGE, writers=[(0, -1)]), (2,), 1, ()),
+        (partial(cut_off, seconds=3, writers=[(0, 0), (-1,), (1,)]), (4,), 1, WITH_DELTAS),
+        (an_update_overtakes_the_answers, (2,), 1, ()),
+        (an_update_overtakes_the_answers, (3,), 1, WITH_DELTAS),
+        (update_on_bad_links, (3,), 3, ()),
+        (update_on_bad_links, (2,), 4, WITH_DELTAS),
     ):
-        submission.runs(story=story, devices=devices, seeds=seeds, **ASYNC).satisfy(*AT_EACH_STEP)
+        runs = submission.runs(story=story, devices=devices, seeds=seeds, mix=mix, **ASYNC)
+        runs.satisfy(*AT_EACH_STEP)
 
 
 @case("AntiEntropy", task="4", needs=[test_replicas_catch_up])
@@ -445,21 +450,25 @@ def a_get_finds_less_than_the_one_before(story):
 
 
 def long_outages(story):
-    """Each home node is alone, one client has only the stand-ins, and the other one nobody."""
+    """A put waits on the stand-ins, a get for any node, and then a home node for the others."""
     client, other = go_shopping(story)
-    story.cut([HOME[0]])
-    finish(story, other, "user_puts", "b1")
-    story.heal()
-    story.cut(*([home] for home in HOME), [*STAND_INS, client], [other])
+    story.cut([client], HOME)
     finish(story, client, "user_puts", "a1")
-    finish(story, client, "user_gets")
+    only_at_home(story, ["a1"])
+    story.cut(HOME, [*STAND_INS, client], [other])
+    finish(story, client, "user_puts", "a2")
     story.cue(other, "user_gets")
     story.wait(OUTAGE / 2)
     story.heal()
-    story.cut(STAND_INS)
+    story.cut([other, HOME[-1], STAND_INS[-1]])
     finish(story, other)
     story.heal()
-    only_at_home(story, ["a1", "b1"])
+    only_at_home(story, ["a2"])
+    story.cut([story.random.choice(HOME)])
+    finish(story, client, "user_puts", "a3")
+    story.wait(OUTAGE / 3)
+    story.heal()
+    only_at_home(story, ["a3"])
 
 
 def slow_answers(story):
