@@ -30,7 +30,7 @@ def _of_quorums() -> Sequence[Declared]:
     return [
         *(of.OnlySiblings, of.FreshReads, of.SiblingsAtHome),
         *(of.HandedOff, of.Quorums, of.SloppilyAvailable),
-        *(rules.NodeRules, rules.GetRule),
+        *(rules.NodeRules, rules.GetRule, rules.SloppyRule),
     ]
 
 
@@ -90,6 +90,7 @@ LECTURE = Lecture(
                 "quorums",
                 "node_rules",
                 "get_rule",
+                "sloppy_rule",
                 "available",
                 "no_update_lost",
                 "handed_off",

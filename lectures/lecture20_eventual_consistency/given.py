@@ -200,7 +200,7 @@ class Watched(Device):
 
     def _look(self) -> None:
         value = snapshot(self.value())
-        if value != self._shown and (self._shown is not ... or value or mix.has("empty_values")):
+        if value != self._shown and (self._shown is not ... or value):
             self._read()
 
     def _read(self) -> None:
@@ -236,6 +236,8 @@ class Replica(Watched):
             self.data_type = TwoPhaseSet
         self.data = self.data_type(index, number_of_devices)
         self._next_serial = index
+        if mix.has("empty_values"):  # so that a look tells the empty text from no value
+            self.medium.set_timer(0, self._read)
         fewest = MOST_UPDATES if mix.has("busy_users") else 1
         self._plans = [
             self.medium.set_timer(_moment(), self._use)

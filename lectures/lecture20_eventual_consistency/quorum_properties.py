@@ -15,8 +15,6 @@ if TYPE_CHECKING:
 
 ANSWER_WITHIN = 3
 """Seconds without a fault in which a client that reaches a quorum has to answer."""
-_LONGEST_WAIT = 1.25
-"""Seconds after which a client has asked again: the 1 of the rule, and room for one that polls."""
 _NODES = HOME + STAND_INS
 _QUORUMS = {"get": R, "put": W}
 _RULES = {"put": 10, "get": 11}
@@ -284,37 +282,11 @@ class SloppilyAvailable(Observed):
     def __init__(self) -> None:
         super().__init__()
         self._waiting: dict[int, Event | None] = {}
-        self._idle: dict[int, int] = {}  # client that has not asked again -> since when it waits
 
     def on_invoke(self, event: Event) -> None:
         """Note an operation of a client."""
         if event.subject.name in _QUORUMS:
-            self._waiting[event.device], self._idle[event.device] = event, event.time
-
-    def on_send(self, event: Event) -> None:
-        """Note a client that asks again."""
-        if self._idle.get(event.device, event.time) < event.time:
-            self._judge_wait(event)
-            del self._idle[event.device]
-
-    def on_receive(self, event: Event) -> None:
-        """Note a message, with which a timeout may begin anew."""
-        super().on_receive(event)
-        if event.device in self._idle:
-            self._judge_wait(event)
-            self._idle[event.device] = event.time
-
-    def _judge_wait(self, event: Event) -> None:
-        client = event.device
-        call, wait = self._waiting[client], seconds(event.time - self._idle[client])
-        if call and wait * (1 + self.clock_of(client).drift) > _LONGEST_WAIT:
-            self.violated(
-                f"device {client} lacks answers to “{call.subject}”, "
-                f"and waits for {wait:.1f} seconds without asking again",
-                *(call, event),
-                hint="rule 12: after 1 second at most, a client asks again, and the stand-ins too",
-                about=about.call(client, call.subject.name),
-            )
+            self._waiting[event.device] = event
 
     def on_respond(self, event: Event) -> None:
         """Note an answer."""

@@ -7,9 +7,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.api.lectures import Event, about
+from emulators.api.lectures import Event, Property, about, seconds
 from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, R, snapshot
 from lectures.lecture20_eventual_consistency.quorum_properties import Puts
+
+_SHORTEST_WAIT, _LONGEST_WAIT = 0.2, 1.25
+"""Seconds before a client asks again: the 0.3 and 1 of the rule, with room for one that polls."""
 
 
 def _value(node: Any) -> Any:
@@ -132,3 +135,70 @@ class GetRule(Holdings):
                 about=[about.call(event.device, "get"), about.call(node, "value")],
                 notes=["", "", f"lacks {value}"],
             )
+
+
+class SloppyRule(Property):
+    """Property that a client turns to the stand-ins neither too early nor too late.
+
+    One that has had to wait before may ask them at once. Only the first wait of a call is judged.
+    """
+
+    name = "sloppy_rule"
+    sentence = "A client asks the home nodes first, and asks again after 0.3 to 1 second."
+    needs_clock = events_only = True
+    vacuous = ("_calls", "there was no operation")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._calls: dict[int, Event] = {}
+        self._idle: dict[int, int] = {}  # client that has not asked again -> since when it waits
+        self._has_waited: set[int] = set()
+
+    def on_invoke(self, event: Event) -> None:
+        """Note an operation of a client."""
+        if event.subject.name in ("get", "put"):
+            self._calls[event.device], self._idle[event.device] = event, event.time
+
+    def on_respond(self, event: Event) -> None:
+        """Note that a client waits no more."""
+        self._idle.pop(event.device, None)
+
+    on_crash = on_respond
+
+    def on_receive(self, event: Event) -> None:
+        """Note a message, with which a timeout may begin anew."""
+        if event.device in self._idle:
+            self._judge_wait(event)
+            self._idle[event.device] = event.time
+
+    def on_send(self, event: Event) -> None:
+        """Judge when a client asks."""
+        if (client := event.device) not in self._idle:
+            return
+        self._judge_wait(event)
+        if self._seconds(event, self._calls[client].time) >= _SHORTEST_WAIT:
+            del self._idle[client]
+        elif event.envelope.destination in STAND_INS and client not in self._has_waited:
+            self._report(event, "asks a stand-in before it has waited for the home nodes")
+
+    def _seconds(self, event: Event, since: int) -> float:
+        return seconds(event.time - since) * (1 + self.clock_of(event.device).drift)
+
+    def _judge_wait(self, event: Event) -> None:
+        if self._seconds(event, self._calls[event.device].time) >= _SHORTEST_WAIT:
+            self._has_waited.add(event.device)
+        if (wait := self._seconds(event, self._idle[event.device])) > _LONGEST_WAIT:
+            self._report(event, f"waits for {wait:.1f} seconds without asking again")
+
+    def _report(self, event: Event, does: str) -> None:
+        call = self._calls[event.device]
+        self.violated(
+            f"in “{call.subject}”, device {event.device} {does}",
+            *(call, event),
+            hint="rule 12: after 0.3 to 1 second, a client asks again, and asks the stand-ins too",
+            about=about.call(event.device, call.subject.name),
+        )
+
+    def looked_at(self) -> str:
+        """Return how many clients there were."""
+        return f"{len(self._calls)} clients"

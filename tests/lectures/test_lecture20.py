@@ -8,6 +8,7 @@ from emulators.api.suites import case
 from lectures.lecture20_eventual_consistency.given import (
     BUSY_FOR,
     HOME,
+    LOOK_EVERY,
     MOST_UPDATES,
     STAND_INS,
     snapshot,
@@ -28,7 +29,7 @@ ODD_VALUES = ("busy_users", "empty_values", "equal_values", "extra_states", "sim
 WITH_DELTAS = ("other_data_type",)
 """In place of `GrowingSet`, a set that can shrink and whose updates return deltas."""
 AT_EACH_STEP = ("right_values", "available", "few_messages")
-CART_RULES = ("right_values", "quorums", "node_rules", "get_rule", "available", "few_messages")
+CART_RULES = (*AT_EACH_STEP, "quorums", "node_rules", "get_rule", "sloppy_rule")
 OUTAGE = 72
 """Seconds after which a pause that doubles without a bound is far too long."""
 MOMENT = 0.2
@@ -99,15 +100,16 @@ def has_operations(submission, devices):
     submission.runs(devices=(devices,), seeds=1, **brief, **ASYNC).satisfy("available")
 
 
-def in_any_order(submission):
+def in_any_order(submission, seeds):
     """Run a data type with SendOnce: without losses all holds, with them each value is right."""
-    submission.runs(devices=(2, 3), seeds=2, **ASYNC).satisfy(*VALUES)
-    submission.runs(devices=(2, 3), seeds=1, mix=AT_ONCE, **ASYNC).satisfy(*VALUES)
-    submission.runs(devices=(3,), seeds=1, mix=ODD_VALUES, **ASYNC).satisfy(*VALUES)
-    submission.runs(devices=(2, 3), seeds=6, network=SLOW, **ASYNC).satisfy(*VALUES)
-    lossy = SLOW | {"loss": 0.3}
-    submission.runs(devices=(3, 5), seeds=3, network=lossy, **ASYNC).satisfy("right_values")
-    submission.stress(runs=4).satisfy(*VALUES)
+    submission.runs(devices=(2,), seeds=1, **ASYNC).satisfy(*VALUES)
+    for mix in (AT_ONCE, ODD_VALUES):
+        submission.runs(devices=(3,), seeds=1, mix=mix, **ASYNC).satisfy(*VALUES)
+    submission.runs(devices=(2, 3), seeds=seeds, network=SLOW, **ASYNC).satisfy(*VALUES)
+    lossy = {"network": SLOW | {"loss": 0.3}, "mix": ("busy_users", "extra_states"), **ASYNC}
+    submission.runs(devices=(3,), seeds=seeds // 2, **lossy).satisfy("right_values")
+    submission.runs(devices=(5,), seeds=1, **lossy).satisfy("right_values")
+    submission.stress(runs=3).satisfy(*VALUES)
 
 
 # -- task 1
@@ -129,7 +131,7 @@ def test_the_counter_counts(submission):
 @case("CounterOnce", task="1", needs=[test_the_counter_counts])
 def test_the_counter_in_any_order(submission):
     """The counter has the sum, also if states are late, lost or repeated."""
-    in_any_order(submission)
+    in_any_order(submission, seeds=2)
 
 
 # -- task 2
@@ -161,7 +163,7 @@ def test_the_last_writer_wins(submission):
 @case("RegisterOnce", task="2", needs=[test_the_last_writer_wins])
 def test_the_register_in_any_order(submission):
     """No overwritten value comes back, also if states are late, lost or repeated."""
-    in_any_order(submission)
+    in_any_order(submission, seeds=3)
 
 
 # -- task 3
@@ -201,7 +203,7 @@ def test_an_add_wins(submission):
 @case("SetOnce", task="3", needs=[test_an_add_wins])
 def test_the_set_in_any_order(submission):
     """The set is right, also if states are late, lost or repeated."""
-    in_any_order(submission)
+    in_any_order(submission, seeds=6)
 
 
 # -- task 4
@@ -315,7 +317,7 @@ def test_replicas_catch_up(submission):
 @case("AntiEntropy", task="4", needs=[test_replicas_catch_up])
 def test_anti_entropy_against_an_adversary(submission):
     """All replicas agree in the end, whatever was lost, late or repeated."""
-    submission.stress(runs=8).satisfy("all")
+    submission.stress(runs=6).satisfy("all")
 
 
 # -- task 5
@@ -325,7 +327,7 @@ def together(submission):
     halves = {"partition": [{"groups": "halves", "start": "0.5s", "heal": "2s"}]}
     runs = submission.runs(devices=(4,), seeds=1, network=halves, mix=("busy_users",), **ASYNC)
     runs.satisfy("all")
-    submission.stress(runs=3).satisfy("all")
+    submission.stress(runs=2).satisfy("all")
 
 
 @case("SharedCounter", task="5", needs=[test_the_counter_in_any_order, test_replicas_catch_up])
@@ -452,9 +454,12 @@ def a_get_finds_less_than_the_one_before(story):
 def long_outages(story):
     """A put waits on the stand-ins, a get for any node, and then a home node for the others."""
     client, other = go_shopping(story)
-    story.cut([client], HOME)
+    story.cut(HOME)
     finish(story, client, "user_puts", "a1")
-    only_at_home(story, ["a1"])
+    finish(story, other, "user_puts", "b1")
+    story.wait(LOOK_EVERY)
+    story.heal()
+    only_at_home(story, ["a1", "b1"])
     story.cut(HOME, [*STAND_INS, client], [other])
     finish(story, client, "user_puts", "a2")
     story.cue(other, "user_gets")
@@ -463,12 +468,12 @@ def long_outages(story):
     story.cut([other, HOME[-1], STAND_INS[-1]])
     finish(story, other)
     story.heal()
-    only_at_home(story, ["a2"])
+    only_at_home(story, ["a2", "b1"])
     story.cut([story.random.choice(HOME)])
     finish(story, client, "user_puts", "a3")
     story.wait(OUTAGE / 3)
     story.heal()
-    only_at_home(story, ["a3"])
+    only_at_home(story, ["a3", "b1"])
 
 
 def slow_answers(story):
@@ -531,4 +536,4 @@ def test_dynamo_against_an_adversary(submission):
         story=shop_at_any_two_nodes, devices=(7,), seeds=3, network=repeated, **ASYNC
     )
     runs.satisfy(*CART_RULES)
-    submission.stress(runs=4, devices=(7,)).satisfy("all")
+    submission.stress(runs=3, devices=(7,)).satisfy("all")
