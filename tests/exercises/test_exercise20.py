@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.network.scenario import Network
-from lectures.lecture20_eventual_consistency.given import snapshot
+from lectures.lecture20_eventual_consistency.given import TwoPhaseSet, snapshot
 from lectures.lecture20_eventual_consistency.specifications import AddWins, LastWrite, Sum, Update
 from tests.running import run
 
@@ -57,3 +57,20 @@ def test_a_set_is_shown_in_the_same_way_in_every_run():
     replica = run(20, "SendOnce", "async", devices=2).devices[0]
     replica.data.elements = {"tea", "jam"}
     assert replica.appearance() == {"values": {"value": "{jam, tea}"}}
+
+
+def test_a_value_that_was_overwritten_may_be_written_again():
+    writes = [update(n, "write", text, range(n), range(n)) for n, text in enumerate("aba")]
+    assert not LastWrite().objection("a", writes, writes)
+    assert LastWrite().objection("b", writes, writes)
+
+
+def test_an_empty_text_can_be_seen_in_a_set():
+    assert str(snapshot({"", "tea"})) == '{"", tea}'
+
+
+def test_the_deltas_of_a_two_phase_set_may_come_in_any_order():
+    one, other = TwoPhaseSet(0, 2), TwoPhaseSet(1, 2)
+    for delta in reversed([one.add("A"), one.add("B"), one.remove("A")]):
+        other.merge(delta)
+    assert other.value() == one.value() == {"B"}

@@ -16,6 +16,7 @@ BANK = "Bank"
 START = ("begin_snapshot",)
 TOKENS = ("begin_snapshot", "receive_token")
 LONG = {"max_rounds": 2000, "max_time": 200, "max_messages": 20_000}
+MONEY = ("money_rules", "channel_states")
 OUTCOMES = ("complete_records", "conservation", "channel_states", "consistent_cut", "termination")
 
 
@@ -27,6 +28,17 @@ def role(event):
 def against_the_adversary(submission, runs, **options):
     """Runs with two to four nodes; one case has twenty."""
     return submission.stress(runs=runs, devices=(4, 5, 6), **options)
+
+
+def crowded(snapshots):
+    """Options: slow channels, each with many amounts at a time, of which most are equal."""
+    return {
+        "types": ("async",),
+        "network": {"latency": "0.3s:0.6s"},
+        "mix": ("equal_values", "long_backlog"),
+        "settings": {"SNAPSHOTS": snapshots, "TRANSFERS": 60},
+        **LONG,
+    }
 
 
 # -- task 2: the marker rules
@@ -78,8 +90,8 @@ def test_every_cut_is_consistent(submission):
 )
 def test_channels_are_exactly_what_is_on_its_way(submission):
     """The state of a channel is the money that was on its way."""
-    one = against_the_adversary(submission, 16, settings={"SNAPSHOTS": 1})
-    one.satisfy("money_rules", "channel_states")
+    against_the_adversary(submission, 10, settings={"SNAPSHOTS": 1}).satisfy(*MONEY)
+    submission.runs(devices=(4, 5), seeds=2, **crowded(snapshots=1)).satisfy(*MONEY)
 
 
 @case(
@@ -92,8 +104,7 @@ def test_channels_are_exactly_what_is_on_its_way(submission):
 def test_every_snapshot_has_all_money(submission):
     """Every snapshot has all the money of the bank, also when several are taken at a time."""
     against_the_adversary(submission, 24, types=("sync", "async")).satisfy("all")
-    crowded = ("equal_values", "long_backlog", "many_snapshots")
-    submission.runs(devices=(5,), seeds=1, mix=crowded, **LONG).satisfy("all")
+    submission.runs(devices=(5,), seeds=1, **crowded(snapshots=11)).satisfy("all")
 
 
 @case(

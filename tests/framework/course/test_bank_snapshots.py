@@ -75,3 +75,33 @@ def test_snapshots_that_are_never_complete_are_not_said_to_hold(tmp_path):
         *("no snapshot is complete", ""),
         "no complete record of a channel was collected",
     ]
+
+
+RULES = ("token_rules", "closing_rule", "money_rules")
+
+
+def changed(folder, old, new, script):
+    text = pasted("exercise13")
+    assert text.count(old) == 1
+    (folder / "exercise13.py").write_text(text.replace(old, new), encoding="utf-8")
+    options = {"exercises": folder, "settings": {"SCRIPT": script}, "checks": (*ALL, *RULES)}
+    return reasons(run(13, "Bank", "sync", script.count("CreateNode") + 2, 1, **options))
+
+
+def test_a_wrong_record_is_reported_although_nobody_collects_it(tmp_path):
+    found = changed(tmp_path, NOTES, "pass", SCRIPT.replace("CollectState", ""))
+    assert [*found] == ["money_rules"]
+
+
+def test_a_node_may_record_for_a_snapshot_that_was_over_before_it_joined(tmp_path):
+    credit = "        self.balance += message.amount\n        for record"
+    late = "        if self.number == 10:\n            self.begin_snapshot(1)\n"
+    script = f"{SCRIPT}CreateNode 10 0\nSend 7 10 1\nReceiveAll\n"
+    assert changed(tmp_path, credit, late + credit, script) == {}
+
+
+def test_the_marker_rules_are_not_blamed_for_channels_that_are_not_fifo():
+    options = {"solution": True, "settings": {"FIFO": False}, "checks": (*ALL, *RULES)}
+    found = reasons(run(13, "Bank", "async", 6, 1, **options))
+    assert found
+    assert found.keys().isdisjoint(RULES)
