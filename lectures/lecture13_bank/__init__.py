@@ -78,7 +78,7 @@ LECTURE = Lecture(
             "equal_values": Corner(),
             "empty_values": Corner(),
             "equal_times": Corner(),
-            "long_backlog": Corner(),
+            "long_backlog": Corner(constants={"TRANSFERS": 24}, share=0.2),
             "one_node": Corner(share=0.2),
             "many_snapshots": Corner(constants={"SNAPSHOTS": 11}, share=0.1),
             "two_digit_indices": Corner(devices=13, share=0.02),

@@ -229,7 +229,7 @@ class Recording(Rules):
         found = (((snapshot, node), record) for snapshot, record in records.items())
         return [(key, record) for key, record in found if key in self.recorded]
 
-    def report(self, step: Event, reason: str, rule: str, *path: object) -> None:
+    def report(self, step: Event, reason: str, rule: str, *path: Any) -> None:
         """Report a step, after which a value of its node is wrong."""
         cause = [about.ignored(step)] if step.kind == "receive" else []
         self.violated(reason, step, hint=rule, about=[about.value(step.device, *path), *cause])
