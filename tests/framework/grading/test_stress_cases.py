@@ -41,7 +41,8 @@ def test_an_untouched_template_is_not_yet_implemented():
 @pytest.mark.slow
 def test_the_evidence_of_a_find_is_short_and_recorded(tmp_path):
     def judge(submission):
-        submission.stress(runs=40, settings={"FIFO": False}).satisfy("channel_states")
+        busy = {"FIFO": False, "SNAPSHOTS": 4, "TRANSFERS": 20}
+        submission.stress(runs=40, settings=busy).satisfy("channel_states")
 
     evidence = verdict(13, "Bank", judge, out=tmp_path).evidence
     assert "against an adversary fails; made shorter from" in evidence.run
