@@ -88,6 +88,10 @@ class TokenRules(Rules):
         elif role == "Transfer":
             self._judge(event.device, event)
 
+    def on_todo(self, event: Event) -> None:
+        """Expect nothing of a step that is not written yet."""
+        self.due.pop(event.device, None)
+
     def _begins(self, snapshot: int, cause: Event) -> None:
         key = snapshot, cause.device
         if cause.device in self.numbers and key not in self.recorded:
@@ -203,6 +207,10 @@ class Recording(Rules):
         elif (event.envelope.sender, node) in self.queues:
             self._take(event)
 
+    def on_todo(self, event: Event) -> None:
+        """Stop judging, since a part of the rules is not written yet."""
+        self.doubt = "the program is not implemented yet"
+
     def _take(self, event: Event) -> None:
         node, sent = event.device, event.envelope
         queue = self.queues[sent.sender, node]
@@ -244,6 +252,12 @@ class ClosingRule(Recording):
 
     name = "closing_rule"
     sentence = "A channel is open until its token comes; with all tokens the record is complete."
+
+    def on_todo(self, event: Event) -> None:
+        """Go on judging if the open part is only that for money."""
+        step = self._steps.get(event.device)
+        if step is None or step.kind != "receive" or role_of(step.envelope.cls) != "Transfer":
+            super().on_todo(event)
 
     def judge(self, step: Event, balance: Any, records: dict[int, Written]) -> None:
         """Report a channel that is closed too early, or a record that stays incomplete."""
