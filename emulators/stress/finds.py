@@ -17,6 +17,7 @@ from emulators.runs.mixed_runs import without_corner
 from emulators.runs.recorded_violation import finding_of
 from emulators.stdlib.loader import Program
 from emulators.stress.model import models_of, named_checks
+from emulators.stress.moves import cues_of
 from emulators.stress.repetition import READABLE, repetitions, shows_already
 from emulators.stress.series import Attacker, Found, Series, Tally
 from emulators.stress.shrink import EFFORT, Confirms, FailingRun, Shrinker, cost_of, only
@@ -99,9 +100,13 @@ def _shortest(
         is_small = runs[-1].size.total <= _SHORT
         if models and not (is_small and (not smaller or len(runs) > 1)):
             runs += _others(first, models, attacker, number, effort, go_on, confirms)
-            runs.sort(key=lambda run: (run.size.weight, run.size.devices), reverse=True)
+            runs.sort(key=_difficulty, reverse=True)
     replays = (run if run is first else _replayed(run, shrinker) for run in reversed(runs))
     return Find(next(filter(None, replays), first), first.size)
+
+
+def _difficulty(run: FailingRun) -> tuple[int, ...]:
+    return run.size.messages > READABLE, run.size.weight, run.size.devices
 
 
 def _is_smaller(model: Model, other: Model) -> bool:
@@ -199,7 +204,9 @@ def shrink_run(
     models = [replace(model, faults=faults, rank=(config.devices, 1 << 30))]
     constants = config.declared.assumes.constants if config.declared.assumes else {}
     plain = reduce(without_corner, config.mix, _undecided(config))
-    if plain.settings.keys() <= constants.keys() and not config.has_own_clocks:
+    # The constants of a run with cues only keep its clients quiet.
+    is_cued = first.flaw.is_safety and bool(cues_of(config.attack))
+    if (is_cued or plain.settings.keys() <= constants.keys()) and not config.has_own_clocks:
         options: dict[str, Any] = {**bounds, "types": [model.config.type], "faults": faults}
         try:
             others = models_of(replace(plain, settings={}), **options)

@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from emulators.check.violation import Violation
 from emulators.explore.counterexample.delta_debugging import grouped_by_device, minimize, with_fewer
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import Scheduler
+from emulators.kernel.scheduler import Scheduler, Task
 from emulators.network.attack import Attack, MessageName
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
@@ -78,19 +78,18 @@ class _CuedClients(Observer):
 
     def __init__(self, scheduler: Scheduler) -> None:
         self._scheduler = scheduler
-        self._busy: set[int] = set()
+        self._callers: dict[int, Task | None] = {}
         self.overlap = False
 
     def on_invoke(self, event: RawEvent) -> None:
-        if event[2] in self._busy:
+        earlier, task = self._callers.get(event[2]), self._scheduler.task()
+        if earlier is not None and earlier is not task and earlier.alive:
             self.overlap = True
             self._scheduler.stop("interrupted")
-        self._busy.add(event[2])
+        self._callers[event[2]] = task
 
     def on_respond(self, event: RawEvent) -> None:
-        self._busy.discard(event[2])
-
-    on_crash = on_respond
+        self._callers.pop(event[2], None)
 
 
 class Shrinker:
@@ -127,9 +126,9 @@ class Shrinker:
         best, config = None, self._with_fewer_corners(config, failing.size)
         if failing.flaw.is_safety and self._model.is_asynchronous and _is_without_rounds(config):
             if config.attack and config.attack.cues:  # with one clock, others take a cue's place
-                self._left = self._effort // 2
+                self._left = self._effort // 3
                 best = self._with_fewer_faults(config)
-                self._left += self._effort // 2
+                self._left += 2 * self._effort // 3
             best = self._with_fewer_moves(best.run.config if best else config) or best
         if best is None and not config.has_own_clocks and self._left > 0:
             best = self._with_fewer_faults(config)
@@ -217,14 +216,9 @@ class Shrinker:
             has_time = self._left > 0 and self._go_on()
             first = replay([_START, *(best or original).moves], loose) if has_time else None
             if first is not None:
-                at_once = (
-                    _causal_past,
-                    _without_heartbeats,
-                    _without_waits,
-                    _later_start,
-                    _without_groups,
-                )
-                changes = (*at_once, with_fewer, _causal_past, _simpler, with_fewer)
+                at_once = (_causal_past, _without_switches, _without_heartbeats, _without_waits)
+                in_parts = (_later_start, _without_groups, with_fewer, _causal_past)
+                changes = (*at_once, *in_parts, _simpler, with_fewer)
                 late = () if loose else (grouped_by_device,)
                 affordable = map(self._affordable, (*changes, *late))
                 minimize(first, partial(replay, loose=loose), affordable, self._effort)
@@ -360,6 +354,12 @@ def _causal_past(moves: list[Move]) -> Iterator[list[Move]]:
             senders.add(move.message and move.message.move)
             kept.append(move)
     yield [moves[0], *reversed(kept)]
+
+
+def _without_switches(moves: list[Move]) -> Iterator[list[Move]]:
+    """Let no thread switch."""
+    if any(move.switches for move in moves):
+        yield [move._replace(switches=()) for move in moves]
 
 
 def _without_heartbeats(moves: list[Move]) -> Iterator[list[Move]]:
