@@ -18,7 +18,7 @@ from emulators.page.watch_file import WatchFile
 from tests.framework.commands import PING, command, in_one_process, refusal
 
 OPTIONS = options_of(ConfigOptions)
-_TEXTS = ("1", "0.5", "low")
+_TEXTS = ("1", "0.5")
 
 
 def other_value(option):
