@@ -14,6 +14,7 @@ from lectures.lecture13_bank.properties import Channel, in_words, role_of
 
 Key = tuple[int, int]
 """A snapshot and a node."""
+_UNWRITTEN = "the program is not implemented yet"
 
 
 class Rules(Property):
@@ -23,6 +24,7 @@ class Rules(Property):
         super().__init__()
         self.numbers: dict[int, int] = {}  # device of a node -> its number in the script
         self.recorded: set[Key] = set()
+        self.doubt = ""  # why the rest of the run cannot be judged
 
     def named(self, node: int) -> str:
         """Return the name of a node in the script."""
@@ -30,7 +32,7 @@ class Rules(Property):
 
     def not_judged(self) -> str:
         """Return why there is no snapshot to judge."""
-        return "" if self.recorded else "no node has recorded its state"
+        return self.doubt if self.recorded else "no node has recorded its state"
 
     def looked_at(self) -> str:
         """Return how many records there were."""
@@ -89,8 +91,9 @@ class TokenRules(Rules):
             self._judge(event.device, event)
 
     def on_todo(self, event: Event) -> None:
-        """Expect nothing of a step that is not written yet."""
-        self.due.pop(event.device, None)
+        """Stop judging if the open part is one that has to record."""
+        if event.device in self.due:
+            self.doubt = _UNWRITTEN
 
     def _begins(self, snapshot: int, cause: Event) -> None:
         key = snapshot, cause.device
@@ -100,7 +103,7 @@ class TokenRules(Rules):
 
     def _judge(self, node: int, then: Event) -> None:
         served = self.served.pop(node, ())
-        for snapshot in sorted(self.due.pop(node, ())):
+        for snapshot in () if self.doubt else sorted(self.due.pop(node, ())):
             reached = {other for number, other in served if number in (snapshot, None)}
             if without := sorted(self.numbers.keys() - reached - {node}):
                 lack = f"sends {self.named(without[0])} no token"
@@ -160,7 +163,6 @@ class Recording(Rules):
 
     def __init__(self) -> None:
         super().__init__()
-        self.doubt = ""  # why the rules do not say what a record has to hold
         self.has_money = False
         self.queues: dict[Channel, tuple[int, ...]] = {}  # serial numbers
         self.balances: dict[int, int] = {}
@@ -209,7 +211,7 @@ class Recording(Rules):
 
     def on_todo(self, event: Event) -> None:
         """Stop judging, since a part of the rules is not written yet."""
-        self.doubt = "the program is not implemented yet"
+        self.doubt = _UNWRITTEN
 
     def _take(self, event: Event) -> None:
         node, sent = event.device, event.envelope
@@ -241,10 +243,6 @@ class Recording(Rules):
         """Report a step, after which a value of its node is wrong."""
         cause = [about.ignored(step)] if step.kind == "receive" else []
         self.violated(reason, step, hint=rule, about=[about.value(step.device, *path), *cause])
-
-    def not_judged(self) -> str:
-        """Return why the records were not judged."""
-        return super().not_judged() or self.doubt
 
 
 class ClosingRule(Recording):

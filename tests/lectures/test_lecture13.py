@@ -6,7 +6,7 @@ its messages, and everything else that is no `Transfer` is a token.
 
 import re
 
-from emulators.api.lectures import about
+from emulators.api.lectures import about, textbook
 from emulators.api.suites import case
 from lectures.lecture13_bank.properties import role_of
 from lectures.lecture13_bank.rules import BeginRule
@@ -16,6 +16,8 @@ BANK = "Bank"
 START = ("begin_snapshot",)
 TOKENS = ("begin_snapshot", "receive_token")
 LONG = {"max_rounds": 2000, "max_time": 200, "max_messages": 20_000}
+ENDS = textbook.Termination
+"""As a class, so that each run goes on to its end, past the open parts of later tasks."""
 MONEY = ("money_rules", "channel_states")
 OUTCOMES = ("complete_records", "conservation", "channel_states", "consistent_cut", "termination")
 
@@ -65,7 +67,7 @@ def test_who_begins_sends_tokens(submission):
 )
 def test_every_record_is_completed(submission):
     """Every node records for each snapshot, and closes all its channels."""
-    against_the_adversary(submission, 10).satisfy("closing_rule", "complete_records", "termination")
+    against_the_adversary(submission, 10).satisfy("closing_rule", "complete_records", ENDS)
 
 
 @case(
@@ -78,7 +80,7 @@ def test_every_record_is_completed(submission):
 )
 def test_every_cut_is_consistent(submission):
     """No money is received before a cut that is sent after it."""
-    against_the_adversary(submission, 12).satisfy("token_rules", "consistent_cut", "termination")
+    against_the_adversary(submission, 12).satisfy("token_rules", "consistent_cut", ENDS)
 
 
 @case(
