@@ -25,6 +25,7 @@ class Rules(Property):
         self.numbers: dict[int, int] = {}  # device of a node -> its number in the script
         self.recorded: set[Key] = set()
         self.doubt = ""  # why the rest of the run cannot be judged
+        self._last: Event | None = None  # the receipt that has begun the present step
 
     def named(self, node: int) -> str:
         """Return the name of a node in the script."""
@@ -67,7 +68,7 @@ class TokenRules(Rules):
 
     def on_receive(self, event: Event) -> None:
         """Judge the step before, and note whether the node has to record in this one."""
-        node, sent = event.device, event.envelope
+        node, sent, self._last = event.device, event.envelope, event
         self._judge(node, event)
         if created := _order(event, "Create"):
             self.numbers[node] = created[0]
@@ -92,7 +93,7 @@ class TokenRules(Rules):
 
     def on_todo(self, event: Event) -> None:
         """Stop judging if the open part is one that has to record."""
-        if event.device in self.due:
+        if self._last is not None and self._last.device in self.due:
             self.doubt = _UNWRITTEN
 
     def _begins(self, snapshot: int, cause: Event) -> None:
@@ -203,7 +204,7 @@ class Recording(Rules):
         if node in self.busy and not self.doubt:
             self.judge(self._steps[node], *self.summary(node, _books))
         self.busy.discard(node)
-        self._steps[node] = event
+        self._steps[node] = self._last = event
         if created := _order(event, "Create"):
             self.numbers[node], self.balances[node] = created[:2]
         elif (event.envelope.sender, node) in self.queues:
@@ -253,8 +254,7 @@ class ClosingRule(Recording):
 
     def on_todo(self, event: Event) -> None:
         """Go on judging if the open part is only that for money."""
-        step = self._steps.get(event.device)
-        if step is None or step.kind != "receive" or role_of(step.envelope.cls) != "Transfer":
+        if self._last is None or role_of(self._last.envelope.cls) != "Transfer":
             super().on_todo(event)
 
     def judge(self, step: Event, balance: Any, records: dict[int, Written]) -> None:

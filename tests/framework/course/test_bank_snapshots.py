@@ -105,3 +105,7 @@ def test_the_marker_rules_are_not_blamed_for_channels_that_are_not_fifo():
     found = reasons(run(13, "Bank", "async", 6, 1, **options))
     assert found
     assert found.keys().isdisjoint(RULES)
+
+
+def test_a_rule_that_is_not_written_yet_is_not_broken():
+    assert reasons(run(13, "Bank", "async", 5, 1, checks=RULES)) == {}
