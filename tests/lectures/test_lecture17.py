@@ -269,12 +269,15 @@ def test_the_store_is_linearizable(submission):
 @case("Forgetful", points=2, task="3", needs=[test_an_old_reply_changes_nothing])
 def test_the_memory_is_bounded(submission):
     """What the server keeps does not grow with the number of requests."""
+    promises = ("at_most_once", "server_rules", "own_answers", "all_answered")
+    short = {"types": ASYNC, "devices": (2,), "seeds": 1, "settings": BUSY, **SHORT}
+    submission.runs(network=ECHO, **short).satisfy(*promises)
     for devices, network in ((2, None), (3, ECHO)):
         many = {"OPERATIONS": 256 // (devices - 1), "PAUSE": 0.0}
         runs = submission.runs(
             types=ASYNC, devices=(devices,), seeds=1, settings=many, network=network, **LONG
         )
-        runs.satisfy(*RULES, "all_answered", "bounded_memory", each=True)
+        runs.satisfy(*promises, "bounded_memory", each=True)
 
 
 class LosesDone(Adversary):

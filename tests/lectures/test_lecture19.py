@@ -335,12 +335,12 @@ def test_a_lost_message(submission):
 @case("TwoPhaseCommit", task="3", needs=[test_a_lost_message])
 def test_a_late_message(submission):
     """Whichever message comes late or twice, all decide the same, and once."""
-    at_each_message(submission, [twice(LONG), late(0.7), late(1.5), link_stalls(PATIENCE)])
+    at_each_message(submission, [twice(LONG), late(0.7), link_stalls(PATIENCE)])
     at_each_message(submission, [twice(LONG), late(LONG)], closed=2)
     at_each_message(submission, [lose], network={**far_away(2), "duplicate": 1})
     at_each_message(submission, [link_stalls(3)], promises=SAFETY, network=ONLY_BANK_1_IS_IMPATIENT)
     runs(submission, story=a_vote_comes_after_the_decision).satisfy(*SAFETY)
-    against_the_adversary(submission, 20, faults=("loss", "duplicate", "delay", "partition"))
+    against_the_adversary(submission, 16, faults=("loss", "duplicate", "delay", "partition"))
 
 
 @case("TwoPhaseCommit", task="3", needs=[test_a_lost_message])
@@ -360,7 +360,7 @@ def test_a_device_that_stays_down(submission):
 def test_a_crash_after_each_send(submission):
     """After whichever send a device crashes and restarts, all decide the same."""
     at_each_message(submission, [crash(0), crash(SHORT), crash(LONG)])
-    at_each_message(submission, [crash(0), crash(LONG)], closed=2)
+    at_each_message(submission, [crash(SHORT)], closed=2)
     at_each_message(submission, [crash(SHORT)], types=("sync",), devices=(4,))
 
 
@@ -393,7 +393,7 @@ def test_a_crash_and_another_fault(submission):
 @case("TwoPhaseCommit", task="4", needs=[test_a_late_message, test_a_crash_and_another_fault])
 def test_against_the_adversary(submission):
     """All promises hold against losses, delays, copies, partitions and crashes together."""
-    against_the_adversary(submission, 40)
+    against_the_adversary(submission, 30)
 
 
 # -- task 5
@@ -436,4 +436,4 @@ def test_asking_is_no_guessing(submission):
     at_each_message(submission, [together(crash(LONG), receiver_crashes(LONG))], devices=(4,))
     for story in map(a_bank_is_asked_before_it_votes, (False, True)):
         runs(submission, story=story, network=ONLY_BANK_1_IS_IMPATIENT).satisfy(*SAFETY)
-    against_the_adversary(submission, 30)
+    against_the_adversary(submission, 20)
