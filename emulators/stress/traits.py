@@ -139,7 +139,7 @@ class StaleAnswers(Trait):
         _, now, sender, envelope = event
         if not self._is_time() or sender == envelope[3]:
             return
-        asker, request = self._last.get(sender, (None, object))
+        asker, request = self._last.get(sender, (sender, object))
         if asker == envelope[3]:
             del self._last[sender]
             if not self.run.keeps_order(sender, asker):

@@ -119,7 +119,8 @@ class Console(Observer):
 
     def _on_device(self, event: RawEvent) -> None:
         kind, _, device, how = event
-        _say(device, f"{self._who(device)} {f'is {how}' if how else DEVICE_EVENTS[kind]}")
+        deed = f"is {how}" if how and kind != "timeout" else DEVICE_EVENTS[kind]
+        _say(device, f"{self._who(device)} {deed}")
 
     def _on_operation(self, event: RawEvent) -> None:
         kind, _, device, subject = event

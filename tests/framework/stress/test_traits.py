@@ -125,11 +125,18 @@ def test_no_timeout_is_early_where_the_model_or_a_property_counts_on_the_clock(
     assert "time_out" not in {fault.kind for attack in made for fault in attack.faults}
 
 
-def test_an_adversary_lets_a_device_time_out_and_the_shrinker_keeps_only_what_matters():
-    class Hurry(Adversary):
-        def on_send(self, event):
-            self.time_out(event.device)
+class Hurry(Adversary):
+    def on_send(self, event):
+        self.time_out(event.device)
 
+
+def test_the_console_tells_the_early_timeout_of_an_adversary(capsys):
+    with prepared(replace(config("Hasty"), devices=2), adversary=Hurry()) as run:
+        run.go()
+    assert "Device 1 times out early" in capsys.readouterr().out
+
+
+def test_an_adversary_lets_a_device_time_out_and_the_shrinker_keeps_only_what_matters():
     run = RunConfig(NO_LECTURE, "Hasty", exercises=PROGRAMS, type="async", devices=2, seed=1)
     trial = Trial(run, Program(), adversary=Hurry()).build()
     assert trial.run()
