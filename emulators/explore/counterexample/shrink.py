@@ -154,7 +154,19 @@ class _FairReplayer(Replayer):
 
 
 def answer_for_schedule(config: RunConfig, checks: RunChecks, schedule: Schedule) -> Answer:
-    """Run one schedule, and a fair continuation of it; return whether a property is violated."""
+    """Run one schedule, and a fair continuation of it; return whether a property is violated.
+
+    A schedule of an earlier release has no steps for the switch points of threads.
+    """
+    answer = _answer_for(config, checks, schedule)
+    if answer.verdict != VIOLATED and config.plan and config.plan.thread_switches:
+        earlier = replace(config, plan=config.plan._replace(thread_switches=False))
+        if not replay_schedule(earlier, checks, schedule).mismatch:
+            return _answer_for(earlier, checks, schedule)
+    return answer
+
+
+def _answer_for(config: RunConfig, checks: RunChecks, schedule: Schedule) -> Answer:
     run = replay_schedule(config, checks, schedule)
     if run.mismatch:
         reason = f"this schedule does not fit the program any more: {run.mismatch}"

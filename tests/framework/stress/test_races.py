@@ -60,3 +60,8 @@ def test_an_option_lets_a_new_thread_begin_at_once(probability, seen, tmp_path):
     file = tmp_path / "run.jsonl"
     run("Starter", file=PROGRAMS, thread_switches=probability, record=file)
     assert run(file=PROGRAMS, replay=file).devices[0].seen == seen
+
+
+def test_a_schedule_without_steps_for_switch_points_still_shows_its_failure():
+    schedule = "0 0:1 1 2 0:1<2 0:1<1 0"  # as release c191c3ae prints it
+    assert explore("CountsOnOrder", file=PROGRAMS, devices=3, schedule=schedule).counterexample

@@ -84,3 +84,22 @@ class Starter(Device):
         for number in range(3):
             threading.Thread(target=lambda: self.seen.append(number)).start()  # noqa: B023
         self.medium.wait_for_next_round()
+
+
+class CountsOnOrder(Device):
+    def run(self):
+        senders, lock = [], threading.Lock()
+
+        def listen():
+            for _ in range(2):
+                message = self.medium.wait_for_message()
+                with lock:
+                    senders.append(message.source)
+
+        if self.index:
+            self.medium.send(MessageStub(self.index, 0))
+        else:
+            listener = threading.Thread(target=listen)
+            listener.start()
+            listener.join()
+            assert senders == [1, 2]
