@@ -5,7 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
+from emulators.api.lectures import (
+    Algorithm,
+    Assumptions,
+    Corner,
+    Lecture,
+    Limits,
+    Measure,
+    MeasuredRun,
+)
 from lectures.lecture18_raft.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -21,10 +29,16 @@ def _properties() -> Sequence[Declared]:
         properties.LogMatching,
         properties.LeaderCompleteness,
         properties.StateMachineSafety,
+        rules.TermRules,
+        rules.TimerRules,
         rules.VoteRules,
+        rules.LeaderRules,
         rules.AppendRules,
         rules.CommitRule,
         rules.Persistence,
+        rules.Reactions,
+        rules.StoreRules,
+        rules.SnapshotRules,
         progress.LeaderElected,
         progress.Agreement,
         progress.FewMessages,
@@ -63,20 +77,38 @@ def _election_terms(run: MeasuredRun) -> int | None:
 
 
 # A broken rule is named before the damage that it does.
-_ELECTION = ("vote_rules", "election_safety", "leader_elected", "few_messages")
+_RULES = ("term_rules", "vote_rules", "timer_rules", "reactions")
+_ELECTION = (*_RULES, "election_safety", "leader_elected", "few_messages")
 _LOG = ("leader_append_only", "log_matching", "leader_completeness", "state_machine_safety")
-_REPLICATION = (*_ELECTION, "append_rules", "commit_rule", *_LOG, "agreement")
+_REPLICATION = (*_ELECTION, "leader_rules", "append_rules", "commit_rule", *_LOG, "agreement")
 _PERSISTENCE = ("persistence", *_REPLICATION)
-_STORE = (*_PERSISTENCE, "linearizable=store", "termination")
+_STORE = (*_PERSISTENCE, "store_rules", "linearizable=store", "termination")
 _NETWORK = ("loss", "duplicate", "delay", "partition")
 _SERVERS = Assumptions(victims=("BaseServer",), cut_clients=True)
-_WITH_PROPOSER = _SERVERS._replace(devices=(4, 6))
-_WITH_CLIENTS = _SERVERS._replace(devices=(5, 7))
+_WITH_PROPOSER = _SERVERS._replace(
+    devices=(4, 6),
+    corners={
+        "long_backlog": Corner(constants={"COMMANDS": 14}, share=0.25),
+        "short_backlog": Corner(constants={"COMMANDS": 1}, share=0.15),
+        "equal_values": Corner(),
+        "empty_values": Corner(),
+    },
+)
+_TWO_CALLERS = _SERVERS._replace(devices=(5, 7))
+_WITH_CLIENTS = _TWO_CALLERS._replace(
+    corners={
+        "long_backlog": Corner(constants={"OPERATIONS": 11}, share=0.2),
+        "short_backlog": Corner(constants={"OPERATIONS": 2}),
+        "equal_values": Corner(),
+        "empty_values": Corner(),
+        "equal_times": Corner(share=0.2),
+    }
+)
 
 LECTURE = Lecture(
     "Raft: a replicated log",
     algorithms={
-        "Naive": Algorithm(("state_machine_safety",), (), (5, 9), assumes=_WITH_CLIENTS),
+        "Naive": Algorithm(("state_machine_safety",), (), (5, 9), assumes=_TWO_CALLERS),
         "Election": Algorithm(
             _ELECTION,
             (*_NETWORK, "crash"),
@@ -90,7 +122,7 @@ LECTURE = Lecture(
             _STORE, devices=(5, 11), assumes=_WITH_CLIENTS, workload=_workload_of_store
         ),
         "CompactStore": Algorithm(
-            (*_STORE, "short_logs"),
+            ("snapshot_rules", *_STORE, "short_logs"),
             devices=(5, 11),
             assumes=_WITH_CLIENTS,
             workload=_workload_of_store,

@@ -7,9 +7,20 @@ from textwrap import indent
 from typing import ClassVar
 
 from emulators.api.lectures import Event, Property, about
+from emulators.api.students import MessageStub
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.logs import READ, ServerState, side_by_side, state_of
-from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
+
+from lectures.lecture18_raft.messages import (
+    AppendEntries,
+    AppendReply,
+    InstallSnapshot,
+    Reply,
+    Request,
+    RequestVote,
+    Submit,
+    Vote,
+)
 
 Evidence = tuple[Event | None, str]
 """A guilty event, if there is one, with a few words for the picture."""
@@ -18,7 +29,13 @@ _KINDS = {
     Vote: "vote",
     AppendEntries: "append_entries",
     AppendReply: "append_reply",
+    InstallSnapshot: "install_snapshot",
+    Submit: "submit",
+    Request: "request",
+    Reply: "reply",
+    MessageStub: "other",
 }
+_new, _set = object.__new__, object.__setattr__
 
 
 class _Listeners(dict[type, Callable[..., None] | None]):
@@ -48,7 +65,8 @@ class ServerProperty(Property):
     """A property that knows the last state of each server, also of one that has crashed.
 
     A subclass has `changed`, or methods like `sent_vote` and `got_append_reply`. These get the
-    state of the server that sends or receives, the event, and the message.
+    state of the server that sends or receives, the event, and the message. `sent_other` and
+    `got_other` get the messages that a program has added, such as trial votes.
     """
 
     events_only = True
@@ -112,8 +130,10 @@ class ServerProperty(Property):
     def _pass_on(self, listener: Callable[..., None], event: Event) -> None:
         if server := self.servers.get(event.device):
             envelope = event.envelope
-            message = object.__new__(envelope.cls)
-            message.__dict__ = envelope.fields  # only to be read, so a copy would be a waste
+            message = _new(envelope.cls)
+            _set(
+                message, "__dict__", envelope.fields
+            )  # only to be read, so a copy would be a waste
             listener(self, server, event, message)
 
     def cause(self, server: ServerState) -> Event | None:
@@ -125,16 +145,17 @@ class ServerProperty(Property):
         self,
         reason: str,
         *evidence: Evidence,
+        rule: int | None = None,
         hint: str = "",
         at: int | None = None,
         about: Iterable[about.Subject] = (),
     ) -> None:
-        """Report a violation with the logs, of long ones the part around the index `at`."""
+        """Report a violation, perhaps of a `rule`, with the part of the logs around an index."""
         shown = {id(event): (event, note) for event, note in evidence if event is not None}
         events = sorted(shown.values(), key=lambda pair: pair[0].time)
         logs = side_by_side(self.servers.values(), self.crashed, at)
         self.violated(
-            f"{reason}\n{indent(logs, '    ')}",
+            f"{f'rule {rule}: ' if rule else ''}{reason}\n{indent(logs, '    ')}",
             *(event for event, _ in events),
             hint=hint,
             notes=[note for _, note in events],

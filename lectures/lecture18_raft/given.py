@@ -5,6 +5,7 @@ import time
 from string import ascii_lowercase, ascii_uppercase
 from typing import Any
 
+from emulators.api.lectures import mix
 from emulators.api.students import Device, Medium, invoke, reply, request, respond
 from lectures.lecture18_raft.bounds import AGREE_WITHIN
 from lectures.lecture18_raft.messages import Entry, Operation, Reply, Request, Submit
@@ -111,13 +112,14 @@ class BaseProposer(Caller):
         time.sleep(1)  # for the first election
         while self.done < commands:
             lap, place = divmod(number, len(ascii_uppercase))
-            message = Submit(self.index, self.server, f"{ascii_uppercase[place]}{lap or ''}")
+            command = mix.value(f"{ascii_uppercase[place]}{lap or ''}", equal="A")
+            message = Submit(self.index, self.server, command)
             answer = request(self, message, PATIENCE, attempts=1)
             if answer is None or answer.ok:
                 number += proposers
             if answer is not None and answer.ok:
                 self.done += 1
-                time.sleep(random.uniform(0.1, 0.5))
+                time.sleep(mix.pause(random.uniform(0.1, 0.5)))
             else:
                 self.server = (self.server + 1) % len(self.servers)
                 if answer is not None and self.server == 0:  # there may be no leader for a while
@@ -134,12 +136,17 @@ class BaseClient(Caller):
     title = "client"
 
     def work(self, operations: int) -> None:
-        """Do so many random operations. No two of them write the same value."""
+        """Do so many random operations. Without a mix, no two of them write the same value."""
         letter = ascii_lowercase[self.rank % len(ascii_lowercase)]
         for number in range(1, operations + 1):
-            time.sleep(random.uniform(0, 0.3))
+            time.sleep(mix.pause(random.uniform(0, 0.3)))
             name = random.choice(("get", "get", "put", "append", "append"))
-            self.do(name, random.choice("xxy"), None if name == "get" else f"{letter}{number}")
+            key = random.choice("xxy")
+            self.do(name, key, None if name == "get" else mix.value(f"{letter}{number}"))
+
+    def ask_first(self, server: int) -> None:
+        """Send the next request to a server."""
+        self.server = server
 
     def do(self, name: str, key: str, value: str | None = None) -> Any:
         """Do one operation, and return its result."""

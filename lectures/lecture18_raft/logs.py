@@ -11,6 +11,7 @@ from lectures.lecture18_raft.messages import Entry
 
 _COLUMNS = 8
 _WIDEST_COMMAND = 12
+_ONLY_ENTRIES = frozenset({Entry}).issuperset
 
 
 class ServerState(NamedTuple):
@@ -78,6 +79,17 @@ READ = (
 )
 """The attributes that `state_of` reads. The properties see no others."""
 
+def as_entries(items: Iterable[Any]) -> tuple[Entry, ...]:
+    """Return the entries of a log or a message, which may be of a class of the program's own."""
+    entries = tuple(items)
+    return entries if _ONLY_ENTRIES(map(type, entries)) else tuple(map(_as_entry, entries))
+
+
+def _as_entry(item: Any) -> Entry:
+    if type(item) in (tuple, list) and len(item) == len(Entry._fields):
+        return Entry(*item)
+    return Entry(required(item, "term"), required(item, "command"))
+
 
 def state_of(server: Any) -> ServerState:
     """Return the state of a server. Raises `Missing` if it is not kept as the template has it."""
@@ -94,8 +106,7 @@ def state_of(server: Any) -> ServerState:
         raise Missing(
             type(server).__name__, "log", "list `log` with whole numbers as indices and term"
         )
-    if {*map(type, log)} - {Entry}:
-        log = tuple(Entry(required(entry, "term"), required(entry, "command")) for entry in log)
+    log = as_entries(log)
     if log and log[0].term == 0:  # no leader has made it: it only lets the list count from 1
         log = log[1:]
     role = str(getattr(role, "name", role)).lower()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict, deque
+from collections import Counter
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
@@ -10,15 +10,13 @@ from emulators.api.lectures import Event, about, seconds, ticks
 from lectures.lecture18_raft import bounds
 from lectures.lecture18_raft.following import ServerProperty, effects_of
 from lectures.lecture18_raft.logs import ServerState
-from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
+from lectures.lecture18_raft.messages import AppendReply, Vote
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
 _IN_TIME = ticks(0.1)
 """The longest way of a message in a calm network: one round."""
-_JUST_HEARD = (ticks(0.11), ticks(bounds.ELECTION_TIMEOUT_RANGE[0] - 0.05))
-"""A heartbeat of this age has been handled, and no election timeout can be over since."""
 
 
 def about_election(
@@ -114,44 +112,14 @@ class ProgressProperty(ServerProperty):
 
 
 class LeaderElected(ProgressProperty):
-    """In a calm network the servers find a leader, and keep it while they hear it."""
+    """In a calm network the servers find a leader that all follow."""
 
-    events_only = safety = True
+    events_only = True
     vacuous = (
         "has_leader",
         f"there is no leader, but it has not been calm for {bounds.ELECT_WITHIN:g} s",
     )
     has_leader = False
-
-    def __init__(self) -> None:
-        super().__init__()
-        self._heard: dict[tuple[int, int], deque[Event]] = defaultdict(lambda: deque(maxlen=8))
-
-    def got_append_entries(self, server: ServerState, event: Event, got: AppendEntries) -> None:
-        """Note when a server has heard the leader of a term."""
-        self._heard[server.device, got.term].append(event)
-
-    def on_timeout(self, event: Event) -> None:
-        """Forget when a server has heard a leader, since its own time has jumped."""
-        self._disturb(event)
-        for server, term in [*self._heard]:
-            if server == event.device:
-                del self._heard[server, term]
-
-    def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
-        """Judge a server that gives up on a leader."""
-        for heard in reversed(self._heard.pop((server.device, sent.term - 1), ())):
-            age = event.time - heard.time
-            if _JUST_HEARD[0] < age < _JUST_HEARD[1] and not self.paused:
-                self.accuse(
-                    f"device {server.device} stands for election {seconds(age):.2f} s after it has "
-                    "heard its leader",
-                    (heard, "hears the leader"),
-                    (event, "stands"),
-                    hint="each AppendEntries of this term starts the election timeout anew, "
-                    f"which is at least {bounds.ELECTION_TIMEOUT_RANGE[0]} s",
-                    about=[about.ignored(heard), about.message(event)],
-                )
 
     def end(self, run: RunView) -> None:
         """Demand a leader, if there has been time to find one."""

@@ -59,6 +59,7 @@ class LeaderAppendOnly(ServerProperty):
                 self.accuse(
                     f"device {now.device} leads, and removes its entry at index {index}",
                     (self.cause(now), f"removes {before.entry(index)}"),
+                    rule=10,
                     at=index,
                     about=[about.value(now.device, "log")],
                 )
@@ -177,18 +178,6 @@ class StateMachineSafety(CommitProperty):
 
     events_only = True
 
-    def __init__(self) -> None:
-        super().__init__()
-        self.applied_earlier: dict[int, int] = {}
-        """The last index that each server has applied before a crash."""
-
-    def on_crash(self, event: Event) -> None:
-        """Note how far a server has come: it may keep its state machine, and go on from there."""
-        super().on_crash(event)
-        if (server := self.servers.get(event.device)) and server.applied:
-            earlier = self.applied_earlier.get(server.device, 0)
-            self.applied_earlier[server.device] = max(earlier, server.applied[-1][0])
-
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Judge what a server has removed, committed and applied."""
         if index := now.first_lost(before):
@@ -211,6 +200,7 @@ class StateMachineSafety(CommitProperty):
                 self.accuse(
                     f"device {now.device} applies {problem}",
                     (self.cause(now), f"applies {command}"),
+                    rule=17,
                     hint="call apply(index, command) once for each committed entry, in order",
                     at=index,
                     about=[about.call(now.device, "apply")],
@@ -237,7 +227,7 @@ class StateMachineSafety(CommitProperty):
         commit = self.commits.get(index)
         if commit and not same(commit.entry.command, command):
             return f"{command} at index {index}, where {commit.entry} is committed"
-        first = max(previous, server.start, self.applied_earlier.get(server.device, 0)) + 1
+        first = max(previous, server.start) + 1
         for skipped in range(first, min(index, server.last + 1)):
             if (entry := server.entry(skipped)) and entry.command is not None:
                 return f"index {index}, but not {entry} at index {skipped}"

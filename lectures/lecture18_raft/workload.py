@@ -31,10 +31,6 @@ def _operate(name: str, client: BaseClient, key: str, value: str | None = None) 
     client.do(name, key, value)
 
 
-def _prefer(client: BaseClient, server: int) -> None:
-    client.server = server
-
-
 def _no_server(client: BaseClient, server: int) -> str:
     servers = client.servers
     return f"the servers are {servers[0]} to {servers[-1]}" * (server not in servers)
@@ -60,7 +56,7 @@ OF_STORE = Workload(
         ),
         "get": ClientRequest(partial(_operate, "get"), _KEY, _CLIENTS),
         "prefer": ClientRequest(
-            _prefer,
+            BaseClient.ask_first,
             {"server": lambda client: client.servers},
             _CLIENTS,
             "try server {server} first",

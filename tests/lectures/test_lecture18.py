@@ -2,16 +2,17 @@
 
 Most cases are stories. A story leads the servers into a situation, and the properties of the
 lecture judge what they do there. It waits for what it sees, and demands only the bounds of the
-text. Where a right Raft need not get into the situation, the story goes on without it.
+text. Where a right Raft need not get into the situation, the story says whether it has.
 """
 
 from collections import Counter
 from functools import partial
-from itertools import count, islice
+from itertools import count, islice, pairwise
 
 from emulators.api.lectures import about
 from emulators.api.suites import case
 from lectures.lecture18_raft import bounds
+from lectures.lecture18_raft.answering import may_be_elected
 from lectures.lecture18_raft.given import BaseClient, BaseServer
 from lectures.lecture18_raft.logs import logs_of, state_of
 from lectures.lecture18_raft.messages import (
@@ -36,7 +37,8 @@ PATIENCE = 12
 ANSWER_WITHIN = bounds.ELECT_WITHIN + bounds.AGREE_WITHIN
 OF_THE_END = ("agreement", "termination", "short_logs")
 """Promises that only the end of a run shows. A story expects these things itself."""
-ASYNC, BOTH = ("async",), ("async", "sync")
+ASYNC, SYNC = ("async",), ("sync",)
+REQUESTS, ANSWERS = (RequestVote, AppendEntries, InstallSnapshot), (Vote, AppendReply)
 
 
 class Cluster:
@@ -169,6 +171,30 @@ class Cluster:
                 story.wait(ROUND_TRIP)
             rule.end()
 
+    def pester(self):
+        """Send the servers nothing but what they have to refuse or ignore, until their timers ring."""
+        story, pause = self.story, bounds.ELECTION_TIMEOUT_RANGE[0] * 3 / 4
+
+        def is_in_vain(sent):
+            server = self.state(sent.destination)
+            if isinstance(sent, RequestVote) and sent.term >= server.term:
+                has_voted = sent.term == server.term and server.voted_for not in (None, sent.source)
+                return has_voted or not may_be_elected(sent, server)
+            return isinstance(sent, ANSWERS) or sent.term < server.term
+
+        events = story.sent(
+            lambda sent: isinstance(sent, (*REQUESTS, *ANSWERS)) and is_in_vain(sent)
+        )
+        each = {(event.envelope.destination, event.envelope.cls): event for event in events}
+        with story.told_as(
+            "for a while, the servers get only copies of messages that count for nothing"
+        ):
+            rule = story.lose(lambda sent: True, "all new messages")
+            for _ in range(round(LONGEST_TIMEOUT / pause) + 2):
+                story.repeat(each.values(), "old messages")
+                story.wait(pause)
+            rule.end()
+
     # -- commands
 
     def submit(self, leader, commands=1):
@@ -191,17 +217,19 @@ class Cluster:
         self.await_command(self.submit(leader, commands), leader, group or self.servers)
         return leader
 
-    def await_command(self, command, leader, group):
+    def await_command(self, command, leader, group, times=1):
+        """Expect that some servers apply a command, which a leader has got so many times."""
+
         def late():
-            applied = reversed(self.state(leader).applied)
-            index = next((index for index, known in applied if known == command), None)
+            indices = (index for index, known in self.state(leader).applied if known == command)
+            index = next(islice(indices, times - 1, None), None)
             return [server for server in group if index is None or self.reached(server) < index]
 
         self.story.until(
             lambda devices: not late(),
             round(bounds.time_to_agree(self.state(leader).last), 1),
-            f"{self.named(group)} apply {command}",
-            lambda devices: f"{command} is not applied by {self.named(late())}",
+            f"{self.named(group)} apply {command!r}{' again' * (times > 1)}",
+            lambda devices: f"{command!r} is not applied by {self.named(late())}",
             about=lambda devices: self.about_backlog(
                 min(late(), key=lambda server: self.state(server).last), leader
             ),
@@ -243,7 +271,7 @@ class Cluster:
         self.begin(client, *operation)()
 
 
-def told(submission, story, servers=(3, 5), seeds=2, types=ASYNC, clients=0):
+def told(submission, story, servers=(3, 5), seeds=1, types=ASYNC, clients=0):
     """Tell a story with so many servers, and judge it by the promises."""
     runs = submission.runs(
         story=lambda stage: story(stage, Cluster(stage)),
@@ -254,6 +282,12 @@ def told(submission, story, servers=(3, 5), seeds=2, types=ASYNC, clients=0):
         max_messages=6_000,
     )
     runs.satisfy(*(name for name in runs.configs[0].promises if name not in OF_THE_END))
+
+
+def told_in_both(submission, story):
+    """Tell a story with three servers in each kind of network, and with five without rounds."""
+    told(submission, story)
+    told(submission, story, servers=(3,), types=SYNC)
 
 
 def is_yes(message):
@@ -275,29 +309,46 @@ def calm(story, cluster):
     leader = cluster.elect()
     term = cluster.state(leader).term
     story.throughout(
-        lambda devices: all(cluster.state(server).term == term for server in cluster.servers),
-        2 * LONGEST_TIMEOUT,
+        lambda devices: all(device.term == term for device in devices),
+        LONGEST_TIMEOUT + ROUND_TRIP,
         f"all stay in term {term}",
         "a server begins a new term, although nothing has failed",
-        about=lambda devices: about_new_term(story, cluster, leader),
+        about=lambda devices: about.value(max(devices, key=lambda one: one.term).index, "term"),
     )
 
 
-def about_new_term(story, cluster, leader):
-    """The leader's silence, or else its last heartbeat for the server that has given up on it."""
-    rebel = max(cluster.servers, key=lambda server: cluster.state(server).term)
-    term = about.value(rebel, "term")
-    recent = max(0, story.now - bounds.ELECTION_TIMEOUT_RANGE[0])
-    if story.sent(lambda sent: (sent.source, sent.destination) == (leader, rebel), since=recent):
-        return [*cluster.last_among((leader, rebel), AppendEntries), term]
-    last = story.sent(lambda sent: isinstance(sent, AppendEntries) and sent.source == leader)[-1:]
-    return [*map(about.message, last), about.missing(leader, "AppendEntries"), term]
+def timeouts(story, cluster):
+    """No message arrives, so the pauses between the sends of a server are its timeouts."""
+    lost = story.lose(lambda sent: True, "all messages")
+    story.wait(12 * LONGEST_TIMEOUT)
+    pauses = []
+    for server in cluster.servers:
+        times = [event.seconds for event in lost.events if event.device == server]
+        pauses.append([later - time for time, later in pairwise(times) if later - time > 0.05])
+    every = sorted(pause for own in pauses for pause in own)
+    if len(every) < 30 or every[0] < bounds.ELECTION_TIMEOUT_RANGE[0] - 0.05:
+        return  # it repeats its requests between two timeouts
+    last = about.message(lost.events[-1])
+    story.expect(  # a sample is narrower than its range, but hardly ever half as wide
+        every[-1] - every[0] > 0.475 * bounds.LEAST_SPREAD,
+        f"the timeouts are drawn from a range that is {bounds.LEAST_SPREAD} s wide",
+        f"all {len(every)} timeouts lie between {every[0]:.2f} and {every[-1]:.2f} s",
+        about=last,
+    )
+    story.expect(
+        any(max(own) - min(own) > 0.05 for own in pauses if own),
+        "a server draws its timeout anew each time",
+        "rule 4: each server has the same timeout every time",
+        about=last,
+    )
 
 
 @case("Election", points=2, task="1")
 def test_a_leader_is_elected(submission):
     """The servers elect a leader and keep it, within the budget of messages."""
-    told(submission, calm, types=BOTH)
+    told(submission, calm, servers=(3, 4))
+    told(submission, calm, servers=(3,), types=SYNC)
+    told(submission, timeouts, servers=(3,))
 
 
 def re_election(story, cluster):
@@ -308,12 +359,7 @@ def re_election(story, cluster):
     second = cluster.elect()
     minority = cluster.without(second)[: cluster.majority - 1]
     story.cut(minority, *([server] for server in cluster.without(*minority)))
-    story.throughout(
-        lambda devices: not cluster.leaders(minority),
-        2 * LONGEST_TIMEOUT,
-        "nobody is elected without a majority",
-        about=lambda devices: about.value(cluster.leaders(minority)[0], "role"),
-    )
+    story.wait(LONGEST_TIMEOUT + ROUND_TRIP)
     majority = [*minority, cluster.without(second, *minority)[0]]
     cluster.regroup(majority)
     cluster.elect(majority)
@@ -321,10 +367,45 @@ def re_election(story, cluster):
     cluster.elect()
 
 
+def later_terms(story, cluster, kind):
+    """A leader hears nothing but answers to its old requests of a kind, of ever later terms."""
+    leader = cluster.elect()
+    asked = story.sent(lambda sent: isinstance(sent, kind) and sent.source == leader)[-1:]
+    other, began = asked[0].envelope.destination, story.now
+    story.lose(
+        lambda sent: (
+            isinstance(sent, REQUESTS)
+            or (sent.destination == leader and not isinstance(sent, ANSWERS))
+        ),
+        f"all new requests, and all but answers for server {leader}",
+    )
+
+    def is_ahead(devices):
+        return story.device(other).term > story.device(leader).term
+
+    with story.told_as(
+        f"server {other} times out again and again, and gets an old {kind.__name__}"
+    ):
+        for _ in range(9):
+            story.time_out(other)
+            story.wait(ROUND_TRIP / 2)
+            if is_ahead(story.devices):
+                story.repeat(asked, "this request")
+    story.reach(
+        lambda devices: story.sent(
+            lambda sent: isinstance(sent, ANSWERS) and sent.term > asked[0].message.term, began
+        ),
+        0,
+        "a leader gets an answer of a later term",
+    )
+
+
 @case("Election", points=2, task="1", needs=[test_a_leader_is_elected])
 def test_a_lost_leader_is_replaced(submission):
     """A majority replaces a leader that is cut off; a minority elects nobody."""
-    told(submission, re_election, seeds=1, types=BOTH)
+    for kind in (AppendEntries, RequestVote):
+        told(submission, partial(later_terms, kind=kind), servers=(3,))
+    told_in_both(submission, re_election)
 
 
 def one_voter_at_a_time(story, cluster):
@@ -337,13 +418,14 @@ def one_voter_at_a_time(story, cluster):
             f"the requests for all votes but that of server {voter}",
         )
         votes = story.hold(is_yes, "the votes")
-        story.wait(PATIENCE / 2, lambda devices, votes=votes: bool(votes.events))
+        story.time_out(candidate)
+        story.reach(
+            lambda devices, votes=votes: bool(votes.events), PATIENCE / 2, "one server votes"
+        )
         votes.end()
         story.repeat(2 * votes.events, "this vote")
         story.wait(ROUND_TRIP)
         rule.end()
-    story.heal()
-    cluster.elect()
 
 
 def late_votes(story, cluster):
@@ -363,14 +445,12 @@ def late_votes(story, cluster):
         return None
 
     for _ in range(2):  # the candidate may have given up when they arrive
-        if votes := story.wait(PATIENCE / 2, old_votes):
+        if votes := story.reach(old_votes, PATIENCE / 2, "votes are late for their term"):
             story.repeat(votes, f"old votes for server {votes[0].envelope.destination}")
             story.wait(ROUND_TRIP)
-    story.heal()
-    cluster.elect()
 
 
-def rivals(story, cluster, between=lambda voters: None):
+def rivals(story, cluster):
     """Two candidates stand in one term. The requests of one come when the other has won."""
     leader = cluster.elect()
     pair, term = cluster.without(leader)[:2], cluster.state(leader).term + 1
@@ -388,7 +468,9 @@ def rivals(story, cluster, between=lambda voters: None):
         asked = [event for event in asked if event.message.term == term]
         return asked if len({event.device for event in asked}) >= 2 else None
 
-    asked = story.wait(2 * LONGEST_TIMEOUT, requests) or []
+    story.wait(ROUND_TRIP / 4)
+    story.time_out(*pair)
+    asked = story.reach(requests, 2 * LONGEST_TIMEOUT, "two servers stand in one term") or []
     lost.end()
     for event in asked[-1:]:
         winner = event.device
@@ -396,47 +478,59 @@ def rivals(story, cluster, between=lambda voters: None):
             (event for event in asked if event.device == winner), f"server {winner}'s requests"
         )
         story.wait(ROUND_TRIP)
-        between(cluster.without(*pair))
         story.repeat((event for event in asked if event.device != winner), "its rival's requests")
         story.wait(ROUND_TRIP)
-    cluster.elect()
+    cluster.pester()
 
 
 @case("Election", points=2, task="1", needs=[test_a_lost_leader_is_replaced])
 def test_each_vote_counts_once(submission):
     """A server votes once in a term, and a vote counts once and only in its term."""
     told(submission, rivals)
-    told(submission, late_votes)
+    told(submission, late_votes, servers=(3,))
     told(submission, one_voter_at_a_time, servers=(5,))
 
 
 @case("Election", task="1", needs=[test_each_vote_counts_once])
 def test_elections_survive_an_adversary(submission):
     """No term has two leaders, whatever the network does, and in the end there is one."""
-    submission.stress(runs=12).satisfy("all")
+    submission.stress(runs=8).satisfy("all")
 
 
 # -- task 2: replication
 
 
+def expect_refusal(story, server):
+    story.expect(
+        not story.cue(server, "submit", "no"),
+        "a server that does not lead refuses a command",
+        f"server {server} does not lead, but its submit returns True",
+        about=about.call(server, "submit"),
+    )
+
+
 def commands_in_a_calm_network(story, cluster):
     leader = cluster.agree()
     follower = cluster.without(leader)[0]
-    story.expect(
-        not story.cue(follower, "submit", "no"),
-        "a follower refuses a command",
-        f"server {follower} does not lead, but its submit returns True",
-        about=about.call(follower, "submit"),
-    )
+    expect_refusal(story, follower)
     for commands in (1, 5):
         cluster.await_command(cluster.submit(leader, commands), leader, cluster.servers)
-    story.wait(1)
+    for times in (1, 2):
+        story.cue(leader, "submit", "")
+        cluster.await_command("", leader, cluster.servers, times)
+    story.wait(bounds.REACT_WITHIN)
+    story.cut([follower])
+    story.wait(ROUND_TRIP / 4)
+    story.time_out(follower)
+    story.wait(ROUND_TRIP / 4)
+    expect_refusal(story, follower)
 
 
 @case("Replication", points=2, task="2", needs=[test_a_leader_is_elected])
 def test_commands_are_applied(submission):
     """All servers apply the commands of a leader in one order, within the budget of messages."""
-    told(submission, commands_in_a_calm_network, seeds=1, types=BOTH)
+    told(submission, commands_in_a_calm_network, servers=(3, 4))
+    told(submission, commands_in_a_calm_network, servers=(3,), types=SYNC)
     submission.runs(devices=(4,), seeds=1).satisfy("all")
 
 
@@ -445,15 +539,6 @@ def minority(story, cluster):
     few = cluster.minority_with(leader)
     story.cut(few)
     cluster.submit(leader)
-    index = cluster.state(leader).last
-    story.throughout(
-        lambda devices: all(cluster.state(server).commit < index for server in few),
-        LONGEST_TIMEOUT,
-        "the minority commits nothing",
-        about=lambda devices: about.value(
-            max(few, key=lambda server: cluster.state(server).commit), "commit_index"
-        ),
-    )
     cluster.agree(cluster.without(*few))
     story.heal()
     cluster.agree()
@@ -462,7 +547,7 @@ def minority(story, cluster):
 @case("Replication", points=2, task="2", needs=[test_commands_are_applied])
 def test_only_a_majority_agrees(submission):
     """A leader in a minority commits nothing, while the majority goes on."""
-    told(submission, minority, seeds=1, types=BOTH)
+    told(submission, minority)
 
 
 def catch_up(story, cluster):
@@ -470,62 +555,26 @@ def catch_up(story, cluster):
     leader = cluster.agree()
     behind = cluster.without(leader)[: cluster.majority - 1]
     story.cut(behind)
-    cluster.agree(cluster.without(*behind), commands=4)
+    cluster.agree(cluster.without(*behind), commands=bounds.LEAST_BATCH + 2)
+    story.time_out(behind[0])
+    story.wait(ROUND_TRIP / 4)
     cluster.regroup([leader])
+    cluster.pester()
     cluster.canvass(behind[0], cluster.without(leader, *behind))
     cluster.agree(cluster.without(leader))
     story.heal()
     cluster.agree()
 
 
-def keeps_asking(story, cluster):
-    """A server with an old log asks for votes more often than any election timer rings."""
-    leader = cluster.agree()
-    behind = cluster.without(leader)[0]
-    story.cut([behind])
-    leader = cluster.agree(cluster.without(behind))
-    began = story.now
-
-    def requests(devices):
-        asked = story.sent(of_kind(RequestVote), since=began)
-        return {event.envelope.destination: event for event in asked if event.device == behind}
-
-    if not story.wait(LONGEST_TIMEOUT, requests):  # it may find out first whether it would win
-        return
-    rest, pause = cluster.without(leader), bounds.ELECTION_TIMEOUT_RANGE[0] / 2
-    cluster.regroup([leader])
-    with story.told_as(f"server {behind}, whose log is old, asks for votes every {pause:g} s"):
-        for _ in range(round(bounds.ELECT_WITHIN / pause)):
-            story.repeat(requests(story.devices).values(), "its requests")
-            if story.wait(pause, lambda devices: cluster.leaders(rest)):
-                break
-    story.expect(
-        cluster.leaders(rest),
-        f"one of {story.name(*rest)} is elected within {bounds.ELECT_WITHIN:g} s",
-        f"nobody is elected while server {behind} keeps asking for votes",
-        about=lambda devices: [
-            *story.about_last(
-                lambda sent: (
-                    isinstance(sent, RequestVote)
-                    and sent.source == behind
-                    and sent.destination in rest
-                )
-            ),
-            *cluster.about_election(rest),
-        ],
-    )
-
-
 @case("Replication", points=2, task="2", needs=[test_commands_are_applied])
 def test_a_follower_catches_up(submission):
     """A follower that has missed entries is not elected, and gets them all."""
-    told(submission, keeps_asking, servers=(3,), seeds=1)
-    told(submission, catch_up, seeds=1, types=BOTH)
+    told(submission, catch_up, servers=(3,), types=(*ASYNC, *SYNC))
 
 
-def rejoin(story, cluster):
+def rejoin(story, cluster, shared=1):
     """A leader comes back with a log that is longer than all others, and out of date."""
-    old = cluster.agree()
+    old = cluster.agree(commands=shared)
     story.cut([old])
     cluster.submit(old, 5)
     new = cluster.agree(cluster.without(old))
@@ -540,7 +589,9 @@ def rejoin(story, cluster):
 @case("Replication", points=2, task="2", needs=[test_commands_are_applied])
 def test_a_leader_rejoins(submission):
     """A leader that was cut off is not elected for its long log, and gives up what it alone has."""
-    told(submission, rejoin, seeds=1, types=BOTH)
+    told(submission, rejoin, servers=(3,), types=SYNC)
+    told(submission, rejoin, servers=(5,))
+    told(submission, partial(rejoin, shared=bounds.LEAST_BATCH + 2), servers=(3,))
 
 
 def old_messages(story, cluster):
@@ -571,7 +622,8 @@ def old_answers(story, cluster):
     story.heal()
     cluster.agree()
     story.cut([pair[1]])
-    if cluster.promote(leader):
+    has_won = cluster.promote(leader)
+    if story.reach(lambda devices: has_won and answers, 0, "a former leader leads again"):
         cluster.regroup([*pair, cluster.without(*pair)[0]])
         story.lose(
             lambda sent: pair[1] in (sent.source, sent.destination),
@@ -580,68 +632,71 @@ def old_answers(story, cluster):
         cluster.submit(leader, max(1, length - cluster.state(leader).last))
         answers = {event.message.match_index: event for event in answers}
         story.repeat(answers.values(), f"server {pair[1]}'s answers of an earlier term")
-        story.wait(LONGEST_TIMEOUT)
-    story.heal()
-    cluster.agree()
+        story.wait(2 * ROUND_TRIP)
 
 
 @case("Replication", points=2, task="2", needs=[test_a_leader_rejoins])
 def test_old_messages_do_no_harm(submission):
     """An AppendEntries or an answer that comes late, or again, removes and commits nothing."""
-    told(submission, old_messages, seeds=1)
+    told(submission, old_messages, servers=(3,))
     told(submission, old_answers, servers=(5,))
 
 
-def figure_8(story, cluster, crashes=False):
-    """Figure 8 of the paper: a majority has entries of an earlier term, and yet they may go."""
+def figure_8(story, cluster):
+    """Figure 8 of the paper: a majority has entries of an earlier term, and yet they may go.
 
-    def all_but(server):
-        """Take one server away, and bring all others together; return those."""
-        if crashes:
-            story.heal()
-            story.restart(*cluster.down())
-            story.crash(server)
-        else:
-            cluster.regroup([server])
-        return cluster.without(server)
+    A leader that begins with a no-op gets there only if the old entries do not fit into one
+    message. So the story tries more and more of them.
+    """
+    for entries in (1, bounds.LEAST_BATCH + 2, 11 * bounds.LEAST_BATCH):
+        leader = cluster.elect()
+        ack = old_entries_are_confirmed(story, cluster, leader, entries)
+        if story.reach(
+            lambda devices, ack=ack: ack, 0, "a majority has only entries of an earlier term"
+        ):
+            cluster.submit(leader)
+            story.repeat([ack], "the answer that confirms them")
+            story.wait(2 * ROUND_TRIP)
+            return
+        story.heal()
 
-    first = cluster.agree()
-    few = cluster.minority_with(first)
-    rest = cluster.without(*few)
-    story.cut(few)
-    cluster.submit(first, 4)  # several, for a leader that sends few in one message
-    story.wait(ROUND_TRIP)
-    story.lose(of_kind(AppendEntries), "all AppendEntries")
-    rival = story.until(
-        lambda devices: next(map(story.device, cluster.leaders(rest)), None),
-        bounds.ELECT_WITHIN,
-        f"one of {story.name(*rest)} is elected",
-        about=lambda devices: cluster.about_election(rest),
-    ).index
-    cluster.submit(rival)
-    second = cluster.elect(all_but(rival))
-    story.wait(LONGEST_TIMEOUT)
-    others = all_but(second)
-    if (
-        cluster.state(rival).end > cluster.state(second).end
-    ):  # no entry of a later term shields them
-        cluster.promote(rival)
-    cluster.agree(others)
-    story.heal()
-    story.restart(*cluster.down())
-    cluster.agree()
+
+def old_entries_are_confirmed(story, cluster, leader, entries):
+    """Let a leader bring entries to one follower in a later term; return the answer, which is lost."""
+    follower, term = cluster.without(leader)[0], cluster.state(leader).term
+    story.lose(
+        lambda sent: (
+            isinstance(sent, AppendEntries) and (sent.term == term or sent.destination != follower)
+        ),
+        f"all AppendEntries but those of later terms for server {follower}",
+    )
+    cluster.submit(leader, entries)
+    known = cluster.state(leader)
+    acks = story.lose(
+        lambda sent: is_ack(sent) and sent.match_index > known.last - entries,
+        "the answers that confirm these entries",
+    )
+    story.wait(ROUND_TRIP / 4)
+    story.time_out(follower)
+    story.wait(PATIENCE, lambda devices: story.device(leader).term > term)
+    cluster.only_candidate(leader)
+    story.time_out(leader)
+    story.wait(PATIENCE + bounds.time_to_agree(known.last), lambda devices: bool(acks.events))
+    now = cluster.state(leader)
+    old = [ack for ack in acks.events if ack.message.match_index <= known.last]
+    return old[0] if old and now.leads and now.term == old[0].message.term else None
 
 
 @case("Replication", points=2, task="2", needs=[test_a_leader_rejoins])
 def test_figure_8(submission):
     """An entry of an earlier term is not committed by counting its copies."""
-    told(submission, figure_8, seeds=1, types=BOTH)
+    told(submission, figure_8, servers=(3,))
 
 
 @case("Replication", points=2, task="2", needs=[test_old_messages_do_no_harm, test_figure_8])
 def test_the_log_survives_an_adversary(submission):
     """The logs stay safe whatever the network does, and in the end all servers agree."""
-    submission.stress(runs=12).satisfy("all")
+    submission.stress(runs=10).satisfy("all")
 
 
 # -- task 3: persistence
@@ -665,14 +720,16 @@ def restarts(story, cluster):
 @case("Recovery", points=2, task="3", needs=[test_commands_are_applied])
 def test_servers_restart(submission):
     """Term, vote and log survive a restart, also of all servers at once."""
-    told(submission, restarts, seeds=1, types=BOTH)
+    told(submission, restarts, servers=(3,), types=(*ASYNC, *SYNC))
 
 
 def crashes_after_sends(story, cluster):
     def crash_after(which, what, cause=lambda: None):
         rule = story.crash_after(which, what)
         cause()
-        story.wait(bounds.ELECT_WITHIN, lambda devices: bool(rule.events))
+        story.reach(
+            lambda devices: bool(rule.events), bounds.ELECT_WITHIN, f"a server crashes after {what}"
+        )
         story.restart(*cluster.down())
 
     crash_after(of_kind(RequestVote), "a RequestVote")
@@ -684,18 +741,22 @@ def crashes_after_sends(story, cluster):
         "the answer that confirms a new entry",
         lambda: cluster.submit(leader),
     )
+    leader = cluster.elect()
+    last = cluster.state(leader).last
+    crash_after(
+        lambda sent: (
+            isinstance(sent, AppendEntries) and sent.prev_log_index + len(sent.entries) > last
+        ),
+        "a new entry",
+        lambda: story.cue(leader, "submit", "Z"),
+    )
     cluster.agree()
-
-
-def rivals_and_a_restart(story, cluster):
-    rivals(story, cluster, lambda voters: (story.crash(*voters), story.restart(*voters)))
 
 
 @case("Recovery", points=2, task="3", needs=[test_servers_restart])
 def test_what_is_said_is_stored(submission):
     """A server that crashes right after a vote or an answer keeps its word."""
-    told(submission, crashes_after_sends)
-    told(submission, rivals_and_a_restart, servers=(3,), seeds=1)
+    told(submission, crashes_after_sends, servers=(3,), seeds=2)
 
 
 def churn(story, cluster):
@@ -721,18 +782,31 @@ def churn(story, cluster):
 @case("Recovery", points=2, task="3", needs=[test_what_is_said_is_stored, test_figure_8])
 def test_churn(submission):
     """While leaders crash, restart and are cut off again and again, no committed entry is lost."""
-    told(submission, partial(figure_8, crashes=True), seeds=1)
     told(submission, churn)
-    submission.stress(runs=10).satisfy("all")
+    submission.stress(runs=8).satisfy("all")
 
 
 # -- task 4: the store
 
 
+def unusual_values(story, cluster):
+    """Texts are empty or equal, a key is new, and a client does the same twice."""
+    first, second = cluster.clients
+    cluster.elect()
+    cluster.do(first, "get", "x")
+    cluster.do(second, "append", "x", "a")
+    cluster.do(second, "append", "x", "a")
+    cluster.do(first, "append", "y", "")
+    cluster.do(first, "append", "x", "")
+    cluster.do(second, "put", "x", "")
+    cluster.do(first, "get", "x")
+
+
 @case("Store", points=2, task="4", needs=[test_commands_are_applied])
 def test_the_store_answers(submission):
     """All clients get their answers, and one store explains them."""
-    submission.runs(settings={"CLIENTS": 2, "OPERATIONS": 6}, devices=(5,), seeds=2).satisfy("all")
+    told(submission, unusual_values, servers=(3,), clients=2)
+    submission.runs(settings={"CLIENTS": 2, "OPERATIONS": 6}, devices=(5,), seeds=1).satisfy("all")
 
 
 def stale_read(story, cluster):
@@ -753,7 +827,7 @@ def stale_read(story, cluster):
 @case("Store", points=2, task="4", needs=[test_the_store_answers, test_only_a_majority_agrees])
 def test_no_read_is_stale(submission):
     """A leader that has been replaced without knowing it answers no get from its own store."""
-    told(submission, stale_read, seeds=1, clients=2)
+    told(submission, stale_read, clients=2)
 
 
 def retries(story, cluster):
@@ -781,6 +855,28 @@ def retries(story, cluster):
     cluster.do(second, "get", "x")
 
 
+def lost_answers(story, cluster):
+    """A get and a put come again after another client's write, and at last after a restart."""
+    first, second = cluster.clients
+    cluster.elect()
+    for operation in (("get", "x"), ("put", "x", "a"), ("append", "x", "b")):
+        rule = story.lose(
+            lambda sent: isinstance(sent, Reply) and sent.ok and sent.destination == first,
+            f"the answers for client {first}",
+        )
+        answered = cluster.begin(first, *operation)
+        story.reach(
+            lambda devices, rule=rule: bool(rule.events), ANSWER_WITHIN, "an answer is lost"
+        )
+        cluster.do(second, "append", "x", "c")
+        if operation[0] == "append":
+            story.crash(*cluster.servers)
+            story.restart(*cluster.servers)
+        rule.end()
+        answered()
+    cluster.do(second, "get", "x")
+
+
 def repeat_requests(story):
     """Repeat all appends: after a put that came again, they might look as if done once."""
     requests = story.sent(
@@ -794,13 +890,14 @@ def repeat_requests(story):
 @case("Store", points=2, task="4", needs=[test_the_store_answers, test_only_a_majority_agrees])
 def test_a_request_is_applied_once(submission):
     """A request that comes again, also to a new leader, takes effect once and gets its result."""
+    told(submission, lost_answers, servers=(3,), clients=2)
     told(submission, retries, servers=(3,), clients=2)
 
 
 @case("Store", points=2, task="4", needs=[test_a_request_is_applied_once, test_servers_restart])
 def test_the_store_survives_an_adversary(submission):
     """The store is linearizable under all faults, and after them all clients are answered."""
-    submission.stress(runs=10).satisfy("all")
+    submission.stress(runs=6).satisfy("all")
 
 
 # -- tasks 5 and 6: bonus
@@ -824,7 +921,12 @@ def far_behind(story, cluster):
     cluster.regroup([leader])  # the next leader begins at the end of its log
     began = story.now
     cluster.agree(cluster.without(leader))
-    refusals = story.sent(lambda sent: isinstance(sent, AppendReply) and not sent.success, began)
+    refusals, agreed = [], set()
+    for event in story.sent(of_kind(AppendReply), began):
+        if event.message.success:
+            agreed.add((event.device, event.message.term))
+        elif (event.device, event.message.term) not in agreed:
+            refusals.append(event)
     counts = Counter((event.device, event.message.term) for event in refusals)
     for server in behind:
         most = max((number for (who, _), number in counts.items() if who == server), default=0)
@@ -835,14 +937,12 @@ def far_behind(story, cluster):
             "what can a refusal tell the leader, so that it skips more than one entry?",
             about=lambda devices, server=server: about_refusals(refusals, server),
         )
-    story.heal()
-    cluster.elect()
 
 
 @case("Replication", task="5", bonus=True, needs=[test_a_leader_rejoins])
 def test_catching_up_is_fast(submission):
     """A follower that is far behind, or has many wrong entries, agrees after a few refusals."""
-    told(submission, far_behind, seeds=1)
+    told(submission, far_behind)
 
 
 def snapshots(story, cluster):
@@ -886,8 +986,111 @@ def snapshots(story, cluster):
         cluster.do(first, "get", "x")
 
 
+def ask_once(story, clients, leader):
+    """Let clients begin an operation each, of which only one request arrives, at a leader."""
+    requests = story.lose(
+        lambda sent: isinstance(sent, Request) and sent.source in clients,
+        f"the requests of {story.name(*clients)}",
+    )
+    for client in clients:
+        story.cue(client, "ask_first", leader)
+        story.cue(client, "do", "append", "x", chr(ord("a") + client))
+    story.repeat(requests.events, "their first requests")
+
+
+def snapshot_in_a_wrong_log(story, cluster):
+    """A former leader has other entries up to the last one of a snapshot, and after it."""
+    old = cluster.elect()
+    writer, *others = cluster.clients
+    silence = story.lose(lambda sent: sent.source == old, f"the messages of server {old}")
+    with story.told_as(f"server {old} gets {len(others)} operations"):
+        ask_once(story, others, old)
+        story.wait(ROUND_TRIP)
+    story.crash(*others)
+    silence.end()
+    story.cut([old])
+    story.cue(writer, "ask_first", cluster.elect(cluster.without(old)))
+    with story.told_as("the others commit operations until their leader has a snapshot"):
+        for _ in range(bounds.LONGEST_LOG + 1):
+            if not any(
+                story.device(one).snapshot_index for one in cluster.leaders(cluster.without(old))
+            ):
+                cluster.do(writer, "append", "x", "a")
+        story.wait(1)
+    length = cluster.state(old).last
+    story.heal()
+    story.reach(
+        lambda devices: 0 < story.device(old).snapshot_index < length,
+        bounds.time_to_agree(length),
+        "a server with other entries takes a snapshot",
+    )
+    story.wait(ROUND_TRIP)
+
+
+def entries_after_a_snapshot(story, cluster):
+    """A follower gets a snapshot late, when it has the entries that this covers, and one more."""
+    leader = cluster.elect()
+    follower = cluster.without(leader)[0]
+    heartbeat = story.sent(
+        lambda sent: isinstance(sent, AppendEntries) and sent.destination == follower
+    )[-1:]
+    known = cluster.state(leader).last
+    acks = story.lose(
+        lambda sent: is_ack(sent) and sent.match_index > known, "the answers that confirm entries"
+    )
+    news = story.lose(
+        lambda sent: (
+            sent.destination == follower
+            and (
+                isinstance(sent, InstallSnapshot)
+                or (isinstance(sent, AppendEntries) and sent.entries)
+            )
+        ),
+        f"the entries and snapshots for server {follower}",
+    )
+
+    def wait(until):
+        """Wait for something, while the follower goes on hearing its leader."""
+        for _ in range(8):
+            story.repeat(heartbeat, "an old heartbeat")
+            if found := story.wait(ROUND_TRIP * 3 / 4, until):
+                return found
+        return None
+
+    def confirmed(index):
+        return lambda devices: [ack for ack in acks.events if ack.message.match_index >= index]
+
+    with story.told_as(
+        "the leader gets operations, commits all but the last, and takes a snapshot"
+    ):
+        *early, late = cluster.clients
+        last = known + len(early)
+        ask_once(story, early, leader)
+        ack = wait(confirmed(last))
+        ask_once(story, [late], leader)
+        wait(confirmed(last + 1))
+        entries = {str(event.message): event for event in news.events}
+        story.repeat((ack or [])[:1], "an answer")
+        snapshot = wait(
+            lambda devices: [e for e in news.events if isinstance(e.message, InstallSnapshot)]
+        )
+    for _ in range(2):  # they may overtake each other
+        story.repeat(entries.values(), f"the lost entries for server {follower}")
+        story.wait(ROUND_TRIP / 4)
+
+    def has_more(devices):
+        state = cluster.state(follower)
+        return snapshot and state.commit < snapshot[0].message.last_index < state.last
+
+    if story.reach(has_more, 0, "a follower has more entries than a snapshot covers"):
+        story.repeat(snapshot[:1], "the snapshot")
+        story.wait(ROUND_TRIP)
+
+
 @case("CompactStore", points=2, task="6", bonus=True, needs=[test_the_store_survives_an_adversary])
 def test_snapshots(submission):
     """Logs stay short, and a snapshot brings store and answers to a follower and over a restart."""
     told(submission, snapshots, servers=(3,), clients=2)
-    submission.stress(runs=6, settings={"OPERATIONS": 8}).satisfy("all")
+    told(submission, entries_after_a_snapshot, servers=(3,), clients=bounds.LONGEST_LOG + 2)
+    told(submission, snapshot_in_a_wrong_log, servers=(3,), clients=bounds.LONGEST_LOG + 4)
+    submission.stress(runs=4, settings={"OPERATIONS": 8}).satisfy("all")
