@@ -92,7 +92,7 @@ class CommitRule(ServerProperty):
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Judge a server that has committed more."""
         index = now.commit
-        if index <= before.commit or self._may_commit(before, now):
+        if index <= before.commit or self._may_commit(now):
             return
         entry = now.entry(index)
         followers = self.confirmed[now.device, now.term].values()
@@ -129,11 +129,11 @@ class CommitRule(ServerProperty):
             ],
         )
 
-    def _may_commit(self, before: ServerState, now: ServerState) -> bool:
+    def _may_commit(self, now: ServerState) -> bool:
         device, index = now.device, now.commit
         if index > min(self.safe, now.last):
             return False
-        if index <= self.counted[device] or (index == now.start and not before.leads):
+        if index <= self.counted[device] or index == now.start:
             return True
         return index <= self.told[device] and any(
             end >= index and now.holds(end, term) for end, term in self.ends[device]
