@@ -54,7 +54,7 @@ class AnswerProperty(ServerProperty):
     def __init__(self) -> None:
         super().__init__()
         self.requests: dict[tuple[int, int, bool], list[Received]] = {}
-        """By server, sender, and whether they ask for votes: the requests since it last owed none."""
+        """By server, sender, and whether they ask for votes: those since it last owed none."""
         self.owed: dict[tuple[int, int, bool], int] = {}
 
     def on_crash(self, event: Event) -> None:

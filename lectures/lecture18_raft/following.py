@@ -10,7 +10,6 @@ from emulators.api.lectures import Event, Property, about
 from emulators.api.students import MessageStub
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.logs import READ, ServerState, side_by_side, state_of
-
 from lectures.lecture18_raft.messages import (
     AppendEntries,
     AppendReply,

@@ -54,7 +54,10 @@ class LeaderRules(ServerProperty):
             problem = f"leader_commit {sent.leader_commit}, but has committed only {server.commit}"
             field = "leader_commit"
         elif is_first and server.term_at(index + 1) not in (None, sent.term):
-            problem = f"its first AppendEntries of term {sent.term} with prev_log_index {index}, before the end of its log"
+            problem = (
+                f"prev_log_index {index} in its first AppendEntries, but its log ended later when "
+                "it was elected"
+            )
             field, rule = "prev_log_index", 9
         else:
             return

@@ -79,6 +79,7 @@ READ = (
 )
 """The attributes that `state_of` reads. The properties see no others."""
 
+
 def as_entries(items: Iterable[Any]) -> tuple[Entry, ...]:
     """Return the entries of a log or a message, which may be of a class of the program's own."""
     entries = tuple(items)

@@ -45,6 +45,7 @@ class SnapshotRules(CommitProperty):
     """A snapshot stands for applied entries, and stays as it is until a later one replaces it."""
 
     events_only = True
+    watches = ()  # what is stored may have any name
     vacuous = ("taken", "no server has had a snapshot")
 
     def __init__(self) -> None:
@@ -91,7 +92,9 @@ class SnapshotRules(CommitProperty):
                 "a follower that has committed last_index changes nothing",
             )
         elif entry and entry.term != now.start_term:
-            problem = f"has snapshot_term {now.start_term}, but the entry at index {index} is of term {entry.term}"
+            problem = (
+                f"has snapshot_term {now.start_term}, but index {index} is of term {entry.term}"
+            )
             name, hint = "snapshot_term", "that is the term of the last entry that is covered"
         elif is_own and (missing := _first_not_applied(before, now)):
             problem = f"takes a snapshot up to index {index}, but has not applied index {missing}"
@@ -157,8 +160,8 @@ class SnapshotRules(CommitProperty):
             ):
                 index, command = server.applied[-1]
                 self.accuse(
-                    f"task 6: the stored snapshot of device {server.device} changes when it applies "
-                    f"{command} at index {index}, but snapshot_index stays {server.start}",
+                    f"task 6: the stored snapshot of device {server.device} changes when it "
+                    f"applies {command} at index {index}, but snapshot_index stays {server.start}",
                     (self._received.get(server.device), f"applies {command}"),
                     (event, "has another snapshot"),
                     hint="snapshot and store must share nothing: copy when a snapshot is taken, "

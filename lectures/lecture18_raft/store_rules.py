@@ -71,7 +71,8 @@ class StoreRules(CommitProperty):
             )
         elif number < operation.number and operation.name != "get":
             self.accuse(
-                f"task 4: device {server.device} answers {operation} of device {client} before it is committed",
+                f"task 4: device {server.device} answers {operation} of device {client} before it "
+                "is committed",
                 (event, "answers"),
                 hint="a leader answers an operation when it has applied it",
                 about=[about.message(event), *effects_of(self._received.get(server.device))],

@@ -29,7 +29,7 @@ _SAME_MOMENT = ticks(0.02)
 
 
 class _Start(NamedTuple):
-    """A start of a timer: what the server has done at a `time`, and from when on that is certain."""
+    """A start of a timer: what the server has done at a `time`, and from when it is certain."""
 
     time: int
     certain: int
@@ -64,7 +64,7 @@ class TimerRules(ClockedProperty):
         self._stood: dict[int, int] = {}
         self._voted: dict[int, int] = {}
         self._trials: dict[int, int] = {}
-        """The last three have a term for each server: it has stood, voted, or held a trial in it."""
+        """These three have the last term in which each server has stood, voted, or held a trial."""
 
     def on_timeout(self, event: Event) -> None:
         """Note that the time of a server has jumped."""
@@ -153,11 +153,12 @@ class TimerRules(ClockedProperty):
         start = self._recent_start(device, time)
         if start and self._trials.get(device) != sent.term - 1:
             self.accuse(
-                f"device {device} stands for election {seconds(time - start.time):.2f} s after it has {start.deed}",
+                f"device {device} stands for election {seconds(time - start.time):.2f} s after "
+                f"it has {start.deed}",
                 (start.event, "the timer starts"),
                 (event, "stands"),
                 rule=4,
-                hint=f"that starts the election timer anew, with at least {ELECTION_TIMEOUT_RANGE[0]} s",
+                hint=f"that starts the timer anew, with at least {ELECTION_TIMEOUT_RANGE[0]} s",
                 about=[*_subjects(start.event), about.message(event)],
             )
         self._starts[device].append(_Start(time, event.time + _SAME_MOMENT, deed, event))
@@ -226,12 +227,15 @@ class TimerRules(ClockedProperty):
         kind, rule, cause = "RequestVote", 5, None
         if receiver is None:
             problem, rule = "stood for election", 4
-            hint = f"a timeout is at most {ELECTION_TIMEOUT_RANGE[1]} s, and only what the rule names starts the timer anew"
+            hint = (
+                f"a timeout is at most {ELECTION_TIMEOUT_RANGE[1]} s, and only what the rule names "
+                "starts the timer anew"
+            )
             last = self._received.get(device)
             cause = last if last and last.time > deadline.since else None
         elif server.leads:
             problem, kind, rule = f"sent device {receiver} an AppendEntries", "AppendEntries", 8
-            hint = f"a leader sends to every follower at once, and then at least every {HEARTBEAT_RANGE[1]} s"
+            hint = f"a leader sends to all at once, and then at least every {HEARTBEAT_RANGE[1]} s"
         else:
             problem, hint = (
                 f"asked device {receiver} for its vote",

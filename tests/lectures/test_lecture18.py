@@ -11,7 +11,7 @@ from itertools import count, islice, pairwise
 
 from emulators.api.lectures import about
 from emulators.api.suites import case
-from lectures.lecture18_raft import bounds
+from lectures.lecture18_raft import bounds, given
 from lectures.lecture18_raft.answering import may_be_elected
 from lectures.lecture18_raft.given import BaseClient, BaseServer
 from lectures.lecture18_raft.logs import logs_of, state_of
@@ -32,6 +32,8 @@ ROUND_TRIP = 0.4
 SETTLED = 0.5
 """Seconds after which all have heard a new leader. Then a calm network has no more elections."""
 LONGEST_TIMEOUT = bounds.ELECTION_TIMEOUT_RANGE[1]
+NO_TIMEOUT = 0.3
+"""Seconds in which no election timer rings that has just been started."""
 PATIENCE = 12
 """Seconds for which a story waits for a situation that no rule promises."""
 ANSWER_WITHIN = bounds.ELECT_WITHIN + bounds.AGREE_WITHIN
@@ -171,28 +173,24 @@ class Cluster:
                 story.wait(ROUND_TRIP)
             rule.end()
 
+    def repeat_in_vain(self, servers):
+        """Send some servers copies of old messages that they have to refuse or ignore."""
+        last = {}
+        for event in self.story.sent(lambda sent: sent.destination in servers):
+            sent = event.message
+            if is_in_vain(sent, self.state(sent.destination)):
+                is_stale = sent.term < self.story.device(sent.destination).term
+                last[sent.destination, type(sent), is_stale] = event
+        self.story.repeat(last.values(), "old messages")
+
     def pester(self):
-        """Send the servers nothing but what they have to refuse or ignore, until their timers ring."""
-        story, pause = self.story, bounds.ELECTION_TIMEOUT_RANGE[0] * 3 / 4
-
-        def is_in_vain(sent):
-            server = self.state(sent.destination)
-            if isinstance(sent, RequestVote) and sent.term >= server.term:
-                has_voted = sent.term == server.term and server.voted_for not in (None, sent.source)
-                return has_voted or not may_be_elected(sent, server)
-            return isinstance(sent, ANSWERS) or sent.term < server.term
-
-        events = story.sent(
-            lambda sent: isinstance(sent, (*REQUESTS, *ANSWERS)) and is_in_vain(sent)
-        )
-        each = {(event.envelope.destination, event.envelope.cls): event for event in events}
-        with story.told_as(
-            "for a while, the servers get only copies of messages that count for nothing"
-        ):
+        """Let the servers get only messages that count for nothing, until their timers ring."""
+        story = self.story
+        with story.told_as("for a while, the servers get only old messages that count for nothing"):
             rule = story.lose(lambda sent: True, "all new messages")
-            for _ in range(round(LONGEST_TIMEOUT / pause) + 2):
-                story.repeat(each.values(), "old messages")
-                story.wait(pause)
+            for _ in range(6):
+                self.repeat_in_vain(self.servers)
+                story.wait(NO_TIMEOUT)
             rule.end()
 
     # -- commands
@@ -298,6 +296,16 @@ def is_ack(message):
     return isinstance(message, AppendReply) and message.success
 
 
+def is_in_vain(message, receiver):
+    """Return whether a server has to refuse or ignore a message, or has had it already."""
+    if not isinstance(message, (*REQUESTS, *ANSWERS)):
+        return False
+    if message.term < receiver.term or isinstance(message, ANSWERS):
+        return message.term <= receiver.term
+    has_voted = message.term == receiver.term and receiver.voted_for not in (None, message.source)
+    return isinstance(message, RequestVote) and (has_voted or not may_be_elected(message, receiver))
+
+
 def of_kind(*kinds):
     return lambda message: isinstance(message, kinds)
 
@@ -368,7 +376,7 @@ def re_election(story, cluster):
 
 
 def later_terms(story, cluster, kind):
-    """A leader hears nothing but answers to its old requests of a kind, of ever later terms."""
+    """A leader gets answers of ever later terms to an old request, and else only old messages."""
     leader = cluster.elect()
     asked = story.sent(lambda sent: isinstance(sent, kind) and sent.source == leader)[-1:]
     other, began = asked[0].envelope.destination, story.now
@@ -386,11 +394,12 @@ def later_terms(story, cluster, kind):
     with story.told_as(
         f"server {other} times out again and again, and gets an old {kind.__name__}"
     ):
-        for _ in range(9):
+        for _ in range(12):
             story.time_out(other)
             story.wait(ROUND_TRIP / 2)
             if is_ahead(story.devices):
                 story.repeat(asked, "this request")
+            cluster.repeat_in_vain([leader])
     story.reach(
         lambda devices: story.sent(
             lambda sent: isinstance(sent, ANSWERS) and sent.term > asked[0].message.term, began
@@ -662,7 +671,7 @@ def figure_8(story, cluster):
 
 
 def old_entries_are_confirmed(story, cluster, leader, entries):
-    """Let a leader bring entries to one follower in a later term; return the answer, which is lost."""
+    """Let a leader bring entries to one follower in a later term; return the lost answer."""
     follower, term = cluster.without(leader)[0], cluster.state(leader).term
     story.lose(
         lambda sent: (
@@ -877,6 +886,30 @@ def lost_answers(story, cluster):
     cluster.do(second, "get", "x")
 
 
+def inherited(story, cluster):
+    """A new leader has an operation that is not committed yet, and is asked for it again."""
+    first, second = cluster.clients
+    old = cluster.elect()
+    acks = story.lose(is_ack, "the answers that confirm entries")
+    story.cue(first, "ask_first", old)
+    answered = cluster.begin(first, "append", "x", "a")
+    story.wait(ROUND_TRIP)
+    story.cut([old])
+    new = cluster.elect(cluster.without(old))
+    story.reach(
+        lambda devices: any(entry.command for entry in cluster.state(new).log),
+        0,
+        "a new leader inherits an operation",
+    )
+    story.cue(second, "ask_first", new)
+    other = cluster.begin(second, "append", "x", "b")
+    story.wait(3 * given.PATIENCE)
+    acks.end()
+    answered()
+    other()
+    cluster.do(second, "get", "x")
+
+
 def repeat_requests(story):
     """Repeat all appends: after a put that came again, they might look as if done once."""
     requests = story.sent(
@@ -891,6 +924,7 @@ def repeat_requests(story):
 def test_a_request_is_applied_once(submission):
     """A request that comes again, also to a new leader, takes effect once and gets its result."""
     told(submission, lost_answers, servers=(3,), clients=2)
+    told(submission, inherited, servers=(3,), clients=2)
     told(submission, retries, servers=(3,), clients=2)
 
 
