@@ -279,7 +279,9 @@ def told(submission, story, servers=(3, 5), seeds=1, types=ASYNC, clients=0):
         settings={"PROPOSERS": 0, "CLIENTS": clients or 1, "OPERATIONS": 0},
         max_messages=6_000,
     )
-    runs.satisfy(*(name for name in runs.configs[0].promises if name not in OF_THE_END))
+    # The operations of many clients have too many orders; `store_rules` judges them by the log.
+    left_out = (*OF_THE_END, *["linearizable=store"] * (clients > 2))
+    runs.satisfy(*(name for name in runs.configs[0].promises if name not in left_out))
 
 
 def told_in_both(submission, story):
@@ -581,9 +583,9 @@ def test_a_follower_catches_up(submission):
     told(submission, catch_up, servers=(3,), types=(*ASYNC, *SYNC))
 
 
-def rejoin(story, cluster, shared=1):
+def rejoin(story, cluster):
     """A leader comes back with a log that is longer than all others, and out of date."""
-    old = cluster.agree(commands=shared)
+    old = cluster.agree()
     story.cut([old])
     cluster.submit(old, 5)
     new = cluster.agree(cluster.without(old))
@@ -595,12 +597,35 @@ def rejoin(story, cluster, shared=1):
     cluster.agree()
 
 
+def partly_right(story, cluster):
+    """A leader comes back with many entries that were committed without it, and some that go."""
+    old = cluster.elect()
+    heir = cluster.without(old)[0]
+    story.lose(
+        lambda sent: (
+            isinstance(sent, RequestVote)
+            or (isinstance(sent, AppendEntries) and sent.destination != heir)
+        ),
+        f"all RequestVote, and the AppendEntries for all but server {heir}",
+    )
+    story.cut([old, heir])
+    cluster.submit(old, bounds.LEAST_BATCH + 2)
+    last = cluster.state(old).last
+    story.wait(bounds.time_to_agree(last), lambda devices: cluster.state(heir).last == last)
+    cluster.regroup([old])
+    cluster.submit(old, 3)
+    has_won = cluster.promote(heir)
+    story.reach(lambda devices: has_won, 0, "the only other server with these entries is elected")
+    new = cluster.agree(cluster.without(old), commands=5)
+    cluster.regroup([new])  # the next leader begins at the end of its log
+    cluster.agree(cluster.without(new))
+
+
 @case("Replication", points=2, task="2", needs=[test_commands_are_applied])
 def test_a_leader_rejoins(submission):
     """A leader that was cut off is not elected for its long log, and gives up what it alone has."""
-    told(submission, rejoin, servers=(3,), types=SYNC)
-    told(submission, rejoin, servers=(5,))
-    told(submission, partial(rejoin, shared=bounds.LEAST_BATCH + 2), servers=(3,))
+    told(submission, rejoin, servers=(3,), types=(*ASYNC, *SYNC))
+    told(submission, partly_right, servers=(5,))
 
 
 def old_messages(story, cluster):
@@ -1016,6 +1041,7 @@ def snapshots(story, cluster):
         story.restart(*restarted)
         cluster.promote(behind)
         cluster.elect()
+        cluster.repeat_in_vain([behind])
         repeat_requests(story)
         cluster.do(first, "get", "x")
 
@@ -1059,6 +1085,10 @@ def snapshot_in_a_wrong_log(story, cluster):
         "a server with other entries takes a snapshot",
     )
     story.wait(ROUND_TRIP)
+    story.crash(old)
+    story.restart(old)
+    cluster.promote(old)
+    cluster.do(writer, "get", "x")
 
 
 def entries_after_a_snapshot(story, cluster):
@@ -1087,7 +1117,7 @@ def entries_after_a_snapshot(story, cluster):
         """Wait for something, while the follower goes on hearing its leader."""
         for _ in range(8):
             story.repeat(heartbeat, "an old heartbeat")
-            if found := story.wait(ROUND_TRIP * 3 / 4, until):
+            if found := story.wait(NO_TIMEOUT, until):
                 return found
         return None
 
@@ -1117,8 +1147,10 @@ def entries_after_a_snapshot(story, cluster):
         return snapshot and state.commit < snapshot[0].message.last_index < state.last
 
     if story.reach(has_more, 0, "a follower has more entries than a snapshot covers"):
-        story.repeat(snapshot[:1], "the snapshot")
-        story.wait(ROUND_TRIP)
+        story.lose(of_kind(AppendEntries), "all AppendEntries")
+        for _ in range(4):  # it has to keep the timer from ringing, too
+            story.repeat(snapshot[:1], "the snapshot")
+            story.wait(NO_TIMEOUT)
 
 
 @case("CompactStore", points=2, task="6", bonus=True, needs=[test_the_store_survives_an_adversary])
