@@ -1066,7 +1066,6 @@ def snapshot_in_a_wrong_log(story, cluster):
     with story.told_as(f"server {old} gets {len(others)} operations"):
         ask_once(story, others, old)
         story.wait(ROUND_TRIP)
-    story.crash(*others)
     silence.end()
     story.cut([old])
     story.cue(writer, "ask_first", cluster.elect(cluster.without(old)))
@@ -1079,6 +1078,7 @@ def snapshot_in_a_wrong_log(story, cluster):
         story.wait(1)
     length = cluster.state(old).last
     story.heal()
+    story.lose(lambda sent: sent.source in others, "the requests of the first clients")
     story.reach(
         lambda devices: 0 < story.device(old).snapshot_index < length,
         bounds.time_to_agree(length),
