@@ -75,11 +75,25 @@ class SnapshotRules(CommitProperty):
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Note what a server has stored, and judge a new snapshot."""
         device = self.device[now.device]
+        if before is not now and device.commit_index < self.present[now.device].commit_index:
+            self._judge_setback(before, now, device.commit_index)
         self.present[now.device] = _Stored(now, device.commit_index, dict(_parts(device)))
         self.note_commits(before, now)
         if now.start != before.start:
             self.taken += 1
             self._judge_new(before, now)
+
+    def _judge_setback(self, before: ServerState, now: ServerState, index: int) -> None:
+        cause = self.cause(now)
+        if cause and issubclass(cause.envelope.cls, InstallSnapshot) and index == now.start:
+            self.accuse(
+                f"task 6: device {now.device} has committed index {before.commit}, and goes back "
+                f"to a snapshot up to index {index}",
+                (cause, "installs it"),
+                hint="a follower that has committed last_index changes nothing",
+                at=index,
+                about=[about.value(now.device, "commit_index"), about.ignored(cause)],
+            )
 
     def _judge_new(self, before: ServerState, now: ServerState) -> None:
         index, commit = now.start, self.commits.get(now.start)
