@@ -70,7 +70,7 @@ class ServerProperty(Property):
 
     events_only = True
     clock_optional = True
-    watches = READ
+    watches: tuple[str, ...] = READ
     _of_sent: ClassVar[_Listeners]
     _of_got: ClassVar[_Listeners]
 
