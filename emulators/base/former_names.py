@@ -285,7 +285,7 @@ MOVED = {
     "grading.grader": "grading.error_verdicts",
     "grading.parallel.case_worker": "workers.worker",
     "grading.parallel.judging": "workers.local",
-    "grading.runs": "grading.schedules",
+    "grading.runs": "grading.schedules grading.short_runs",
     "grading.stories.story_runner": "",
     "grading.submission": "",
     "grading.verdict": "grading.outcome",

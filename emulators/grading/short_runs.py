@@ -14,6 +14,7 @@ from functools import partial
 
 from emulators.check import subjects
 from emulators.check.violation import Violation
+from emulators.grading.evidence import is_costly
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement
 from emulators.grading.stories.story_runner import STORY
 from emulators.runs.config import NO_CHECKS, RunConfig
@@ -48,7 +49,7 @@ def shortened(
 
     `judged` does a run of the case, and `retold` tells the story of one up to a deadline.
     """
-    if run.hangs or run.statistics.received <= (READABLE if run.story else _SHORT):
+    if is_costly(run) or run.statistics.received <= (READABLE if run.story else _SHORT):
         return run, ""
     parts = _Parts(judged, retold)
     best = parts.beginning(run)

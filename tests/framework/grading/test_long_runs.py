@@ -20,7 +20,7 @@ BUDGETS = {
     "long_runs.SHARED": 1_200,
     "long_runs.LEAST": 20,
     "runs._OF_FAILED": 500,
-    "runs.LONGEST": 300,
+    "short_runs.LONGEST": 300,
     "graded_run.LONG_RUN": 200,
 }
 CUT_SHORT = "some runs with lower limits, after others were very long"
