@@ -209,6 +209,7 @@ def a_write_reaches_few(story, fate=Stage.hold):
     others = [node for node in clients.nodes if node != writer]
     few = [writer]
     new = values_but(first[0].message.value)
+    clients.do("read", others[0])
     fate(
         story,
         lambda one: between_nodes(one) and one.destination not in few and new & numbers_of(one),
