@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Constant, Corner, Lecture, Limits
 from lectures.lecture06_consensus.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -76,27 +76,43 @@ _FEW_LIARS = Assumptions(
     plausible_lies=True,
     devices=(5, 10),
     constants={"NUMBER_OF_VALUES": (2,)},  # close votes
+    corners={
+        "three_values": Corner(constants={"NUMBER_OF_VALUES": 3}, share=0.2),
+        "two_digit_indices": Corner(devices=13, share=0.03),
+    },
 )
 _FIRST_KING_LIES = _FEW_LIARS._replace(victims=lambda devices, constant: [0], most_liars=1)
-_NO_ROUNDS = Assumptions(devices=(5, 6), constants={"NUMBER_OF_VALUES": (10, 2)})
+_NO_ROUNDS = Assumptions(
+    devices=(5, 6),
+    constants={"NUMBER_OF_VALUES": (10, 2)},
+    corners={
+        "equal_values": Corner(constants={"NUMBER_OF_VALUES": 2}, share=0.2),  # half of them are 0
+        "two_digit_indices": Corner(devices=11, share=0.03),
+    },
+)
 
 _CONSENSUS = ("agreement", "validity", "termination")
 _LOYAL = ("agreement", "byzantine_integrity")
 _KING = Algorithm(
-    (*_LOYAL, "termination", "validity", "own_vote"),
+    (*_LOYAL, "termination", "validity", "own_vote", "king_rules"),
     ("byzantine",),
     in_rounds=True,
     properties=_of_kings,
     assumes=_FEW_LIARS,
 )
 _FAULTY_KING = _KING._replace(
-    promises=(*_LOYAL, "termination"), properties=_of_a_faulty_first_king, assumes=_FIRST_KING_LIES
+    promises=(*_LOYAL, "termination", "king_rules"),
+    properties=_of_a_faulty_first_king,
+    assumes=_FIRST_KING_LIES,
 )
 
 
 def _without_rounds(king: Algorithm) -> Algorithm:
     """Return a King that waits for everybody, and so survives no liar that is silent."""
-    return king._replace(in_rounds=False, survives=("delay",), assumes=_NO_ROUNDS)
+    promises = tuple(name for name in king.promises or () if name != "king_rules")
+    return king._replace(
+        promises=promises, in_rounds=False, survives=("delay",), assumes=_NO_ROUNDS
+    )
 
 
 LECTURE = Lecture(
@@ -133,7 +149,7 @@ LECTURE = Lecture(
             ("delay", "crash"),
             properties=_of_paxos,
             workload=_workload_of_paxos,
-            assumes=Assumptions(devices=(3, 5), constants={"NUMBER_OF_VALUES": (10, 2)}),
+            assumes=_NO_ROUNDS._replace(devices=(3, 5)),
         ),
     },
     devices=(3, 13),

@@ -15,7 +15,7 @@ from io import StringIO
 from typing import TYPE_CHECKING
 
 from emulators.api.lectures import Event, Property, about, consensus, frozen, index_of
-from lectures.lecture06_consensus import properties
+from lectures.lecture06_consensus import king_rules, properties
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -204,7 +204,17 @@ class OwnVote(Property):
         return "the original course lets a device choose its value"
 
 
-OF_ALL = (Agreement, ByzantineIntegrity, Validity, Decision, OwnVote)
+class KingRules(Property):
+    """Stands for a property that is not asked: any of these devices may be a liar of the file."""
+
+    name, sentence = king_rules.KingRules.name, king_rules.KingRules.sentence
+
+    def not_judged(self) -> str:
+        """Return that this is not asked."""
+        return "the original course lets a device lie"
+
+
+OF_ALL = (Agreement, ByzantineIntegrity, Validity, Decision, OwnVote, KingRules)
 
 
 def seen_to_lie(run: GradedRun) -> set[int]:

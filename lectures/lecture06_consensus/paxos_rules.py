@@ -18,6 +18,10 @@ def _uid(event: Event) -> Any:
     return event.envelope.required("uid")
 
 
+def _proposal(event: Event) -> tuple[Any, Any]:
+    return _uid(event), event.envelope.required("value")
+
+
 def _told(promise: Event) -> tuple[Any, Any] | None:
     """Return the number and the value that a promise tells of; numbers may be of any kind."""
     uid, value = (promise.envelope.required(name) for name in ("prev_uid", "prev_value"))
@@ -35,7 +39,10 @@ def _news(promise: Event) -> str:
 
 
 class ProposerRules(Property):
-    """Property that a proposer asks for one value, the newest that a majority has told it of."""
+    """Property that a proposer asks for one value, the newest that a majority has told it of.
+
+    Its numbers grow. One that sends itself no `PrepareMessage` may ask its own acceptor directly.
+    """
 
     name = "proposer_rules"
     sentence = "A proposer asks to accept one value: the newest that a majority has told it of."
@@ -46,7 +53,10 @@ class ProposerRules(Property):
         super().__init__()
         self.heard: dict[Attempt, dict[int, Hashable]] = {}
         self.proposed: dict[Attempt, Hashable] = {}
+        self.numbers: dict[int, Any] = {}
+        self.asks_itself: set[int] = set()
         self._events: dict[Attempt, tuple[Event, ...]] = {}
+        self._prepares: dict[int, Event] = {}
 
     def on_receive(self, event: Event) -> None:
         """Note the first promise of each acceptor for a number, until a value is proposed."""
@@ -58,7 +68,9 @@ class ProposerRules(Property):
             self._events[attempt] = (*self._events.get(attempt, ()), event)
 
     def on_send(self, event: Event) -> None:
-        """Judge a request to accept a value."""
+        """Judge a request to promise a number, or to accept a value."""
+        if event.envelope.is_a("PrepareMessage"):
+            self._judge_number(event)
         if not event.envelope.is_a("RequestAcceptMessage"):
             return
         attempt, value = (event.device, frozen(_uid(event))), event.envelope.required("value")
@@ -73,20 +85,39 @@ class ProposerRules(Property):
                 f"under which it has proposed {self.proposed[attempt]}",
                 *self._events[attempt],
                 event,
-                hint="under one number a proposer asks once",
+                hint="rule 2 of the proposer: under one number it asks once",
                 about=about.message(event),
                 notes=[f"proposes {self.proposed[attempt]}", f"proposes {value}"],
             )
 
+    def _judge_number(self, event: Event) -> None:
+        device, uid = event.device, _uid(event)
+        if event.envelope.destination == device:
+            self.asks_itself.add(device)
+        before = self._prepares.setdefault(device, event)
+        if uid < _uid(before):
+            self.violated(
+                f"device {device} tries number {uid} after number {_uid(before)}",
+                before,
+                event,
+                hint="rule 1 of the proposer: each number is larger than all that it has used",
+                about=about.message(event, "uid"),
+                notes=[f"tries {_uid(before)}", f"tries {uid}"],
+            )
+        self.numbers[device], self._prepares[device] = frozen(uid), event
+
     def _judge(self, event: Event, value: Any, promises: Sequence[Event]) -> None:
         """Judge the first request. It may rest on any majority of the first promises."""
         majority = self.number_of_devices // 2 + 1
-        if len({promise.envelope.sender for promise in promises} | {event.device}) < majority:
+        unseen = {event.device} - self.asks_itself
+        if len({promise.envelope.sender for promise in promises} | unseen) < majority:
             self.violated(
                 f"device {event.device} asks to accept number {_uid(event)} "
                 f"after promises of {len(promises)} of {self.number_of_devices} acceptors",
                 *promises,
                 event,
+                hint="rule 2 of the proposer: count the promises for this number, "
+                "one of each acceptor, and no others",
                 about=about.message(event),
                 notes=[*[""] * len(promises), "has no majority"],
             )
@@ -98,6 +129,8 @@ class ProposerRules(Property):
                 f"though it was told of {allowed[-1][1]}, accepted under {allowed[-1][0]}",
                 *promises,
                 event,
+                hint="rule 2 of the proposer: prefer what was accepted under the largest number; "
+                "0 is a number, and a value, too",
                 about=[about.message(event, "value"), about.ignored(newest)],
                 notes=[*map(_news, promises), f"proposes {value}"],
             )
@@ -115,39 +148,71 @@ class AcceptorRules(Property):
         super().__init__()
         self.largest: dict[int, Hashable] = {}
         self.accepted: dict[int, Hashable] = {}
+        self.asked: dict[Hashable, set[Hashable]] = {}
         self._largest: dict[int, Event] = {}
         self._accepted: dict[int, Event] = {}
 
     def on_send(self, event: Event) -> None:
-        """Judge what an acceptor answers."""
-        if not event.envelope.is_a("PromiseMessage", "AcceptMessage"):
-            return
-        device, uid, accepts = event.device, _uid(event), event.envelope.is_a("AcceptMessage")
+        """Note what a proposer asks to accept, and judge what an acceptor answers."""
+        message = event.envelope
+        if message.is_a("RequestAcceptMessage"):
+            number, value = map(frozen, _proposal(event))
+            self.asked.setdefault(number, set()).add(value)
+        elif message.is_a("AcceptMessage"):
+            self._judge_number(event, "accepts", "2")
+            self._judge_acceptance(event)
+        elif message.is_a("PromiseMessage"):
+            self._judge_number(event, "promises", "1")
+            self._judge_promise(event)
+
+    def _judge_number(self, event: Event, deed: str, rule: str) -> None:
+        device, uid = event.device, _uid(event)
         before = self._largest.get(device)
         if before is None or uid > _uid(before):
             self.largest[device], self._largest[device] = frozen(uid), event
-        elif accepts and uid < _uid(before):
-            deed = "accepted" if before.envelope.is_a("AcceptMessage") else "promised"
+        elif uid < _uid(before):
+            done = "accepted" if before.envelope.is_a("AcceptMessage") else "promised"
             self.violated(
-                f"device {device} accepts number {uid} after it has {deed} number {_uid(before)}",
+                f"device {device} {deed} number {uid} after it has {done} number {_uid(before)}",
                 before,
                 event,
-                hint="who promises or accepts a number ignores all below it from then on",
+                hint=f"rule {rule} of the acceptor: who promises or accepts a number ignores all "
+                "below it from then on",
                 about=[about.message(event), about.message(before)],
-                notes=[f"has {deed} {_uid(before)}", f"accepts {uid}"],
+                notes=[f"has {done} {_uid(before)}", f"{deed} {uid}"],
             )
-        if accepts:
-            self.accepted[device], self._accepted[device] = frozen(uid), event
-        elif device in self.accepted and _told(event) is None:
+
+    def _judge_acceptance(self, event: Event) -> None:
+        device, (uid, value) = event.device, _proposal(event)
+        self.accepted[device], self._accepted[device] = frozen((uid, value)), event
+        if frozen(value) not in self.asked.get(frozen(uid), {frozen(value)}):
             self.violated(
-                f"device {device} promises number {uid} and does not tell "
-                f"that it has accepted number {_uid(self._accepted[device])}",
-                self._accepted[device],
+                f"device {device} accepts {value} under number {uid}, which nobody has asked for",
                 event,
-                hint="keep the number and the value that were accepted, and tell both",
-                about=[
-                    *(about.message(event, field) for field in ("prev_uid", "prev_value")),
-                    about.message(self._accepted[device]),
-                ],
-                notes=[f"accepts {_uid(self._accepted[device])}", "does not tell it"],
+                hint="rule 2 of the acceptor: it accepts the number and the value of the request",
+                about=about.message(event, "value"),
             )
+
+    def _judge_promise(self, event: Event) -> None:
+        device, told, last = event.device, _told(event), self._accepted.get(event.device)
+        if last is None or frozen(told) == self.accepted[device]:
+            return
+        uid, value = _proposal(last)
+        self.violated(
+            f"device {device} promises number {_uid(event)} and "
+            + (
+                f"tells of {told[1]} under number {told[0]}, "
+                f"though it has last accepted {value} under number {uid}"
+                if told
+                else f"does not tell that it has accepted number {uid}"
+            ),
+            last,
+            event,
+            hint="rule 1 of the acceptor: keep the number and the value that were accepted last, "
+            "and tell both",
+            about=[
+                *(about.message(event, field) for field in ("prev_uid", "prev_value")),
+                about.message(last),
+            ],
+            notes=[f"accepts {uid}", "does not tell it"],
+        )

@@ -15,6 +15,7 @@ from emulators.api.lectures import (
     frozen,
     words,
 )
+from lectures.lecture06_consensus.king_rules import KingRules
 from lectures.lecture06_consensus.paxos_rules import AcceptorRules, ProposerRules
 
 if TYPE_CHECKING:
@@ -118,10 +119,17 @@ def _of_the_loyal(kind: type[Property], *liars: int, **options: Any) -> Property
     )
 
 
+def _king_rules(*liars: int) -> PropertyFactory:
+    return PropertyFactory(
+        KingRules, lambda constants: KingRules(liars, constants.get("NUMBER_OF_VALUES", 10))
+    )
+
+
 _KINDS = (consensus.Agreement, consensus.Validity, consensus.Decision, consensus.ByzantineIntegrity)
 OF_ALL: tuple[Declared, ...] = (
     *map(_of_the_loyal, _KINDS),
     _of_the_loyal(OwnVote),
+    _king_rules(),
     consensus.OneChosen,
     consensus.OwnNumbers,
     ProposerRules,
@@ -132,4 +140,5 @@ OF_KINGS = (_of_the_loyal(consensus.Validity, of_correct=True),)
 OF_A_FAULTY_FIRST_KING = (
     *(_of_the_loyal(kind, 0) for kind in _KINDS if kind is not consensus.Validity),
     _of_the_loyal(consensus.Validity, 0, of_correct=True),
+    _king_rules(0),
 )

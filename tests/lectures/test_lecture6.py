@@ -4,8 +4,16 @@ from dataclasses import replace
 from functools import partial
 from random import Random
 
-from emulators.api.lectures import Limits, Missing, about, consensus, frozen
-from emulators.api.suites import CouldNotRun, Failed, NotAsked, NotYetImplemented, byzantine, case
+from emulators.api.lectures import Limits, Missing, about, consensus, frozen, peek
+from emulators.api.suites import (
+    Adversary,
+    CouldNotRun,
+    Failed,
+    NotAsked,
+    NotYetImplemented,
+    byzantine,
+    case,
+)
 from lectures.lecture06_consensus import original_properties as original
 
 APART = {"judged_apart": "consensus_reached"}  # it raises where two decide differently
@@ -15,6 +23,7 @@ LATE = {**LONG, "latency": (0, 1)}
 ROUNDS = {"types": ("sync",), "max_rounds": 100, "max_messages": 20_000, **APART}
 ATTACKED = Limits(rounds=200, time=100, messages=20_000)
 STEPS = ("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage")
+RULES = ("proposer_rules", "acceptor_rules")
 ROLES = (
     "Proposer.check_prepare",
     "Proposer.handle_promise",
@@ -46,10 +55,10 @@ def only_threes(devices, seed):
     return [3] * 10 * devices
 
 
-def trial(submission, devices, number):
+def trial(submission, devices, number, *checks):
     """A run that is only looked at, in which all propose one value."""
     runs = replace(submission, seeds=1).runs(
-        devices=(devices,), decisions=all_propose(number), **ROUNDS
+        devices=(devices,), decisions=all_propose(number), checks=checks, **ROUNDS
     )
     return next(iter(runs))
 
@@ -92,7 +101,7 @@ def liars(kind, values, *devices, **options):
     }
 
 
-def among_the_honest(submission, *kinds, faulty=(), devices, also=(), **options):
+def among_the_honest(submission, *kinds, faulty=(), devices, also=(), by_the_rules=True, **options):
     """Judge runs in rounds by properties of consensus; return whether they had anything to judge.
 
     Only the original template can leave nothing: its devices may choose their values as they like,
@@ -100,7 +109,8 @@ def among_the_honest(submission, *kinds, faulty=(), devices, also=(), **options)
     """
     runs = partial(submission.runs, **ROUNDS, **options)
     if not submission.is_original:
-        runs(devices=devices).satisfy(*also, *(kind(faulty=faulty) for kind in kinds))
+        rules = ["king_rules"] * by_the_rules
+        runs(devices=devices).satisfy(*also, *rules, *(kind(faulty=faulty) for kind in kinds))
         return True
     is_judged = False
     for size in devices:
@@ -146,7 +156,12 @@ def test_what_is_given_decides(submission):
 def test_king_decides(submission):
     """King: every device hears the others, and decides."""
     among_the_honest(
-        submission, consensus.Decision, also=[everybody_listens], devices=(5, 6, 9), seeds=5
+        submission,
+        consensus.Decision,
+        also=[everybody_listens],
+        by_the_rules=False,
+        devices=(5, 6, 9),
+        seeds=2,
     )
 
 
@@ -181,7 +196,7 @@ def everybody_listens(run):
 )
 def test_king_agrees(submission):
     """King: all devices decide the same value, and if all propose one, it is that."""
-    among_the_honest(submission, *AGREE, devices=(5, 6, 9, 13), seeds=10)
+    among_the_honest(submission, *AGREE, devices=(5, 6, 9, 13), seeds=6)
     among_the_honest(
         submission, consensus.ByzantineIntegrity, devices=(5, 9), seeds=2, decisions=all_propose(3)
     )
@@ -221,12 +236,16 @@ def test_king_keeps_what_all_propose(submission):
 def test_king_agrees_though_a_device_lies(submission):
     """King: the honest devices decide the same value, whoever lies, the king too."""
     values = lies(submission)
-    options = {"devices": (5, 6, 9), "seeds": 40, **few_values(submission)}
-    agree = partial(among_the_honest, submission, *AGREE, **options)
-    judged = [
-        agree(faulty=[king], network=liars(byzantine.TwoFaced, values, king, probability=0.7))
-        for king in (0, 1, 3)
-    ]
+    agree = partial(among_the_honest, submission, *AGREE, **few_values(submission))
+
+    def though(*kings, **options):
+        network = liars(byzantine.TwoFaced, values, *kings, probability=0.7)
+        return agree(faulty=kings, network=network, **options)
+
+    # The rules show a mistake in a few runs. A program that they cannot follow has to disagree.
+    seeds = 10 if "king_rules" in trial(submission, 5, 1, "king_rules").judged else 40
+    judged = [though(king, devices=(5, 6, 7), seeds=seeds) for king in (0, 1, 3)]
+    judged += [though(*kings, devices=(9, 10), seeds=seeds // 3) for kings in ((0, 1), (2, 5))]
     if not any(judged):
         raise NotAsked(HAS_A_LIAR)
 
@@ -240,7 +259,7 @@ def test_king_agrees_though_a_device_lies(submission):
 def test_only_the_king_is_heard_in_its_round(submission):
     """King: the honest devices agree though a liar votes twice, or speaks out of turn."""
     if not submission.is_original:
-        attacked(submission, runs=80).satisfy(*AGREE)
+        attacked(submission, runs=60).satisfy("king_rules", *AGREE)
         return
     liar = min(original.seen_to_lie(trial(submission, 5, 1)), default=4)
     options = {
@@ -274,7 +293,7 @@ def test_only_the_king_is_heard_in_its_round(submission):
 def test_a_byzantine_king(submission):
     """ByzantineKing: device 0 lies, and the others decide the same value all the same."""
     others = partial(among_the_honest, submission, faulty=[0])
-    others(*AGREE, also=[device_0_lies], devices=(5, 6, 9), seeds=10)
+    others(*AGREE, also=[device_0_lies], devices=(5, 6, 9), seeds=6)
     others(consensus.ByzantineIntegrity, devices=(5, 9), seeds=2, decisions=only_threes)
 
 
@@ -326,6 +345,58 @@ def late_paxos(submission, runs):
     return attacked(submission, runs=runs, faults=("delay",), devices=devices)
 
 
+def few_requests_arrive(story):
+    """Tries fail, so that numbers grow and acceptors have accepted different values."""
+    story.hold(
+        lambda message: peek.is_a(message, "RequestAcceptMessage") and story.random.random() < 0.8,
+        "four of five requests to accept",
+    )
+    story.hold(
+        lambda message: peek.is_a(message, "PromiseMessage") and story.random.random() < 0.2,
+        "one of five promises",
+    )
+    story.wait(8)
+    story.heal()
+    story.wait(2)
+
+
+def in_vain(submission, seeds):
+    """Runs of Paxos with many tries."""
+    options = {"devices": (3, 5, 7), "seeds": seeds, **LONG}
+    return submission.runs(story=few_requests_arrive, **options)
+
+
+class CrashesTheRival(Adversary):
+    """For ten seconds the messages of one kind are late, and all that go to one device.
+
+    Then the device with the largest number crashes, and the others have to try once more.
+    """
+
+    def __init__(self, late):
+        self.late, self.largest = late, None
+
+    def begin(self):
+        """Plan the crash."""
+        self.after(10, self.strike)
+
+    def on_send(self, event):
+        """Hold a message back, and note the largest number."""
+        message, rival = event.envelope, self.run.seed % len(self.run.ids)
+        if message.is_a("PrepareMessage"):
+            attempt = message.field("uid"), event.device
+            self.largest = max(attempt, self.largest or attempt)
+        is_late = self.late and (message.is_a(self.late) or message.destination == rival)
+        if is_late and message.destination != event.device:
+            self.hold(event)
+
+    def strike(self):
+        """Crash the device with the largest number, and let all messages go on."""
+        self.late = ""
+        if self.largest:
+            self.crash(self.largest[1])
+        self.release()
+
+
 def unless_sent(run, kind, reason):
     """What is wrong if no message of a kind is sent: it is about the step that Paxos stops at."""
     if any(run.messages(of=kind)):
@@ -349,7 +420,11 @@ def something_is_accepted(run):
 )
 def test_paxos_numbers_are_unique(submission):
     """PAXOS: no two proposers use the same number."""
-    paxos_runs(submission, (2, 3, 5), seeds=8, **LONG).satisfy("own_numbers", proposals_are_made)
+    paxos_runs(submission, (2, 3, 5, 11), seeds=3, **LONG).satisfy(
+        "own_numbers", proposals_are_made
+    )
+    if not submission.is_original:
+        in_vain(submission, 1).satisfy("own_numbers")
 
 
 def proposals_are_made(run):
@@ -370,9 +445,12 @@ def test_paxos_proposers_follow_the_rules(submission):
 
     A wrong proposer is often lucky: so it is judged by what it does, and not by what comes of it.
     """
-    late_paxos(submission, 100).satisfy("proposer_rules", a_value_is_proposed)
     if submission.is_original:  # there nobody stays to tell a late proposer what was accepted
+        late_paxos(submission, 100).satisfy("proposer_rules", a_value_is_proposed)
         submission.runs(devices=(5,), seeds=120, **LATE).satisfy("proposer_rules")
+    else:
+        late_paxos(submission, 30).satisfy("proposer_rules", a_value_is_proposed)
+        in_vain(submission, 8).satisfy("proposer_rules")
 
 
 def a_value_is_proposed(run):
@@ -390,11 +468,12 @@ def a_value_is_proposed(run):
 )
 def test_paxos_chooses_one_value(submission):
     """PAXOS: only one value is ever accepted by a majority, and it was proposed."""
-    late_paxos(submission, 80).satisfy("one_value_chosen", "acceptor_rules", something_is_accepted)
-    if not submission.is_original:  # with a clock for each device, too
-        submission.stress(runs=110, limits=ATTACKED).satisfy(
-            "one_value_chosen", "agreement", "validity", "proposer_rules", "acceptor_rules"
-        )
+    late = late_paxos(submission, 80 if submission.is_original else 30)
+    late.satisfy("one_value_chosen", "acceptor_rules", something_is_accepted)
+    if not submission.is_original:
+        safe = ("one_value_chosen", "agreement", "validity", "own_numbers", *RULES)
+        in_vain(submission, 3).satisfy(*safe)
+        submission.stress(runs=60, limits=ATTACKED).satisfy(*safe)  # with a clock for each, too
 
 
 @case(
@@ -450,6 +529,9 @@ def test_paxos_survives_a_crash(submission):
         raise NotYetImplemented(
             f"the original course asks for no second try; when a proposer fails, {failed.happened}"
         ) from None
+    for late in () if submission.is_original else ("PromiseMessage", "RequestAcceptMessage"):
+        rival = partial(CrashesTheRival, late)
+        runs(adversary=rival, seeds=3, max_time=300).satisfy(*promised, *RULES)
 
 
 def any_crashes(devices, seed):

@@ -1,0 +1,192 @@
+"""The rules of King, as a property (Berman and Garay 1989).
+
+Who breaks one is often lucky: only a few sets of lies make the honest devices disagree.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Hashable
+from typing import NamedTuple
+
+from emulators.api.lectures import ROUND, Event, Property, about, frozen, words
+
+_USUAL = ("_source", "_destination", "value", "_value")
+Place = tuple[int, int]
+"""A device, and a round from 0 on: the votes of phase p are sent in round 2p."""
+
+
+class Tally(NamedTuple):
+    """The votes that a device has to count, and the most that it may count, for each value."""
+
+    least: Counter[int]
+    most: Counter[int]
+
+    def __str__(self) -> str:
+        counts = ((value, self.least[value], most) for value, most in self.most.most_common())
+        return words.listed(
+            f"{least if least == most else f'{least} to {most}'} for value {value}"
+            for value, least, most in counts
+        )
+
+
+class KingRules(Property):
+    """Property that each word of a correct king, each vote and each decision follows from what its
+    device has received.
+
+    A device may take any one of several messages of a sender, and may ignore for good a sender
+    whose messages have been out of order. Other rounds or messages than those of the text end the
+    check, and leave the program to the other properties.
+    """
+
+    name = "king_rules"
+    sentence = "Each value that a correct device sends or decides follows from the rules of King."
+    needs_clock = True
+    events_only = True
+    calls = ("consensus_reached",)
+
+    def __init__(self, faulty: Collection[int] = (), values: int = 10) -> None:
+        super().__init__()
+        self.faulty = set(faulty)
+        self._values = range(values)
+        self._said: dict[Place, Event] = {}
+        self._got: dict[Place, dict[int, list[Event]]] = {}
+        self._judged = 0
+        self._unusual = ""
+
+    def on_receive(self, event: Event) -> None:
+        """Note a message under the round that ends with its arrival."""
+        message = event.envelope
+        place = event.device, (message.arrives - 1) // ROUND
+        self._got.setdefault(place, {}).setdefault(message.sender, []).append(event)
+
+    def on_send(self, event: Event) -> None:
+        """Judge the first message of a device in a round."""
+        device, now = event.device, event.time // ROUND
+        if device in self.faulty:
+            if event.envelope.destination == device:  # it does not lie to itself
+                self._said[device, now] = event
+        elif not self._unusual and now < 2 * self._phases and (device, now) not in self._said:
+            self._said[device, now] = event
+            self._unusual = self._unlike_the_text(event, now)
+            if now and not self._unusual:
+                judge = self._judge_word if now % 2 else self._judge_value
+                judge(event, _value(event), (now - 1) // 2)
+
+    def on_call(self, event: Event) -> None:
+        """Judge a decision that comes right after a phase."""
+        (method, value), (phases, halfway) = event.subject, divmod(event.time // ROUND, 2)
+        is_judged = not (self._unusual or halfway or event.device in self.faulty)
+        has_voted = (event.device, 2 * phases - 2) in self._said
+        if method in self.calls and is_judged and has_voted and type(value) is int:
+            self._judge_value(event, value, phases - 1)
+            if phases < self._phases and not self._sure(self._tally(event.device, phases - 1).most):
+                self.violated(
+                    f"device {event.device} decides after {phases} of {self._phases} phases",
+                    event,
+                    hint="there are f + 1 phases, so that one of the kings is honest",
+                    about=about.call(event.device, method),
+                )
+
+    def on_crash(self, event: Event) -> None:
+        """Leave out a device that has crashed: if it comes back, it begins anew."""
+        self.faulty.add(event.device)
+
+    @property
+    def _phases(self) -> int:
+        return (self.number_of_devices - 1) // 4 + 1
+
+    def _unlike_the_text(self, event: Event, now: int) -> str:
+        if not self.present_round:
+            return "the network has no rounds"
+        if type(_value(event)) is not int:
+            return f"a message of device {event.device} has no whole number as its value"
+        has_voted = not now or (event.device, (now - 1) // 2 * 2) in self._said
+        if not has_voted or (now % 2 and event.device != now // 2):
+            return f"device {event.device} sends in other rounds than the rules say"
+        return ""
+
+    def _judge_word(self, event: Event, word: int, phase: int) -> None:
+        tally = self._tally(event.device, phase)
+        self._judged += 1
+        if tally.most[word] < max(tally.least.values(), default=1):
+            self.violated(
+                f"the king, device {event.device}, sends {word}; its votes were {tally}",
+                event,
+                hint="rule 2: the king sends its majority value; by rule 1, that has the most "
+                "votes, one of each device",
+                about=about.message(event, "value"),
+            )
+
+    def _judge_value(self, event: Event, value: int, phase: int) -> None:
+        """Judge the value that a device has after a phase."""
+        device, tally = event.device, self._tally(event.device, phase)
+        said = self._got.get((device, 2 * phase + 1), {}).get(phase, [])
+        self._judged += 1
+        if value in self._sure(tally.most):
+            return
+        if kept := self._sure(tally.least):
+            reason = f"that is more than n/2 + f for value {kept[0]}"
+        elif self._is_plain(device, phase, 2 * phase + 1) and _value(said[0]) != value:
+            reason = f"none has more than n/2 + f, and the king has said {_value(said[0])}"
+        else:
+            return
+        is_vote = event.kind == "send"
+        self.violated(
+            f"device {device} {'votes for' if is_vote else 'decides'} {value} after phase {phase}, "
+            f"in which its votes were {tally}: {reason}",
+            *said[:1],
+            event,
+            hint="rule 2: with more than n/2 + f votes, one of each device, keep your majority "
+            "value; otherwise take that of the king, and of nobody else",
+            about=about.message(event, "value")
+            if is_vote
+            else about.call(device, "consensus_reached"),
+        )
+
+    def _sure(self, votes: Counter[int]) -> list[int]:
+        """Return the values with more than n/2 + f votes."""
+        enough = self.number_of_devices / 2 + self._phases - 1
+        return [value for value, count in votes.items() if count > enough]
+
+    def _tally(self, device: int, phase: int) -> Tally:
+        got, own = self._got.get((device, 2 * phase), {}), self._said[device, 2 * phase]
+        least, most = Counter[int](), Counter[int]()
+        for sender, events in {device: [own], **got}.items():
+            values = [*{value for value in map(_value, events) if type(value) is int}]
+            most.update(values)
+            if self._is_plain(device, sender, 2 * phase):
+                least.update(values)
+        return Tally(least, most)
+
+    def _is_plain(self, device: int, sender: int, now: int) -> bool:
+        """Return whether a device has no reason to doubt a sender, up to its message of a round."""
+        for past in range(now + 1):
+            events = self._got.get((device, past), {}).get(sender, ())
+            if len(events) != (past % 2 == 0 or sender == past // 2):
+                return False
+            if events and sender in self.faulty:
+                model = self._said.get((sender if past % 2 else device, past))
+                is_usual = _rest(events[0]) == (_rest(model) if model else frozen({}))
+                if not is_usual or _value(events[0]) not in self._values:
+                    return False
+        return True
+
+    def not_judged(self) -> str:
+        """Return why no value was compared with the rules, where that is so."""
+        return "" if self._judged else self._unusual or "no phase was completed"
+
+    def looked_at(self) -> str:
+        """Return how many values were compared with the rules."""
+        return f"{self._judged} values" + f", until {self._unusual}" * bool(self._unusual)
+
+
+def _value(event: Event) -> int:
+    value: int = event.envelope.field("value")
+    return value
+
+
+def _rest(event: Event) -> Hashable:
+    """Return what a vote says besides its value, such as the round that it belongs to."""
+    fields = event.envelope.fields
+    return frozen({name: part for name, part in fields.items() if name not in _USUAL})

@@ -1,0 +1,82 @@
+"""The rules of King and Paxos: each fires at the message that breaks it, and leaves freedom."""
+
+import pytest
+
+from emulators.network.byzantine import DoubleVoter, TwoFaced
+from emulators.network.scenario import Network
+from tests.running import SOLUTIONS, run
+
+HEARD = "heard = {message.source: message.value for message in self.medium.receive_all()}"
+
+
+def results(folder, edits, algorithm, check, seeds, **options):
+    """Return runs of the reference solution with some edits."""
+    text = (SOLUTIONS / "exercise6.py").read_text(encoding="utf-8")
+    for old, new in edits:
+        assert old in text
+        text = text.replace(old, new)
+    (folder / "exercise6.py").write_text(text, encoding="utf-8")
+    options |= {"exercises": folder, "checks": (check,)}
+    return (run(6, algorithm, seed=seed, **options) for seed in range(seeds))
+
+
+def of_king(folder, *edits, liar=TwoFaced):
+    network = Network.parse({"byzantine": [{"device": 0, "class": liar}]}, "a test")
+    options = {"devices": 6, "network": network, "settings": {"NUMBER_OF_VALUES": 2}}
+    found = results(folder, edits, "King", "king_rules", 8, **options)
+    return next((one.reason for result in found for one in result.violations), "")
+
+
+def of_paxos(folder, check, *edits):
+    options = {"type": "async", "devices": 5, "latency": (0, 1), "max_time": 20}
+    found = results(folder, edits, "PAXOS", check, 8, **options)
+    return next((one.reason for result in found for one in result.violations), "")
+
+
+def test_a_device_that_is_sure_too_early_is_named_with_its_votes(tmp_path):
+    reason = of_king(tmp_path, ("sure = votes > ", "sure = votes >= "))
+    assert "4 for value" in reason
+    assert "none has more than n/2 + f, and the king has said" in reason
+
+
+@pytest.mark.parametrize(
+    "heard",
+    [
+        "heard = {one.source: one.value for one in reversed(self.medium.receive_all())}",
+        (
+            "got = self.medium.receive_all(); senders = [one.source for one in got]; "
+            "heard = {one.source: one.value for one in got if senders.count(one.source) == 1}"
+        ),
+    ],
+    ids=["the first", "none"],
+)
+def test_any_of_several_messages_of_a_liar_may_count(tmp_path, heard):
+    assert not of_king(tmp_path, (HEARD, heard), liar=DoubleVoter)
+
+
+def test_a_tie_may_be_broken_in_any_way(tmp_path):
+    votes = "most_common(self.one_round().values())"
+    assert not of_king(tmp_path, (votes, "most_common(sorted(self.one_round().values())[::-1])"))
+
+
+def test_a_king_with_other_rounds_is_left_to_the_other_properties(tmp_path):
+    phase = "            self._phase = phase\n"
+    idle = f"{phase}            if phase: self.one_round()\n"
+    assert not of_king(tmp_path, (phase, idle), ("sure = votes > ", "sure = votes >= "))
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "reason"),
+    [
+        ("msg.uid, self._accepted_id,", "msg.uid, min(0, self._accepted_id),", "has last accepted"),
+        ("if msg.uid > self._promised_id:", "if msg.uid != self._promised_id:", "promises number"),
+        ("accept(msg.source, msg.uid, msg.value)", "accept(msg.source, msg.uid, 77)", "nobody has"),
+    ],
+)
+def test_an_acceptor_is_judged_by_each_answer(tmp_path, old, new, reason):
+    assert reason in of_paxos(tmp_path, "acceptor_rules", (old, new))
+
+
+def test_the_numbers_of_a_proposer_grow(tmp_path):
+    edit = ("self._proposed_id = self._tries *", "self._proposed_id = self._tries % 2 *")
+    assert "after number" in of_paxos(tmp_path, "proposer_rules", edit)
