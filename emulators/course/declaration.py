@@ -76,6 +76,8 @@ class Assumptions(NamedTuple):
     """Whether a liar sends no kind of message but when its own code does."""
     cut_clients: bool = False
     """Whether a partition may also cut the links of devices that are no victims."""
+    capped_back_off: bool = False
+    """Whether the pauses between retries must stop growing, so that a long outage is soon over."""
 
 
 class Algorithm(NamedTuple):

@@ -38,6 +38,7 @@ class Model:
     resized: Mapping[int, Model] = field(default_factory=dict)
     liars_keep_turn: bool = False
     cut_clients: bool = False
+    capped_back_off: bool = False
 
     def mixed(self, seed: int) -> Model:
         """Return the model of the run with a seed: its configuration has the mix of that run."""
@@ -105,4 +106,5 @@ def model_of(
         assumes.plausible_lies,
         liars_keep_turn=assumes.liars_keep_turn,
         cut_clients=assumes.cut_clients,
+        capped_back_off=assumes.capped_back_off,
     )

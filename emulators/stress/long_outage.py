@@ -1,8 +1,8 @@
 """Long outage: a device is down or cut off, or a link is dead, for many timeouts of the program.
 
-It shows a retry that gives up, and a back-off without a cap. The outage goes on for as long as the
-pauses between the retries grow, which costs few messages. Afterwards the run has its whole limit,
-and a quarter of the outage: time for a retry whose pause has stopped growing.
+It shows a retry that gives up. Afterwards the run has its whole limit, and time for retries whose
+pauses have grown during the outage. Where a back-off must have a cap, that time is only a quarter
+of the outage, which goes on for as long as the pauses grow; that costs few messages.
 """
 
 from __future__ import annotations
@@ -30,6 +30,8 @@ _LIMITS = 16
 """While the pauses grow, an outage may last so many times the limit of its run."""
 _FEW_RETRIES = 6
 """So many in the last three quarters of an outage, or fewer, mean that their pauses grow."""
+_OUTAGES_TO_RECOVER = 8
+"""After an outage, a back-off without a cap gets so many times its length for further tries."""
 _USUAL_STEPS, _MOST_STEPS = 6_000, 60_000
 """Steps of the scheduler that an outage may cost, if the pauses do not grow, and if they do."""
 
@@ -70,7 +72,8 @@ class LongOutage(TimedAdversary):
         self._limit = ticks(length_of(model.config))
         bound = NEVER if model.longest_outage is None else ticks(model.longest_outage)
         self._usual = ticks(luck.choice(_TIMEOUTS) * survey.timeout)
-        self._longest = min(max(_LIMITS * self._limit, 2 * self._usual), bound - 1)
+        extended = _LIMITS * self._limit * model.capped_back_off
+        self._longest = min(max(extended, 2 * self._usual), bound - 1)
         super().__init__(model, survey, seed, to_the_end)
         self._fault, self._own_luck = fault, luck
         busy = min(self._length, survey.duration, model.faults_until or self._length)
@@ -83,7 +86,12 @@ class LongOutage(TimedAdversary):
     def _configured(self, seed: int) -> RunConfig:
         """Return the configuration with limits for the longest outage; the attack lowers them."""
         config = super()._configured(seed)
-        limits, more = config.limits, self._longest + self._longest // 4 + ROUND
+        most = (
+            self._longest // 4
+            if self._model.capped_back_off
+            else _OUTAGES_TO_RECOVER * self._longest
+        )
+        limits, more = config.limits, self._longest + most + ROUND
         return replace(
             config,
             max_rounds=limits.rounds and limits.rounds + ceil(more / ROUND),
@@ -180,7 +188,9 @@ class LongOutage(TimedAdversary):
 
     def _allow_for(self, healed: int) -> None:
         outage = healed - self._began if self._dead else 0
-        self._injector.allow_for_recovery(self._limit + outage // 4)
+        may_grow = not self._model.capped_back_off and self._backs_off(outage)
+        more = _OUTAGES_TO_RECOVER * outage if may_grow else outage // 4
+        self._injector.allow_for_recovery(self._limit + more)
 
     def _heal_at(self, time: int) -> None:
         self._is_over = True

@@ -64,8 +64,15 @@ def test_a_long_outage_shows_a_back_off_without_a_cap_and_a_retry_that_gives_up(
     only, fault, mistake
 ):
     only("long outage")
-    found = failing(config("Caller", ANSWERED, **mistake), [fault], 40, victims=[1])
+    run, must_cap = config("Caller", ANSWERED, **mistake), "LONGEST_PAUSE" in mistake
+    found = failing(run, [fault], 40, victims=[1], capped_back_off=must_cap)
     assert Trial(found, Program()).build().run().violation.reason == "device 0 has no answer"
+
+
+def test_a_back_off_needs_no_cap_unless_that_is_assumed(only):
+    only("long outage")
+    run = config("Caller", ANSWERED, LONGEST_PAUSE=1e9)
+    assert not failing(run, ["loss", "partition", "restart"], 60, victims=[1])
 
 
 @pytest.mark.parametrize("kind", [pytest.param("sync", marks=pytest.mark.slow), "async"])
@@ -75,7 +82,9 @@ def test_a_back_off_with_a_cap_gets_over_a_long_outage_even_if_the_cap_is_above_
 ):
     only("long outage")
     run = config("Caller", ANSWERED, LONGEST_PAUSE=cap)
-    assert not failing(run, ["loss", "partition", "restart"], victims=[1], types=[kind])
+    assert not failing(
+        run, ["loss", "partition", "restart"], victims=[1], types=[kind], capped_back_off=True
+    )
 
 
 def test_a_long_outage_keeps_to_the_longest_that_is_assumed(only):
@@ -90,7 +99,12 @@ def test_a_long_outage_keeps_to_the_longest_that_is_assumed(only):
 
 def test_a_run_with_a_long_outage_replays_up_to_its_lowered_limit(only, tmp_path):
     only("long outage")
-    found = failing(config("Caller", ANSWERED, LONGEST_PAUSE=1e9), ["restart"], victims=[1])
+    found = failing(
+        config("Caller", ANSWERED, LONGEST_PAUSE=1e9),
+        ["restart"],
+        victims=[1],
+        capped_back_off=True,
+    )
     save(found, tmp_path / "run.jsonl")
     with closing(Recorded(tmp_path / "run.jsonl")) as recorded:
         read = config_of(recorded.header, PROGRAMS)
