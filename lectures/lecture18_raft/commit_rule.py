@@ -65,7 +65,7 @@ class CommitRule(ServerProperty):
         counted = self.counted[server.device]
         if len(indices) >= self.majority and server.term_at(indices[self.majority - 1]) == got.term:
             counted = max(counted, indices[self.majority - 1])
-        if len(indices) == len(self.servers):  # what all have is safe in any term
+        if len(indices) == self.size:  # what all have is safe in any term
             counted = max(counted, indices[-1])
         self.counted[server.device], self.safe = counted, max(self.safe, counted)
 
@@ -115,7 +115,7 @@ class CommitRule(ServerProperty):
             )
             hint = "a later leader may still replace it: entries of which term may a leader count?"
         else:
-            problem = f"index {index}, which {copies} of {len(self.servers)} servers have confirmed"
+            problem = f"index {index}, which {copies} of {self.size} servers have confirmed"
         self.accuse(
             f"device {now.device} commits {problem}",
             (self.cause(now), f"commits {entry or index}"),

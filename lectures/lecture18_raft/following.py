@@ -86,9 +86,14 @@ class ServerProperty(Property):
         self._now = 0
 
     @property
+    def size(self) -> int:
+        """The number of servers, with any that has crashed before it was seen."""
+        return max(len(self.servers), 1 + next(iter(self.servers.values())).others)
+
+    @property
     def majority(self) -> int:
         """The smallest number of servers that is more than half of all."""
-        return len(self.servers) // 2 + 1
+        return self.size // 2 + 1
 
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Judge a change of a server within one life. At the start of a life both are the same."""

@@ -31,6 +31,8 @@ class ServerState(NamedTuple):
     commit: int
     applied: list[tuple[int, Any]]
     match_index: Any
+    others: int = 0
+    """How many other servers there are."""
 
     @property
     def leads(self) -> bool:
@@ -75,7 +77,7 @@ def same(first: object, second: object) -> bool:
 
 READ = (
     *("role", "term", "voted_for", "log", "commit_index", "match_index"),
-    *("snapshot_index", "snapshot_term", "applied_commands"),
+    *("snapshot_index", "snapshot_term", "applied_commands", "others"),
 )
 """The attributes that `state_of` reads. The properties see no others."""
 
@@ -111,7 +113,7 @@ def state_of(server: Any) -> ServerState:
     if log and log[0].term == 0:  # no leader has made it: it only lets the list count from 1
         log = log[1:]
     role = str(getattr(role, "name", role)).lower()
-    marks = commit, applied, getattr(server, "match_index", None)
+    marks = commit, applied, getattr(server, "match_index", None), len(server.others)
     return ServerState(
         server.index, role, term, voted_for, start, server.snapshot_term, log, *marks
     )

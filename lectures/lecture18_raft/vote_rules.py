@@ -149,11 +149,10 @@ class VoteRules(AnswerProperty):
                 rule=8 if event else 7,
                 about=[*([about.message(event)] if event else []), about.value(device, "role")],
             )
-        answers = self._answers[device][-len(self.servers) :]
+        answers = self._answers[device][-self.size :]
         void = [answer for answer, note in answers if note != "a vote"]
         self.accuse(
-            f"device {device} leads term {term} with the votes of {votes} of "
-            f"{len(self.servers)} servers",
+            f"device {device} leads term {term} with the votes of {votes} of {self.size} servers",
             *answers,
             (event, "leads"),
             rule=7,

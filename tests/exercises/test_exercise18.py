@@ -37,6 +37,22 @@ def test_in_a_calm_run_all_apply_the_commands_in_the_order_of_the_alphabet(kind)
     assert not result.violations
 
 
+def test_a_server_that_crashes_at_the_start_counts_for_the_majority():
+    faults = {"crash": [{"device": 1, "at": "0s"}], "partition": [{"groups": [[0, 2], [1, 3]]}]}
+    network = Network.parse(faults)
+    result = run(
+        18, "Election", "async", devices=4, solution=True, network=network, checks=("all",)
+    )
+    assert "leader" not in result.output
+    assert not result.violations
+
+
+def test_timers_are_not_judged_by_the_true_time_where_a_clock_is_slow():
+    network = Network.parse({"clock": [{"device": device, "drift": -0.5} for device in range(3)]})
+    result = run(18, "Election", "async", solution=True, network=network, checks=("timer_rules",))
+    assert not result.violations
+
+
 def test_the_table_marks_commits_snapshots_and_crashes():
     servers = [server(0, [1, 2], commit=2), server(1, [3], commit=1, start=1)]
     rows = [row.split() for row in side_by_side(servers, crashed={0}).splitlines()]

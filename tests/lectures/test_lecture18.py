@@ -284,12 +284,6 @@ def told(submission, story, servers=(3, 5), seeds=1, types=ASYNC, clients=0):
     runs.satisfy(*(name for name in runs.configs[0].promises if name not in left_out))
 
 
-def told_in_both(submission, story):
-    """Tell a story with three servers in each kind of network, and with five without rounds."""
-    told(submission, story)
-    told(submission, story, servers=(3,), types=SYNC)
-
-
 def is_yes(message):
     return isinstance(message, Vote) and message.granted
 
@@ -327,6 +321,29 @@ def calm(story, cluster):
     )
 
 
+@case("Election", points=2, task="1")
+def test_a_leader_is_elected(submission):
+    """The servers elect a leader and keep it, within the budget of messages."""
+    told(submission, calm, servers=(3, 4))
+    told(submission, calm, servers=(3,), types=SYNC)
+
+
+def re_election(story, cluster):
+    first = cluster.elect()
+    story.cut([first])
+    cluster.elect(cluster.without(first))
+    story.heal()
+    second = cluster.elect()
+    minority = cluster.without(second)[: cluster.majority - 1]
+    story.cut(minority, *([server] for server in cluster.without(*minority)))
+    story.wait(LONGEST_TIMEOUT + ROUND_TRIP)
+    majority = [*minority, cluster.without(second, *minority)[0]]
+    cluster.regroup(majority)
+    cluster.elect(majority)
+    story.heal()
+    cluster.elect()
+
+
 def timeouts(story, cluster):
     """No message arrives, so the pauses between the sends of a server are its timeouts."""
     lost = story.lose(lambda sent: True, "all messages")
@@ -351,30 +368,6 @@ def timeouts(story, cluster):
         "rule 4: each server has the same timeout every time",
         about=last,
     )
-
-
-@case("Election", points=2, task="1")
-def test_a_leader_is_elected(submission):
-    """The servers elect a leader and keep it, within the budget of messages."""
-    told(submission, calm, servers=(3, 4))
-    told(submission, calm, servers=(3,), types=SYNC)
-    told(submission, timeouts, servers=(3,))
-
-
-def re_election(story, cluster):
-    first = cluster.elect()
-    story.cut([first])
-    cluster.elect(cluster.without(first))
-    story.heal()
-    second = cluster.elect()
-    minority = cluster.without(second)[: cluster.majority - 1]
-    story.cut(minority, *([server] for server in cluster.without(*minority)))
-    story.wait(LONGEST_TIMEOUT + ROUND_TRIP)
-    majority = [*minority, cluster.without(second, *minority)[0]]
-    cluster.regroup(majority)
-    cluster.elect(majority)
-    story.heal()
-    cluster.elect()
 
 
 def later_terms(story, cluster, kind):
@@ -416,7 +409,9 @@ def test_a_lost_leader_is_replaced(submission):
     """A majority replaces a leader that is cut off; a minority elects nobody."""
     for kind in (AppendEntries, RequestVote):
         told(submission, partial(later_terms, kind=kind), servers=(3,))
-    told_in_both(submission, re_election)
+    told(submission, timeouts, servers=(3,))
+    told(submission, re_election)
+    told(submission, re_election, servers=(3,), types=SYNC)
 
 
 def one_voter_at_a_time(story, cluster):
@@ -721,7 +716,7 @@ def old_entries_are_confirmed(story, cluster, leader, entries):
     return old[0] if old and now.leads and now.term == old[0].message.term else None
 
 
-@case("Replication", points=2, task="2", needs=[test_a_leader_rejoins])
+@case("Replication", points=2, task="2", needs=[test_commands_are_applied])
 def test_figure_8(submission):
     """An entry of an earlier term is not committed by counting its copies."""
     told(submission, figure_8, servers=(3,))
@@ -1138,16 +1133,17 @@ def entries_after_a_snapshot(story, cluster):
         snapshot = wait(
             lambda devices: [e for e in news.events if isinstance(e.message, InstallSnapshot)]
         )
-    for _ in range(2):  # they may overtake each other
-        story.repeat(entries.values(), f"the lost entries for server {follower}")
-        story.wait(ROUND_TRIP / 4)
+    story.lose(lambda sent: sent.destination == follower, f"all messages for server {follower}")
+    with story.told_as(f"the lost entries reach server {follower}"):
+        for event in entries.values():
+            story.repeat([event], "lost entries")
+            story.wait(ROUND_TRIP / 4)
 
     def has_more(devices):
         state = cluster.state(follower)
         return snapshot and state.commit < snapshot[0].message.last_index < state.last
 
     if story.reach(has_more, 0, "a follower has more entries than a snapshot covers"):
-        story.lose(of_kind(AppendEntries), "all AppendEntries")
         for _ in range(4):  # it has to keep the timer from ringing, too
             story.repeat(snapshot[:1], "the snapshot")
             story.wait(NO_TIMEOUT)
