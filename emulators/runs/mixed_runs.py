@@ -59,8 +59,8 @@ def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner
 
 def without_corner(config: RunConfig, name: str) -> RunConfig:
     """Return a configuration without a corner and its constants; one with a network stays."""
-    corner = (config.declared.assumes or Assumptions()).corners.get(name)
-    if corner is None or corner.network:
+    corner = (config.declared.assumes or Assumptions()).corners.get(name, Corner())
+    if name == NO_MIX or corner.network:
         return config
     own = corner.constants.items()
     settings = dict(setting for setting in config.settings.items() if setting not in own)

@@ -10,7 +10,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from emulators.check.property import frozen
-from emulators.check.subjects import IGNORED, MESSAGE
+from emulators.check.subjects import IGNORED, MESSAGE, VALUE
 from emulators.check.violation import Violation
 from emulators.runs.recorded_violation import identity
 from emulators.trace.events import RawEvent
@@ -71,12 +71,12 @@ def repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> list[Re
 def shows_already(early: Violation, final: Violation, is_endless: bool) -> bool:
     """Return whether what is missing at a repetition is what is missing when the run is over.
 
-    Both have to say the same. Unless the run `is_endless` from there on, they have to name the same
-    events or messages, too: else the cause may come later.
+    Both have to say the same; a wrong value may still grow in a run that `is_endless`. In any other
+    run they have to name the same events or messages, too: else the cause may come later.
     """
     words = [violation.reason.partition("\n")[0] for violation in (early, final)]
     if is_endless:
-        is_one_value = bool(final.about) and early.about[:1] == final.about[:1]
+        is_one_value = any(one.kind == VALUE and one in early.about for one in final.about[:1])
         return len({re.sub(r"\d+", "", text) if is_one_value else text for text in words}) == 1
     events = [[*map(identity, violation.events)] for violation in (early, final)]
     names_message = any(subject.kind in (MESSAGE, IGNORED) for subject in final.about)

@@ -123,31 +123,39 @@ class Shrinker:
         config = replace(failing.config, checks=only(checks, failing.flaw))
         if failing.flaw.is_costly or config.plan is not None or config.real_run is not None:
             return failing
-        best, config = None, self._with_fewer_corners(config, failing.size)
-        if failing.flaw.is_safety and self._model.is_asynchronous and _is_without_rounds(config):
+        start = self._with_fewer_corners(failing._replace(config=config))
+        found = self._with_less(start)
+        best = found.run if found else start
+        if best.config is config or (
+            failing.size.is_below(best.size) and not best.size.is_below(failing.size)
+        ):
+            return failing
+        return best._replace(config=replace(best.config, checks=checks))
+
+    shortened = shrunk  # its name in earlier releases
+
+    def _with_fewer_corners(self, run: FailingRun) -> FailingRun:
+        """Return a run without those corners of its workload that its flaw does not need."""
+        for name in run.config.mix:
+            variant = without_corner(run.config, name)
+            found = self._first(variant) if variant is not run.config and self._go_on() else None
+            if found is not None and found.run.size.weight <= run.size.weight:
+                run = found.run
+        return run
+
+    def _with_less(self, run: FailingRun) -> _Outcome | None:
+        """Leave moves out of a run where its model allows that, and else faults and cues."""
+        best, config = None, run.config
+        if run.flaw.is_safety and self._model.is_asynchronous and _is_without_rounds(config):
             if config.attack and config.attack.cues:  # with one clock, others take a cue's place
                 self._left = self._effort // 3
                 best = self._with_fewer_faults(config)
                 self._left += 2 * self._effort // 3
             best = self._with_fewer_moves(best.run.config if best else config) or best
-        if best is None and not config.has_own_clocks and self._left > 0:
+        has_causes = run.size.faults.total() or _causes(_Outcome(run, {}, [], []))[1:]
+        if best is None and has_causes and not config.has_own_clocks and self._left > 0:
             best = self._with_fewer_faults(config)
-        if best is None or (
-            failing.size.is_below(best.run.size) and not best.run.size.is_below(failing.size)
-        ):
-            return failing
-        return best.run._replace(config=replace(best.run.config, checks=checks))
-
-    shortened = shrunk  # its name in earlier releases
-
-    def _with_fewer_corners(self, config: RunConfig, size: Size) -> RunConfig:
-        """Return a run without those corners of its workload that its flaw does not need."""
-        for name in config.mix:
-            variant = without_corner(config, name)
-            found = self._first(variant) if variant is not config and self._go_on() else None
-            if found is not None and found.run.size.weight <= size.weight:
-                config, size = found.run.config, found.run.size
-        return config
+        return best
 
     # -- one run
 

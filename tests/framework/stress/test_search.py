@@ -213,3 +213,8 @@ def test_a_failure_of_progress_ends_where_it_repeats_itself():
     assert find.run.size.messages < 12 < find.before.messages
     assert find.run.config.finding.reason == find.run.flaw.violation.reason
     assert shrink_run(find.run.config, QUICK, faults=[]).before == find.before
+
+
+def test_a_corner_that_a_flaw_does_not_need_is_left_out():
+    mixed = config("Nagging", "Answered", seed=1, max_time=1, mix=("equal_values",))
+    assert "equal_values" not in shrink_run(mixed, QUICK, faults=[]).run.config.mix
