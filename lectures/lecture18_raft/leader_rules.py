@@ -5,7 +5,7 @@ from __future__ import annotations
 from emulators.api.lectures import Event, about
 from lectures.lecture18_raft.following import ServerProperty
 from lectures.lecture18_raft.logs import ServerState, as_entries, same
-from lectures.lecture18_raft.messages import AppendEntries
+from lectures.lecture18_raft.messages import AppendEntries, AppendReply
 
 
 class LeaderRules(ServerProperty):
@@ -17,7 +17,7 @@ class LeaderRules(ServerProperty):
     def __init__(self) -> None:
         super().__init__()
         self.terms: dict[tuple[int, int], int] = {}
-        """By leader and follower: the term of the last `AppendEntries`."""
+        """By leader and follower: the last term with a message between them."""
 
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Judge the term of a new entry."""
@@ -31,6 +31,11 @@ class LeaderRules(ServerProperty):
                 at=now.last,
                 about=[about.value(now.device, "log")],
             )
+
+    def got_append_reply(self, server: ServerState, event: Event, got: AppendReply) -> None:
+        """Note an answer that may lower `next_index`, even before the first `AppendEntries`."""
+        if got.term == server.term:
+            self.terms[server.device, event.envelope.sender] = got.term
 
     def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
         """Compare a message with the log of its sender, if that still leads its term."""
