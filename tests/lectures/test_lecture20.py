@@ -181,6 +181,7 @@ def test_the_set_adds_and_removes(submission):
         [(1, "add", "tea"), ["jam", "tea"]],
         [(0, "remove", "tea"), ["jam"]],
         [(1, "add", "egg"), ["egg", "jam"]],
+        [(0, "remove", "egg"), (1, "remove", "jam"), []],
     )
     tell(submission, story)
 
