@@ -8,6 +8,7 @@ from 0, so that two of the same amount are two.
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Hashable
 from functools import lru_cache
 from numbers import Number
 from typing import TYPE_CHECKING, Any
@@ -30,7 +31,24 @@ def role_of(kind: type) -> str:
     return next((name for name in names if name in ("Transfer", "Command", "Reply")), "token")
 
 
-class Snapshots(Property):
+class BankProperty(Property):
+    """Base class of properties that remember plain values, and events only for their reports.
+
+    With `fork` and `state` of their own, a search that looks at the nodes need not copy the events.
+    """
+
+    clock_optional = True
+
+    def fork(self) -> Property:
+        """Return a copy that shares the events."""
+        return super().fork()
+
+    def state(self) -> Hashable:
+        """Return the plain values."""
+        return super().state()
+
+
+class Snapshots(BankProperty):
     """Base class for properties of snapshots: notes all transfers of money, and all cuts."""
 
     events_only = True

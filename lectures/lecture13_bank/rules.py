@@ -9,15 +9,15 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any, NamedTuple
 
-from emulators.api.lectures import Event, Property, about
-from lectures.lecture13_bank.properties import Channel, in_words, role_of
+from emulators.api.lectures import Event, about
+from lectures.lecture13_bank.properties import BankProperty, Channel, in_words, role_of
 
 Key = tuple[int, int]
 """A snapshot and a node."""
 _UNWRITTEN = "the program is not implemented yet"
 
 
-class Rules(Property):
+class Rules(BankProperty):
     """Base class of rules, which know the nodes that the master has created."""
 
     def __init__(self) -> None:
