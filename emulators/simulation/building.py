@@ -121,7 +121,8 @@ class Building(MediumCalls, Reporting):
         self.findings = Findings(self.scheduler, self.observers, self.when, is_given)
         self.wrong_addresses = WrongAddresses(self.findings, self.ports, self.neighbors)
         self.critical_section = CriticalSection(self.observers)
-        self.critical_section.is_low_load = self.run_options.load == "low"
+        load, mix = self.run_options.load, self.run_options.mix
+        self.critical_section.is_low_load = load == "low" or "low_load" in mix
         self.watchdog = watchdog.Watchdog(self)
         self.deadlock_detector = DeadlockDetector(self)
         self.statistics = Statistics(number_of_devices)

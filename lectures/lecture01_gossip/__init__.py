@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture
+from emulators.api.lectures import Algorithm, Assumptions, Corner, Lecture
 from lectures.lecture01_gossip.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -47,7 +47,11 @@ LECTURE = Lecture(
     promises=_GOSSIP,
     survives=("delay",),
     # Any delay is allowed. Long ones in a run that goes on to its end show who gives up too soon.
-    assumes=Assumptions(longest_delay=20.0, devices=(2, 8)),
+    assumes=Assumptions(
+        longest_delay=20.0,
+        devices=(2, 8),
+        corners={"two_digit_indices": Corner(devices=11, share=0.05)},
+    ),
     devices=(2, 13),
     properties=_properties,
     reads=("secrets",),

@@ -5,7 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
+from emulators.api.lectures import (
+    Algorithm,
+    Assumptions,
+    Corner,
+    Lecture,
+    Limits,
+    Measure,
+    MeasuredRun,
+)
 from lectures.lecture02_routing.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -50,7 +58,11 @@ def _rounds_to_settle(run: MeasuredRun) -> float | None:
 
 
 # Any delay is allowed. Long ones in a run that goes on to its end show who stops too soon.
-_RINGS = Assumptions(longest_delay=20.0, devices=(3, 8))
+_RINGS = Assumptions(
+    longest_delay=20.0,
+    devices=(3, 8),
+    corners={"two_digit_indices": Corner(devices=11, share=0.05)},
+)
 
 LECTURE = Lecture(
     "Routing with RIP",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Constant, Corner, Lecture, Limits
 from lectures.lecture03_time.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -24,8 +24,9 @@ def _properties() -> Sequence[Declared]:
 
 def _of_ntp() -> Sequence[Declared]:
     from lectures.lecture03_time.clock_error import BoundedErrorOfBestSample
+    from lectures.lecture03_time.requests import NewNumbers
 
-    return (BoundedErrorOfBestSample,)
+    return BoundedErrorOfBestSample, NewNumbers
 
 
 def _workload() -> Workload:
@@ -63,7 +64,7 @@ LECTURE = Lecture(
             ("bounded_error",), assumes=_ON_TIME, needs_clocks=True, workload=_workload_of_clocks
         ),
         "Ntp": Algorithm(
-            ("bounded_error",),
+            ("bounded_error", "new_numbers"),
             survives=("delay", "loss"),
             assumes=_ON_TIME,
             properties=_of_ntp,
@@ -73,7 +74,14 @@ LECTURE = Lecture(
     },
     promises=("clock_condition",),
     survives=("delay",),
-    assumes=Assumptions(devices=(2, 4)),
+    assumes=Assumptions(
+        devices=(2, 4),
+        corners={
+            "long_backlog": Corner(share=0.2),
+            "equal_times": Corner(share=0.2),
+            "two_digit_indices": Corner(devices=11, share=0.03),
+        },
+    ),
     devices=(2, 9),
     limits=Limits(rounds=700, time=70.0, messages=20_000),
     properties=_properties,

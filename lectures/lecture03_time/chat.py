@@ -6,10 +6,13 @@ from copy import deepcopy
 from itertools import product
 from typing import Any
 
+from emulators.api.lectures import mix
 from emulators.api.students import Device, Medium, MessageStub
 
 MESSAGES = 3
 """How many messages each device sends, and how many it receives."""
+_BACKLOG = 6
+"""The same with a long backlog, in which stamps and entries get two digits."""
 _PAUSES = (0.03, 0.25, 0.08, 0.15)
 
 Name = tuple[int, int]
@@ -53,13 +56,14 @@ class Chatter(Device):
 
     def run(self) -> None:
         """Send to the other devices in turn, and listen before, between and after."""
-        for turn in range(MESSAGES):
-            pause = _PAUSES[(self.index + turn) % len(_PAUSES)]
+        messages = mix.count(MESSAGES, _BACKLOG)
+        for turn in range(messages):
+            pause = mix.pause(_PAUSES[(self.index + turn) % len(_PAUSES)])
             while (chat := self.medium.wait_for_message(pause)) is not None:
                 self._receive(chat)
             distance = 1 + turn % max(1, self.number_of_devices - 1)
             self._send((self.index + distance) % self.number_of_devices)
-        while len(self._heard) < MESSAGES:
+        while len(self._heard) < messages:
             self._receive(self.medium.wait_for_message())
 
     def _send(self, destination: int) -> None:

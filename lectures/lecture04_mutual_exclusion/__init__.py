@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Corner, Lecture, Limits
 from lectures.lecture04_mutual_exclusion.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -27,6 +27,12 @@ def _of_ring() -> Sequence[Declared]:
     return (CarriesOn,)
 
 
+def _of_threads() -> Sequence[Declared]:
+    from lectures.lecture04_mutual_exclusion.rules import KeptWhileInside
+
+    return (KeptWhileInside,)
+
+
 def _of_elections() -> Workload:
     from lectures.lecture04_mutual_exclusion.workload import OF_CANDIDATES
 
@@ -37,6 +43,12 @@ _ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
 _LEADER = ("leader_known", "one_leader", "largest_leads", "termination")
 _CAN_DEADLOCK = Algorithm(breaks=_ENTRY[1:], laws={"messages_per_entry": "about 3(2√n - 1)"})
 _ASKS_ALL = Algorithm((*_ENTRY, "entry_order"), laws={"messages_per_entry": "2(n - 1)"})
+_OF_LOCKS = Assumptions(devices=(2, 5), limits=Limits(rounds=100, time=8.0, messages=10_000))
+_IN_THREAD = Algorithm(
+    (*_ENTRY, "kept_while_inside"),
+    properties=_of_threads,
+    assumes=_OF_LOCKS._replace(corners={"low_load": Corner()}),
+)
 _ELECTION = Assumptions(devices=(2, 6), constants={"STARTER": (-1, 0), "RING_STEP": (1, -1)})
 
 LECTURE = Lecture(
@@ -60,8 +72,13 @@ LECTURE = Lecture(
             ),
         ),
         "RicartAgrawala": _ASKS_ALL,
-        "AsyncRicartAgrawala": _ASKS_ALL,
         "SuzukiKasami": Algorithm(laws={"messages_per_entry": "at most n"}),
+        "AsyncCentralised": _IN_THREAD,
+        "AsyncTokenRing": _IN_THREAD,
+        "AsyncRicartAgrawala": _IN_THREAD._replace(
+            promises=(*_ENTRY, "entry_order", "kept_while_inside"), laws=_ASKS_ALL.laws
+        ),
+        "AsyncSuzukiKasami": _IN_THREAD,
         "Maekawa": _CAN_DEADLOCK,
         "AsyncMaekawa": _CAN_DEADLOCK,
         "ChangRoberts": Algorithm(_LEADER, assumes=_ELECTION, workload=_of_elections),
@@ -71,7 +88,7 @@ LECTURE = Lecture(
     },
     promises=_ENTRY,
     survives=("delay",),
-    assumes=Assumptions(devices=(2, 5), limits=Limits(rounds=100, time=8.0, messages=10_000)),
+    assumes=_OF_LOCKS,
     devices=(2, 8),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,

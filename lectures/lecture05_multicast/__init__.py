@@ -5,7 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
+from emulators.api.lectures import (
+    Algorithm,
+    Assumptions,
+    Corner,
+    Lecture,
+    Limits,
+    Measure,
+    MeasuredRun,
+)
 from lectures.lecture05_multicast.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -31,6 +39,12 @@ def _in_groups() -> Sequence[Declared]:
     from emulators.api.lectures import configured, multicast
 
     return (configured(multicast.Agreement, multicast.CONTENTS, multicast.ADDRESSED),)
+
+
+def _of_isis() -> Sequence[Declared]:
+    from lectures.lecture05_multicast.rules import RisingProposals
+
+    return (RisingProposals,)
 
 
 def _workload() -> Workload:
@@ -62,6 +76,10 @@ _FEW_CONTENTS = Assumptions(
     devices=(2, 4),
     constants={"CONTENTS": (2, 5), "PAUSE": (0.05, 0.2)},
     limits=Limits(rounds=50, time=5.0, messages=10_000),
+    corners={
+        "long_backlog": Corner(constants={"CONTENTS": 11, "PAUSE": 0.02}, share=0.15),
+        "equal_times": Corner(constants={"CONTENTS": 3, "PAUSE": 0.0}, share=0.15),
+    },
 )
 _IN_GROUPS = Algorithm(properties=_in_groups, assumes=_FEW_CONTENTS._replace(devices=(3, 6)))
 
@@ -77,13 +95,15 @@ LECTURE = Lecture(
         ),
         "ReliableIPMulticast": Algorithm(  # only a later content shows that one is lost
             (*_ONCE, "fifo"),
-            assumes=_FEW_CONTENTS._replace(constants={"PAUSE": (0.2,)}),
+            assumes=_FEW_CONTENTS._replace(constants={"PAUSE": (0.2,)}, corners={}),
             workload=_workload_over_ip,
         ),
         "TOSEQMulticast": Algorithm((*_ONCE, "total_order"), laws=_costs("2n")),
         "FifoTOSEQMulticast": Algorithm((*_ONCE, "fifo", "causal", "total_order")),
         "ReliableFifoTOSEQMulticast": Algorithm((*_ONCE, "fifo", "total_order")),
-        "ISISMulticast": Algorithm((*_ONCE, "total_order"), laws=_costs("3n")),
+        "ISISMulticast": Algorithm(
+            (*_ONCE, "total_order", "rising_proposals"), properties=_of_isis, laws=_costs("3n")
+        ),
         "COMulticast": Algorithm((*_ONCE, "fifo", "causal"), laws=_costs("n")),
         "FifoGroupMulticast": _IN_GROUPS,
         "FifoOverlapMulticast": _IN_GROUPS._replace(promises=(*_ONCE, "fifo")),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Picture, peek
+from emulators.api.lectures import Algorithm, Assumptions, Corner, Lecture, Limits, Picture, peek
 from lectures.lecture04_mutual_exclusion.picture import OF_ELECTIONS, election
 
 if TYPE_CHECKING:
@@ -36,10 +36,16 @@ def _marks(device: object) -> dict[str, Any]:
 LECTURE = Lecture(
     "Replication: the Bully algorithm",
     algorithms={"BullyWithLateFailure": Algorithm(("termination",))},
-    promises=("leader_known", "one_leader", "largest_leads", "election_ends"),
+    promises=("leader_known", "one_leader", "largest_leads", "election_ends", "election_rules"),
     survives=("crash",),
     assumes=Assumptions(
-        most_crashes=lambda devices: devices - 1, devices=(2, 6), constants={"STARTER": (0, -1, 1)}
+        most_crashes=lambda devices: devices - 1,
+        devices=(2, 6),
+        constants={"STARTER": (0, -1, 1)},
+        corners={
+            "equal_times": Corner(constants={"STARTER": -1}, share=0.2),
+            "two_digit_indices": Corner(devices=11, share=0.03),
+        },
     ),
     devices=(2, 9),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),

@@ -17,8 +17,9 @@ ROUNDS_ONLY = "the original course and the textbook ask for sync only"
 def _properties() -> Sequence[Declared]:
     """Return the properties of an election in which a device fails by ending without a word."""
     from emulators.api.lectures import election
+    from lectures.lecture07_bully.rules import FreeVotes
 
-    return election.EveryoneKnows, election.OneLeader, election.RightLeader
+    return election.EveryoneKnows, election.OneLeader, election.RightLeader, FreeVotes
 
 
 def announcements(run: GradedRun) -> list[tuple[Event, object]]:

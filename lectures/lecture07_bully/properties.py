@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from emulators.api.lectures import Declared, Event, Property, PropertyFactory, about, election
+from lectures.lecture07_bully.rules import ElectionRules
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -63,8 +64,9 @@ class ElectionEnds(Property):
             )
 
 
-def _without_the_failed(kind: type[election.Election]) -> Declared:
+def _without_the_failed(kind: type[election.Election | ElectionRules]) -> Declared:
     return PropertyFactory(kind, lambda constants: kind(failed=[constants.get("FAILED", -1)]))
 
 
-OF_ALL = (*map(_without_the_failed, (election.EveryoneKnows, OneLeader, RightLeader)), ElectionEnds)
+_KNOW_THE_FAILED = election.EveryoneKnows, OneLeader, RightLeader, ElectionRules
+OF_ALL = (*map(_without_the_failed, _KNOW_THE_FAILED), ElectionEnds)

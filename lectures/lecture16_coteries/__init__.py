@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Constant, Corner, Lecture, Limits
 from lectures.lecture16_coteries.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -15,8 +15,16 @@ if TYPE_CHECKING:
 def _properties() -> Sequence[Declared]:
     from emulators.api.lectures import PropertyFactory
     from lectures.lecture16_coteries.properties import IntersectingCoteries, OldestFirst
+    from lectures.lecture16_coteries.rules import VoteRules
 
-    return [PropertyFactory(kind, kind.of_program) for kind in (IntersectingCoteries, OldestFirst)]
+    kinds = IntersectingCoteries, OldestFirst
+    return [*(PropertyFactory(kind, kind.of_program) for kind in kinds), VoteRules]
+
+
+def _of_channel() -> Sequence[Declared]:
+    from lectures.lecture16_coteries.rules import ChannelRules, VoteRulesOnChannel
+
+    return ChannelRules, VoteRulesOnChannel
 
 
 def _workload() -> Workload:
@@ -60,15 +68,24 @@ LECTURE = Lecture(
         "Sanders": Algorithm(published=_published),
         "Maekawa": Algorithm(breaks=("deadlock", "everyone_enters", "fairness", "oldest_first")),
         "ReliableSanders": Algorithm(  # a channel hides what its voter knows, and repeats votes
-            (*_ENTRY, "coteries"), survives=("delay", "loss", "duplicate")
+            (*_ENTRY, "coteries", "vote_rules", "channel_rules"),
+            survives=("delay", "loss", "duplicate"),
+            properties=_of_channel,
         ),
     },
-    promises=(*_ENTRY, "coteries", "oldest_first"),
+    promises=(*_ENTRY, "coteries", "oldest_first", "vote_rules"),
     survives=("delay",),
     assumes=Assumptions(
         longest_outage=1.0,  # a channel may wait longer and longer before it sends again
         devices=(3, 6),
         limits=Limits(rounds=100, time=10.0, messages=10_000),
+        corners={
+            "equal_times": Corner(constants={"P": 1.0}),
+            "short_stay": Corner(constants={"TIME_INSIDE": 1}, share=0.2),
+            "any_order": Corner(constants={"BY_SENDER": False}),
+            "early_timeout": Corner(constants={"RESEND_AFTER": 3}, share=0.2),
+            "two_digit_indices": Corner(devices=12, share=0.03),
+        },
     ),
     devices=(2, 64),
     limits=Limits(rounds=200, time=20.0, messages=100_000),

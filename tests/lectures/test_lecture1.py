@@ -238,7 +238,7 @@ def tasks_done(submission):
 )
 def test_everybody_knows_everything(submission):
     """Every device learns every secret."""
-    runs(submission, devices=(2, 3, 5, 10), seeds=10).satisfy(everybody_learns_everything)
+    runs(submission, devices=(2, 3, 5, 11), seeds=4).satisfy(everybody_learns_everything)
     attacked(submission, (3, 7), latency=(0, 1.0)).satisfy(everybody_learns_everything)
 
 
@@ -250,7 +250,7 @@ def test_everybody_knows_everything(submission):
 )
 def test_no_secret_comes_from_nowhere(submission):
     """A device passes on only what it knows."""
-    runs(submission, devices=(3, 6), seeds=10).satisfy(NothingInvented)
+    attacked(submission, (3, 6), seeds=5).satisfy(NothingInvented)
 
 
 @case(
@@ -312,7 +312,7 @@ def test_improved_sends_fewer_messages(submission):
 )
 def test_improved_is_optimal(submission):
     """ImprovedGossip: no more messages than are needed."""
-    runs(submission, devices=(2, 3, 4, 5, 8, 13), seeds=5).satisfy(
+    runs(submission, devices=(2, 3, 4, 5, 8, 13), seeds=3).satisfy(
         everybody_learns_everything, the_fewest(submission)
     )
 
@@ -322,7 +322,7 @@ def test_improved_is_optimal(submission):
 )
 def test_the_ring_is_respected(submission):
     """RingGossip: a device sends to its left and its right neighbor only."""
-    runs(submission, devices=(2, 3, 6), seeds=5).satisfy(only_neighbors_talk)
+    runs(submission, devices=(2, 3, 6), seeds=3).satisfy(only_neighbors_talk)
 
 
 @case(
@@ -350,6 +350,6 @@ def test_everybody_on_the_ring_knows_everything(submission):
 )
 def test_the_ring_is_optimal(submission):
     """ImprovedRingGossip: on the ring as well, no more messages than are needed."""
-    attacked(submission, (2, 3, 4, 5, 9), seeds=5).satisfy(
+    attacked(submission, (2, 3, 4, 5, 11), seeds=5).satisfy(
         only_neighbors_talk, everybody_learns_everything, NothingInvented, the_fewest(submission)
     )

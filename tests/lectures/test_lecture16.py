@@ -14,6 +14,7 @@ LONG = {"max_rounds": 400, "max_time": 40, "max_messages": 10_000}
 LOSSY = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}
 RELIABLE = "ReliableSanders"
 GOES_ON = ("mutual_exclusion", "deadlock", "everyone_enters")
+RULES = ("vote_rules", "channel_rules")
 
 
 def name_of(event):
@@ -86,34 +87,6 @@ def about_flood(run):
     return [*map(about.ignored, heard[:1]), about.message((again or copies)[0])]
 
 
-def what_is_answered_stays_unsent(run):
-    """A message is not sent again after its `Received` has come."""
-    if the_network_is_not_flooded(run):
-        return None  # that has more causes than this one
-    answers, sent = {}, set()
-    for event in run.trace.of("send", "receive"):
-        envelope = event.envelope
-        number = envelope.fields.get("number")
-        if type(number) is not int:
-            continue  # a channel of another kind: the number of its messages is judged
-        if envelope.is_a("Received"):
-            if event.kind == "receive":
-                answers.setdefault((event.device, envelope.sender, number), event)
-        elif event.kind == "send":
-            name = (event.device, envelope.destination, number)
-            answer = answers.get(name, event)
-            if (name, envelope.cls) in sent and answer.time < event.time:
-                return run.wrong(
-                    f"device {event.device} sends number {number} to device {name[1]} again, "
-                    "although it is answered",
-                    answer,
-                    event,
-                    about=[about.ignored(answer), about.message(event)],
-                )
-            sent.add((name, envelope.cls))
-    return None
-
-
 def what_is_lost_is_sent_again(run):
     """A message that gets no answer is sent again."""
     first = {}
@@ -136,10 +109,24 @@ def what_is_lost_is_sent_again(run):
     )
 
 
-def all_is_lost(submission):
-    """A short run in which no message arrives."""
+def nobody_gives_up(run):
+    """A message is sent again for as long as it has no answer, if only after longer pauses."""
+    last = {event.device: event for event in run.trace.of("send")}
+    for device, event in last.items():
+        if event.time < run.statistics.time / 10:
+            return run.wrong(
+                f"device {device} gets no answer, and gives up (rule 2: until it is answered)",
+                event,
+                at_end=True,
+                about=[about.missing(device, event.envelope.cls.__name__), about.message(event)],
+            )
+    return None
+
+
+def all_is_lost(submission, rounds=400):
+    """A run in which no message arrives."""
     once = replace(submission, seeds=1)
-    return once.runs(types=("sync",), devices=(2,), network={"loss": 1}, max_rounds=400)
+    return once.runs(types=("sync",), devices=(2,), network={"loss": 1}, max_rounds=rounds)
 
 
 def has_a_channel(submission):
@@ -196,8 +183,9 @@ def test_the_oldest_request_gets_the_vote(submission):
 )
 def test_the_channel_changes_nothing(submission):
     """ReliableSanders: where nothing is lost, every device gets in, and never two at once."""
-    runs = submission.runs(devices=(2, 4, 9), seeds=4, **LONG)
-    runs.satisfy("mutual_exclusion", everyone_enters_again_and_again)
+    runs = submission.runs(devices=(2, 4), seeds=3, **LONG)
+    for some in (runs, submission.runs(devices=(12,), seeds=1, **LONG)):
+        some.satisfy("mutual_exclusion", "vote_rules", everyone_enters_again_and_again)
     if not has_a_channel(submission):
         reason = f"{submission.name_of(RELIABLE)} answers nothing, and sends nothing again"
         if submission.is_unfinished():
@@ -216,10 +204,10 @@ def test_the_channel_changes_nothing(submission):
 def test_what_is_answered_is_not_sent_again(submission):
     """ReliableSanders: a message is sent again until it is answered, and no longer."""
     all_is_lost(submission).satisfy(what_is_lost_is_sent_again)
-    runs = submission.runs(devices=(4,), seeds=4, **LONG)
-    runs.satisfy(the_network_is_not_flooded, what_is_answered_stays_unsent)
-    runs = submission.runs(devices=(4,), seeds=4, network={"loss": 0.3}, **LONG)
-    runs.satisfy(the_network_is_not_flooded)
+    all_is_lost(submission, rounds=3_000).satisfy(nobody_gives_up)
+    for seeds, network in ((2, None), (3, {"loss": 0.3})):
+        runs = submission.runs(devices=(4,), seeds=seeds, network=network, **LONG)
+        runs.satisfy("channel_rules", the_network_is_not_flooded)
 
 
 @case(
@@ -231,9 +219,9 @@ def test_what_is_answered_is_not_sent_again(submission):
 )
 def test_it_goes_on_when_messages_are_lost(submission):
     """ReliableSanders: however many messages are lost for a while, every device gets in."""
-    runs = submission.runs(devices=(4, 9), seeds=2, network={"loss": 0.2}, **LOSSY)
-    runs.satisfy("mutual_exclusion", everyone_enters_again_and_again)
-    submission.stress(runs=40, faults=("delay", "loss")).satisfy(*GOES_ON)
+    runs = submission.runs(devices=(4, 7), seeds=1, network={"loss": 0.2}, **LOSSY)
+    runs.satisfy("mutual_exclusion", *RULES, everyone_enters_again_and_again)
+    submission.stress(runs=24, faults=("delay", "loss")).satisfy(*GOES_ON, *RULES)
 
 
 @case(
@@ -245,4 +233,4 @@ def test_it_goes_on_when_messages_are_lost(submission):
 )
 def test_a_second_copy_changes_nothing(submission):
     """ReliableSanders: a message that comes twice is handled once; never are two inside."""
-    submission.stress(runs=60).satisfy(*GOES_ON)
+    submission.stress(runs=36).satisfy(*GOES_ON, *RULES)

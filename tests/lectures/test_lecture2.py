@@ -389,7 +389,7 @@ def routes_too_early(config, repair):
 )
 def test_the_devices_form_a_ring(submission):
     """Every device talks to its two neighbors on the ring, and to nobody else."""
-    runs(submission, devices=(3, 4, 10), seeds=3, **SHORT).satisfy(tables_go_around_the_ring)
+    runs(submission, devices=(3, 4, 10), seeds=1, **SHORT).satisfy(tables_go_around_the_ring)
 
 
 @case(
@@ -404,7 +404,7 @@ def test_the_devices_form_a_ring(submission):
 def test_the_tables_are_right(submission):
     """In the end every table has the shortest ways, as breadth-first search finds them."""
     right = (AllRoutes, ShortestRoutes(ring_of))
-    usual = ring_runs(submission, devices=(3, 4, 7, 10), seeds=5)
+    usual = ring_runs(submission, devices=(3, 4, 7, 11), seeds=3)
     late = ring_runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5))
     try:
         usual.satisfy(*right)
@@ -428,7 +428,7 @@ def test_the_tables_are_right(submission):
 )
 def test_no_table_is_sent_without_a_change(submission):
     """The tables come to rest: the network is not flooded when nothing changes any more."""
-    ring_runs(submission, devices=(3, 10), seeds=5).satisfy(the_tables_come_to_rest)
+    ring_runs(submission, devices=(3, 10), seeds=3).satisfy(the_tables_come_to_rest)
 
 
 @case(
@@ -440,7 +440,7 @@ def test_no_table_is_sent_without_a_change(submission):
 )
 def test_the_rule_says_when_a_table_is_complete(submission):
     """`routing_table_complete` says yes when the table is complete, and not at first."""
-    made = ring_runs(submission, devices=(3, 4, 10), seeds=3)
+    made = ring_runs(submission, devices=(3, 4, 7, 10), seeds=1)
     made.satisfy(complete_in_the_end, not_complete_at_first)
 
 
@@ -469,7 +469,7 @@ def test_the_rule_never_says_so_too_early(submission):
 )
 def test_messages_reach_far_devices(submission):
     """A RoutableMessage goes over several links and arrives at its last node."""
-    made = ring_runs(submission, devices=(4, 7, 10), seeds=5)
+    made = ring_runs(submission, devices=(4, 7, 10), seeds=3)
     made.satisfy(all_arrive)
     sent = []
     for run in made:

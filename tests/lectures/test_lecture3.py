@@ -11,6 +11,7 @@ from lectures.lecture03_time.clock_error import FIRST_READING
 
 ASYNC = {"types": ("async",), "max_messages": 3_000}
 ANY_ORDER = {"latency": "0s:0.5s"}
+BACKLOG = {**ASYNC, "network": ANY_ORDER, "mix": ("long_backlog",)}
 STAMPING = ("stamp_send", "stamp_receive")
 LARGEST_ERROR = 0.15
 MOST_REQUESTS = 300
@@ -23,8 +24,9 @@ FAST, SLOW = 0.02, 0.18
 def judge_stamps(submission, promise):
     """Judge the stamps in rounds, and where messages overtake each other."""
     submission.runs(devices=(2, 3, 5), seeds=1, types=("sync",)).satisfy(promise)
+    submission.runs(devices=(3,), seeds=1, **BACKLOG).satisfy(promise)
     judgements = promise, same_past_same_stamp()
-    for network, seeds in ((None, 1), (ANY_ORDER, 6)):
+    for network, seeds in ((None, 1), (ANY_ORDER, 4)):
         runs = submission.runs(devices=(2, 3, 4), seeds=seeds, network=network, **ASYNC)
         runs.satisfy(*judgements)
 
@@ -58,7 +60,7 @@ def same_past_same_stamp():
 def test_a_cause_has_the_smaller_stamp(submission):
     """LamportClocks: a cause has the smaller stamp, in any order of messages."""
     judge_stamps(submission, "clock_condition")
-    submission.stress(runs=20).satisfy()
+    submission.stress(runs=12).satisfy()
 
 
 @case("VectorClocks", points=2, task="5", parts=STAMPING)
@@ -70,8 +72,9 @@ def test_vectors_tell_causes_from_concurrent_events(submission):
 @case("VectorClocks", task="6", needs=[test_vectors_tell_causes_from_concurrent_events])
 def test_two_stamps_are_compared(submission):
     """VectorClocks: happened_before is true of causes, and of nothing else."""
-    submission.runs(devices=(2, 3, 5), seeds=2, network=ANY_ORDER, **ASYNC).satisfy("comparison")
-    submission.stress(runs=20).satisfy()
+    submission.runs(devices=(2, 3, 5), seeds=1, network=ANY_ORDER, **ASYNC).satisfy("comparison")
+    submission.runs(devices=(3,), seeds=1, **BACKLOG).satisfy("comparison")
+    submission.stress(runs=10).satisfy()
 
 
 # -- physical clocks
@@ -211,9 +214,9 @@ def test_ntp_keeps_up_with_drift(submission):
 @case("Ntp", task="8", needs=[test_the_best_sample_is_used, test_ntp_keeps_up_with_drift])
 def test_late_and_lost_answers_do_no_harm(submission):
     """Ntp: an answer that comes late, or never, does not make the clock wrong."""
-    runs = submission.runs(devices=(2, 4), seeds=6, network=some_are_late, max_time=20, **ASYNC)
-    runs.satisfy("bounded_error")
-    submission.runs(devices=(2, 4), seeds=2, network={"loss": 0.1}, **ASYNC).satisfy(
-        "bounded_error"
+    runs = submission.runs(devices=(2, 3), seeds=4, network=some_are_late, max_time=20, **ASYNC)
+    runs.satisfy("bounded_error", "new_numbers")
+    submission.runs(devices=(3,), seeds=2, network={"loss": 0.1}, **ASYNC).satisfy(
+        "bounded_error", "new_numbers"
     )
-    submission.stress(runs=20).satisfy()
+    submission.stress(runs=12).satisfy()

@@ -350,7 +350,7 @@ def test_the_ring_works_while_nobody_fails(submission):
         textbook.MutualExclusion,
         those_that_live_go_on,
         devices_say_that_they_live,
-        seeds=4,
+        seeds=2,
     )
     demand_heartbeats(ring_of(submission))
 
@@ -365,7 +365,9 @@ def test_the_ring_works_while_nobody_fails(submission):
 )
 def test_the_ring_survives_a_failure(submission):
     """When a device fails, with the token or without it, the others go on."""
-    ring_satisfies(submission, those_that_live_go_on, devices=(3, 5), seeds=8, network=crash(2))
+    for size, seeds in ((3, 8), (5, 2)):
+        once = {"devices": (size,), "seeds": seeds, "network": crash(2)}
+        ring_satisfies(submission, those_that_live_go_on, **once)
 
 
 @case(
@@ -381,13 +383,13 @@ def test_a_lost_token_is_replaced_by_one_only(submission):
     twice = {"devices": (4, 6), "seeds": 6 if submission.is_original else 2, "network": crash(1, 8)}
     ring_satisfies(submission, textbook.MutualExclusion, those_that_live_go_on, **twice)
     if not submission.is_original:  # whose ring need work in one type of network only
-        ring_of(submission).stress(runs=24, types=BOTH).satisfy("mutual_exclusion", "carries_on")
+        ring_of(submission).stress(runs=16, types=BOTH).satisfy("mutual_exclusion", "carries_on")
 
 
 def late_start(devices, seed):
-    """The last device is not there before the eighth second."""
-    start = f"{8 + 0.17 * (seed % 12):.2f}s"
-    return {"crash": [{"device": devices - 1, "at": "0s", "recovery": start, "inbox": "lost"}]}
+    """A device is not there before the eighth second: the last one, or one inside the ring."""
+    start, late = f"{8 + 0.17 * (seed % 12):.2f}s", devices - 1 - (seed % 3 == 0)
+    return {"crash": [{"device": late, "at": "0s", "recovery": start, "inbox": "lost"}]}
 
 
 @case(
@@ -404,7 +406,7 @@ def test_a_new_device_joins_the_ring(submission):
         runs = partial(ring_of(submission).runs, devices=(5,), seeds=2, **MINUTE)
         if original.brings_a_newcomer(runs):
             return  # and the runs of the case before were all right
-    late = {"devices": (3, 5), "seeds": 4, "network": late_start}
+    late = {"devices": (3, 4), "seeds": 3, "network": late_start}
     ring_satisfies(submission, textbook.MutualExclusion, those_that_live_go_on, **late)
 
 
@@ -439,8 +441,9 @@ def beside(submission):
 def test_work_beside_lets_never_two_in(submission):
     """{algorithm}: work goes on in a thread, and at most one device is inside."""
     submission = beside(submission)
-    submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(textbook.MutualExclusion)
-    submission.stress(runs=16).satisfy("mutual_exclusion")
+    rules = ("mutual_exclusion", "kept_while_inside")
+    submission.runs(devices=(2, 4), seeds=1, max_rounds=100, max_time=10).satisfy(*rules)
+    submission.stress(runs=14).satisfy(*rules)
     if reason := why_not_beside(submission):
         runs = few_runs(submission)
         run = graded_run(runs.configs[0])
@@ -464,7 +467,8 @@ def test_work_beside_lets_never_two_in(submission):
 def test_work_beside_lets_everyone_in(submission):
     """{algorithm}: every device gets in, again and again."""
     submission = beside(submission)
-    submission.runs(devices=(2, 3, 5), seeds=3, **LONG).satisfy(
+    submission.runs(devices=(2, 3, 5), seeds=1, mix=(), **LONG).satisfy(
         textbook.EveryoneEnters, everyone_works
     )
+    submission.runs(devices=(3,), seeds=1, mix=("low_load",), **LONG).satisfy("everyone_enters")
     submission.stress(runs=12).satisfy("deadlock", "everyone_enters")

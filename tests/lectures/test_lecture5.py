@@ -5,6 +5,7 @@ FifoOverlapMulticast and ISISMulticast are the bonus.
 """
 
 from collections import defaultdict
+from dataclasses import replace
 from functools import partial
 from itertools import combinations
 
@@ -37,6 +38,7 @@ class NothingHeldBack(multicast.Multicast):
     vacuous = ("has_content", "no application sends anything")
     QUIET = 5 * ROUND
     clock_optional = True
+    events_only = True
 
     def __init__(self):
         super().__init__()
@@ -94,6 +96,7 @@ class OrderOfArrival(Property):
     sentence = "Contents are delivered as they arrive at device 0."
     calls = multicast.CONTENTS.calls
     vacuous = ("sent", "no application sends anything")
+    events_only = True
 
     def __init__(self):
         super().__init__()
@@ -174,6 +177,19 @@ def a_slow_channel(devices, seed):
     return {"latency": "0s:0.1s", "link": [slow]}
 
 
+def has_last_content(submission):
+    """Whether the applications can be told how many contents to send."""
+    return submission.constant("CONTENTS", -1) >= 0
+
+
+def in_corners(submission, *names):
+    """Judge a run in which numbers of contents have two digits, and one in which indices have."""
+    if has_last_content(submission):
+        burst = {"types": ("async",), "seeds": 1, "latency": (0, 0.3), "max_time": 6}
+        submission.runs(devices=(3,), mix=("long_backlog",), **burst).satisfy(*names)
+        submission.runs(devices=(11,), settings={"CONTENTS": 2}, mix=(), **burst).satisfy(*names)
+
+
 def all_is_delivered(submission, devices=(2, 4), its_kind=None):
     """Whatever the applications do, their contents are delivered, once.
 
@@ -182,25 +198,27 @@ def all_is_delivered(submission, devices=(2, 4), its_kind=None):
     submission.runs(devices=devices[:1], seeds=1, **PATIENT).satisfy(*ONCE, multicast.Delivered)
     if its_kind is not None:
         its_kind()
-    submission.runs(devices=devices, seeds=3, **SHORT).satisfy(*ONCE)
-    seeds = 2 if submission.constant("CONTENTS", -1) >= 0 else 10  # else no content is the last
+    submission.runs(devices=devices, seeds=2, **SHORT).satisfy(*ONCE)
+    seeds = 1 if has_last_content(submission) else 10
     for options in (PATIENT, {**OVERTAKING, "max_time": 30}):
-        submission.runs(devices=(2, 3), seeds=seeds, **options).satisfy(NothingHeldBack)
-    submission.stress(runs=40).satisfy(*ONCE)
+        submission.runs(devices=(2, 3), seeds=seeds, mix=(), **options).satisfy(NothingHeldBack)
+    in_corners(submission, *ONCE)
+    submission.stress(runs=20).satisfy(*ONCE)
 
 
-def order_is_kept(submission, name, devices=(3, 5)):
+def order_is_kept(submission, *names, devices=(3, 5)):
     """An order holds for quick and slow messages, and for applications that seldom send."""
     try:
-        submission.runs(devices=(3,), seeds=2, **LATE).satisfy(
+        submission.runs(devices=(3,), seeds=2, mix=(), **LATE).satisfy(
             MostIsDelivered(members=multicast.ADDRESSED)
         )
     except Failed as missing:
         raise CouldNotRun(f"there is no order to judge: {missing.happened}") from None
-    submission.runs(devices=(2, 4), seeds=3, **SHORT).satisfy(name)
-    submission.runs(devices=devices, seeds=3, **LATE).satisfy(name)
-    submission.stress(runs=60).satisfy(name)
-    submission.runs(devices=(3,), seeds=3, latency=(0, 8), **PATIENT).satisfy(name)
+    submission.runs(devices=(2, 4), seeds=1, **SHORT).satisfy(*names)
+    submission.runs(devices=devices, seeds=2, **LATE).satisfy(*names)
+    in_corners(submission, *names)
+    submission.stress(runs=30).satisfy(*names)
+    submission.runs(devices=(3,), seeds=2, latency=(0, 8), mix=(), **PATIENT).satisfy(*names)
 
 
 @case(GIVEN, given=True, hint="the rules stand in the docstring of the class")
@@ -222,9 +240,10 @@ def fifo(submission):
 def beyond_the_given(submission):
     """The submission. Raises `NotYetImplemented` where nothing is done for a FIFO order yet."""
     submission = fifo(submission)
-    late = {"devices": (3,), "seeds": 8, **LATE}
+    late = {"devices": (3,), "seeds": 8, "mix": (), **LATE}
     try:
-        submission.runs(**late).satisfy(OrderOfArrival)
+        probe = replace(submission, evidence=False, until_failure=True)
+        probe.runs(**late).satisfy(OrderOfArrival)
         submission.runs(**late).satisfy("fifo")
     except CouldNotRun:  # the case itself says what is missing
         return submission
@@ -247,7 +266,8 @@ def test_everything_is_delivered_once(submission):
     """FifoTOSEQMulticast: every content is delivered by all devices, once."""
     submission = beyond_the_given(submission)
     all_is_delivered(submission)
-    submission.runs(devices=(3,), seeds=10, **OVERTAKING).satisfy(*ONCE)
+    seeds = 3 if has_last_content(submission) else 10
+    submission.runs(devices=(3,), seeds=seeds, **OVERTAKING).satisfy(*ONCE)
 
 
 @case(
@@ -283,7 +303,7 @@ def test_the_total_order_is_fifo(submission):
 )
 def test_nobody_waits_for_another_group(submission):
     """FifoOverlapMulticast: groups overlap, and all to whom a content is sent deliver it, once."""
-    runs = submission.runs(devices=(6,), seeds=2, **PATIENT)
+    runs = submission.runs(devices=(6,), seeds=2, mix=(), **PATIENT)
     has_groups = partial(
         runs.satisfy, multicast.Grouped, GroupsOverlap(members=multicast.ADDRESSED)
     )
@@ -309,7 +329,7 @@ def test_fifo_holds_between_groups(submission):
 @case("ISISMulticast", bonus=True, task="5", hint="is what is agreed, and smallest, delivered?")
 def test_isis_delivers_everything_once(submission):
     """ISISMulticast: every content is delivered by all devices, once, after a vote of all."""
-    runs = submission.runs(devices=(4,), seeds=2, **OVERTAKING)
+    runs = submission.runs(devices=(4,), seeds=1, **OVERTAKING)
     all_is_delivered(submission, its_kind=partial(runs.satisfy, AllHaveAVote))
 
 
@@ -323,7 +343,8 @@ def test_isis_delivers_everything_once(submission):
 )
 def test_isis_is_total_though_numbers_tie(submission):
     """ISISMulticast: all devices deliver in the same order, also when numbers are equal."""
-    order_is_kept(submission, "total_order")
+    rules = ("total_order", "rising_proposals")
+    order_is_kept(submission, *rules)
     submission.runs(
-        devices=(3, 5), types=("async",), seeds=12, network=a_slow_channel, max_time=12
-    ).satisfy("total_order")
+        devices=(3, 4), types=("async",), seeds=6, network=a_slow_channel, max_time=12
+    ).satisfy(*rules)

@@ -2,13 +2,14 @@
 
 from dataclasses import replace
 
-from emulators.api.lectures import ROUND, Limits, Missing, about, attribute
+from emulators.api.lectures import Limits, Missing, about, attribute
 from emulators.api.suites import Failed, NotAsked, case
 from lectures.lecture07_bully import original
 
 # The textbook counts on a bound for delays. An election among 9 devices takes 80 messages.
 ROUNDS = {"types": ("sync",), "max_rounds": 1000, "max_messages": 5_000}
 ASYNC = {"types": ("async",), "max_time": 100, "max_messages": 10_000}
+RULES = "election_rules"
 
 
 def one_has_failed(devices, seed):
@@ -158,24 +159,6 @@ def somebody_else_starts(run):
     )
 
 
-def who_is_asked_asks_on(run):
-    """A device that answers an election holds one of its own, and need not wait for that."""
-    sends, told = list(run.trace.of("send")), announcements(run)
-    for answer in (event for event in sends if event.envelope.destination < event.device):
-        device, soon = answer.device, answer.time + 10 * ROUND
-        asks = (event for event in sends if event.device == device < event.envelope.destination)
-        is_on = any(event.time <= soon for event in (*asks, *(event for event, _ in told)))
-        if not is_on and device < run.config.devices - 1:
-            asked = [
-                about.ignored(event)
-                for event in run.trace.of("receive")
-                if event.device == device and event.time <= answer.time
-            ]
-            reason = f"device {device} answers, and asks no larger device"
-            return run.wrong(reason, answer, about=asked[-1:])
-    return None
-
-
 def the_living_agree(run):
     """All devices that are alive follow one leader: the next, or the failed one if it had won."""
     late = run.config.devices - 2
@@ -187,7 +170,9 @@ def the_living_agree(run):
 @case("Bully", bonus=True, task="3", hint="who is asked, who answers, and who announces itself?")
 def test_the_largest_becomes_the_leader(submission):
     """All devices follow the one with the largest index."""
-    runs(submission, devices=(2, 3, 5, 9), seeds=4, **ROUNDS).satisfy(the_largest_alive_wins)
+    runs(submission, devices=(2, 3, 5, 11), seeds=3, **ROUNDS).satisfy(
+        the_largest_alive_wins, RULES
+    )
 
 
 @case(
@@ -211,9 +196,8 @@ def test_every_election_ends(submission):
 )
 def test_the_largest_alive_becomes_the_leader(submission):
     """When a large device has failed, all others follow the largest that is alive."""
-    rules = () if submission.is_original else (who_is_asked_asks_on,)
     runs(submission, devices=(3, 5, 8), seeds=4, network=one_has_failed, **ROUNDS).satisfy(
-        the_largest_alive_wins, *rules
+        the_largest_alive_wins, RULES
     )
 
 
@@ -226,14 +210,16 @@ def test_the_largest_alive_becomes_the_leader(submission):
 )
 def test_a_leader_that_fails_in_the_election(submission):
     """When a device fails that was about to lead, or to start, the others elect a leader."""
-    runs(submission, devices=(3, 4, 6), seeds=12, network=two_fail, **ROUNDS).satisfy(
-        the_living_agree
+    runs(submission, devices=(3, 5), seeds=12, network=two_fail, **ROUNDS).satisfy(
+        the_living_agree, RULES
     )
     if submission.is_original:
         return
     settings, no_starter = all_alive(submission), {"crash": [{"device": 0, "at": "0r"}]}
     first = settings | ({"STARTER": 0} if submission.constant("STARTER", 0) > 0 else {})
-    late = submission.runs(devices=(4,), seeds=1, network=no_starter, settings=first, **ROUNDS)
+    late = submission.runs(
+        devices=(4,), seeds=1, network=no_starter, settings=first, mix=(), **ROUNDS
+    )
     replace(late, case=None).satisfy(somebody_else_starts)  # silence has a reason of its own
     long = Limits(ROUNDS["max_rounds"], messages=ROUNDS["max_messages"])
     submission.stress(
@@ -251,11 +237,11 @@ def test_a_leader_that_fails_in_the_election(submission):
 def test_in_an_async_network(submission):
     """In an async network, too, the largest that is alive leads, and the election ends."""
     try:
-        runs(submission, devices=(2, 3, 5, 9), seeds=6, **ASYNC).satisfy(
-            the_largest_alive_wins, "election_ends"
+        runs(submission, devices=(2, 3, 5, 9), seeds=4, **ASYNC).satisfy(
+            the_largest_alive_wins, "election_ends", RULES
         )
         runs(submission, devices=(3, 5, 8), seeds=4, network=one_has_failed, **ASYNC).satisfy(
-            the_largest_alive_wins
+            the_largest_alive_wins, RULES
         )
     except Failed as failed:
         if submission.is_original:

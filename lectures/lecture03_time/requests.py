@@ -1,0 +1,52 @@
+"""The rule for the requests of an NTP client, judged at the step that breaks it."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable
+
+from emulators.api.lectures import Event, Property, about, frozen
+
+LONGEST_EXCHANGE = 2.3
+"""Seconds for which an answer may still come: one for each way, and the time of a busy server."""
+
+
+class NewNumbers(Property):
+    """Property that no answer can be taken for that of another request."""
+
+    name = "new_numbers"
+    sentence = "A request has another number than those whose answers may still come."
+    vacuous = ("_requests", "no request was sent")
+    needs_clock = True
+    events_only = True
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._open: dict[tuple[int, Hashable], Event] = {}
+        self._requests = 0
+
+    def on_send(self, event: Event) -> None:
+        """Report a request with the number of one that has had no answer."""
+        if not event.envelope.is_a("Request"):
+            return
+        self._requests += 1
+        number = frozen(event.envelope.field("number"))
+        before = self._open.get((event.device, number))
+        self._open[event.device, number] = event
+        if before and event.seconds - before.seconds <= LONGEST_EXCHANGE:
+            self.violated(
+                f"device {event.device} sends a second request with number {number!r} before the "
+                "first has its answer (rule 1 of NTP: each request has a new number)",
+                before,
+                event,
+                hint="the first answer may only be late: its round trip would then look short",
+                about=about.message(event, "number"),
+            )
+
+    def on_receive(self, event: Event) -> None:
+        """Note that a request has its answer."""
+        if event.envelope.is_a("Answer"):
+            self._open.pop((event.device, frozen(event.envelope.field("number"))), None)
+
+    def looked_at(self) -> str:
+        """Return how many requests there were."""
+        return f"{self._requests:,} request{'s' * (self._requests > 1)}"
