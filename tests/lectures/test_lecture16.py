@@ -204,10 +204,10 @@ def test_the_channel_changes_nothing(submission):
 def test_what_is_answered_is_not_sent_again(submission):
     """ReliableSanders: a message is sent again until it is answered, and no longer."""
     all_is_lost(submission).satisfy(what_is_lost_is_sent_again)
-    all_is_lost(submission, rounds=3_000).satisfy(nobody_gives_up)
     for seeds, network in ((2, None), (3, {"loss": 0.3})):
         runs = submission.runs(devices=(4,), seeds=seeds, network=network, **LONG)
         runs.satisfy("channel_rules", the_network_is_not_flooded)
+    all_is_lost(submission, rounds=3_000).satisfy(nobody_gives_up)
 
 
 @case(

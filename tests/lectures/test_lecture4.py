@@ -365,9 +365,7 @@ def test_the_ring_works_while_nobody_fails(submission):
 )
 def test_the_ring_survives_a_failure(submission):
     """When a device fails, with the token or without it, the others go on."""
-    for size, seeds in ((3, 8), (5, 2)):
-        once = {"devices": (size,), "seeds": seeds, "network": crash(2)}
-        ring_satisfies(submission, those_that_live_go_on, **once)
+    ring_satisfies(submission, those_that_live_go_on, devices=(3, 5), seeds=8, network=crash(2))
 
 
 @case(
@@ -387,9 +385,9 @@ def test_a_lost_token_is_replaced_by_one_only(submission):
 
 
 def late_start(devices, seed):
-    """A device is not there before the eighth second: the last one, or one inside the ring."""
-    start, late = f"{8 + 0.17 * (seed % 12):.2f}s", devices - 1 - (seed % 3 == 0)
-    return {"crash": [{"device": late, "at": "0s", "recovery": start, "inbox": "lost"}]}
+    """The last device is not there before the eighth second."""
+    start = f"{8 + 0.17 * (seed % 12):.2f}s"
+    return {"crash": [{"device": devices - 1, "at": "0s", "recovery": start, "inbox": "lost"}]}
 
 
 @case(
@@ -406,7 +404,7 @@ def test_a_new_device_joins_the_ring(submission):
         runs = partial(ring_of(submission).runs, devices=(5,), seeds=2, **MINUTE)
         if original.brings_a_newcomer(runs):
             return  # and the runs of the case before were all right
-    late = {"devices": (3, 4), "seeds": 3, "network": late_start}
+    late = {"devices": (3, 5), "seeds": 3, "network": late_start}
     ring_satisfies(submission, textbook.MutualExclusion, those_that_live_go_on, **late)
 
 

@@ -203,7 +203,7 @@ def all_is_delivered(submission, devices=(2, 4), its_kind=None):
     for options in (PATIENT, {**OVERTAKING, "max_time": 30}):
         submission.runs(devices=(2, 3), seeds=seeds, mix=(), **options).satisfy(NothingHeldBack)
     in_corners(submission, *ONCE)
-    submission.stress(runs=20).satisfy(*ONCE)
+    submission.stress(runs=26).satisfy(*ONCE)
 
 
 def order_is_kept(submission, *names, devices=(3, 5)):
@@ -217,7 +217,7 @@ def order_is_kept(submission, *names, devices=(3, 5)):
     submission.runs(devices=(2, 4), seeds=1, **SHORT).satisfy(*names)
     submission.runs(devices=devices, seeds=2, **LATE).satisfy(*names)
     in_corners(submission, *names)
-    submission.stress(runs=30).satisfy(*names)
+    submission.stress(runs=40).satisfy(*names)
     submission.runs(devices=(3,), seeds=2, latency=(0, 8), mix=(), **PATIENT).satisfy(*names)
 
 
