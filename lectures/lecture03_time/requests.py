@@ -8,6 +8,8 @@ from emulators.api.lectures import Event, Property, about, frozen
 
 LONGEST_EXCHANGE = 2.3
 """Seconds for which an answer may still come: one for each way, and the time of a busy server."""
+SAME_TIME = 0.1
+"""Seconds within which requests are sent together, so that either answer fits both."""
 
 
 class NewNumbers(Property):
@@ -32,7 +34,7 @@ class NewNumbers(Property):
         number = frozen(event.envelope.field("number"))
         before = self._open.get((event.device, number))
         self._open[event.device, number] = event
-        if before and event.seconds - before.seconds <= LONGEST_EXCHANGE:
+        if before and SAME_TIME < event.seconds - before.seconds <= LONGEST_EXCHANGE:
             self.violated(
                 f"device {event.device} sends a second request with number {number!r} before the "
                 "first has its answer (rule 1 of NTP: each request has a new number)",

@@ -182,12 +182,20 @@ def has_last_content(submission):
     return submission.constant("CONTENTS", -1) >= 0
 
 
-def in_corners(submission, *names):
-    """Judge a run in which numbers of contents have two digits, and one in which indices have."""
-    if has_last_content(submission):
-        burst = {"types": ("async",), "seeds": 1, "latency": (0, 0.3), "max_time": 6}
-        submission.runs(devices=(3,), mix=("long_backlog",), **burst).satisfy(*names)
-        submission.runs(devices=(11,), settings={"CONTENTS": 2}, mix=(), **burst).satisfy(*names)
+def two_digits(submission):
+    """A run in which the numbers of contents have two digits, and one in which indices have."""
+    if not has_last_content(submission):
+        return []
+    burst = {"types": ("async",), "seeds": 1, "latency": (0, 0.3), "max_time": 6}
+    return [
+        submission.runs(devices=(3,), mix=("long_backlog",), **burst),
+        submission.runs(devices=(11,), settings={"CONTENTS": 2}, mix=(), **burst),
+    ]
+
+
+def together(*runs):
+    """Runs of several kinds as one series: some may have nothing to judge, if others have."""
+    return replace(runs[0], configs=[config for some in runs for config in some.configs])
 
 
 def all_is_delivered(submission, devices=(2, 4), its_kind=None):
@@ -198,11 +206,12 @@ def all_is_delivered(submission, devices=(2, 4), its_kind=None):
     submission.runs(devices=devices[:1], seeds=1, **PATIENT).satisfy(*ONCE, multicast.Delivered)
     if its_kind is not None:
         its_kind()
-    submission.runs(devices=devices, seeds=2, **SHORT).satisfy(*ONCE)
+    together(submission.runs(devices=devices, seeds=2, **SHORT), *two_digits(submission)).satisfy(
+        *ONCE
+    )
     seeds = 1 if has_last_content(submission) else 10
     for options in (PATIENT, {**OVERTAKING, "max_time": 30}):
         submission.runs(devices=(2, 3), seeds=seeds, mix=(), **options).satisfy(NothingHeldBack)
-    in_corners(submission, *ONCE)
     submission.stress(runs=26).satisfy(*ONCE)
 
 
@@ -214,11 +223,13 @@ def order_is_kept(submission, *names, devices=(3, 5)):
         )
     except Failed as missing:
         raise CouldNotRun(f"there is no order to judge: {missing.happened}") from None
-    submission.runs(devices=(2, 4), seeds=1, **SHORT).satisfy(*names)
-    submission.runs(devices=devices, seeds=2, **LATE).satisfy(*names)
-    in_corners(submission, *names)
+    together(
+        submission.runs(devices=(2, 4), seeds=1, **SHORT),
+        submission.runs(devices=devices, seeds=2, **LATE),
+        *two_digits(submission),
+        submission.runs(devices=(3,), seeds=3, latency=(0, 8), mix=(), **PATIENT),
+    ).satisfy(*names)
     submission.stress(runs=40).satisfy(*names)
-    submission.runs(devices=(3,), seeds=2, latency=(0, 8), mix=(), **PATIENT).satisfy(*names)
 
 
 @case(GIVEN, given=True, hint="the rules stand in the docstring of the class")
