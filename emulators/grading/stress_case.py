@@ -47,10 +47,8 @@ class Stress:
         checks = named_checks(replace(self.models[0].config, checks=names))
         try:
             with strictly():
-                if len(names) == len(judgements):
-                    self._search(checks, each)
-                else:
-                    self._timed_runs(judgements, each)
+                if len(names) < len(judgements) or not self._search(checks, each):
+                    self._timed_runs(judgements or checks, each)
         except PropertyMistake:
             raise
         except UsageError as error:
@@ -71,7 +69,8 @@ class Stress:
         runs.satisfy(*judgements, each=each)
         self.plain.coverage.note(f"{len(configs)} of the runs {self._against()}")
 
-    def _search(self, checks: tuple[str, ...], each: bool) -> None:
+    def _search(self, checks: tuple[str, ...], each: bool) -> bool:
+        """Do the runs; return False if they stop at an open part that the case may not need."""
         models = self._judged_by(checks)
         attacker = Attacker(models)
         tally, long_runs = Tally(), LongRuns(self.runs)
@@ -79,6 +78,8 @@ class Stress:
         if long_runs.cuts:
             self._attack_briefly(attacker, tally, long_runs)
             self._attack(attacker, tally)
+        if tally.todos and self.plain.case is not None and self.plain.case.parts:
+            return False
         idle = [reason for name, reason in tally.unjudged.items() if name not in tally.judged]
         if tally.todos or not tally.messages or (idle and (each or not tally.judged)):
             calm = replace(models[0].config, checks=(), seed=1)
@@ -86,6 +87,7 @@ class Stress:
         if tally.todos:
             raise NotYetImplemented("; ".join(tally.todos))
         self._note(tally)
+        return True
 
     def _rest(self, models: Sequence[Model], tally: Tally) -> Series:
         return Series(models, SEED, self.first + tally.runs, self.runs - tally.runs)

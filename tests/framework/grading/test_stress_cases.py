@@ -74,3 +74,32 @@ def test_a_case_has_an_adversary_of_its_own_whose_mistakes_are_not_the_students(
         submission.runs(devices=(3,), seeds=1, adversary=kind).satisfy("all_secrets_known")
 
     assert verdict(1, "Gossip", judge).outcome.name == outcome
+
+
+HALF_DONE = """
+from emulators.api.students import Device, MessageStub, todo
+
+class Half(Device):
+    def run(self):
+        self.greet()
+        self.part()
+
+    def greet(self):
+        self.medium.send(MessageStub(self.index, 0))
+
+    def part(self):
+        todo("part: say goodbye")
+"""
+
+
+@pytest.mark.parametrize(
+    ("part", "outcome"), [("greet", Outcome.PASSED), ("part", Outcome.NOT_YET_IMPLEMENTED)]
+)
+def test_an_open_part_costs_only_the_cases_that_are_about_it(part, outcome, tmp_path):
+    def test_it(submission):
+        """It holds."""
+        submission.stress(runs=3).satisfy("termination")
+
+    (tmp_path / "exercise1.py").write_text(HALF_DONE)
+    (made,) = cases_of(case("Half", parts=(part,))(test_it))
+    assert judged(made, Submission(1, tmp_path)).outcome is outcome
