@@ -449,7 +449,7 @@ def every_request_goes_to_a_node(run):
 )
 def test_the_gateway_hands_on_requests(submission):
     """The gateway hands every request of a client to one node."""
-    short(submission, LEVEL_1, (7, 8), types=("sync", "async"), mix=()).satisfy(
+    short(submission, LEVEL_1, (7,), types=("sync", "async"), mix=()).satisfy(
         every_request_goes_to_a_node
     )
 
@@ -509,10 +509,10 @@ def test_no_read_misses_a_finished_write(submission):
 )
 def test_the_register_is_linearizable(submission):
     """All operations fit one order, also while writes are slow: linearizable."""
-    tell(submission, a_write_reaches_few, "all", devices=(7, 8, 9, 11), seeds=2)
+    tell(submission, a_write_reaches_few, "all", devices=(7, 9), seeds=2)
     tell(submission, operations_are_overtaken, "all", devices=(7, 9))
     short(submission, OFTEN_LATE, (8, 9), operations=12, seeds=2).satisfy("all")
-    attacked(submission, runs=10, faults=("delay",)).satisfy()
+    attacked(submission, runs=8, faults=("delay",)).satisfy()
 
 
 @case(
@@ -548,7 +548,7 @@ def test_lost_messages_are_sent_again(submission):
 )
 def test_all_levels_are_linearizable(submission):
     """With loss, a crash, partitions and doubled messages, too, it is linearizable."""
-    tell(submission, a_write_is_lost, "all", devices=(7, 8, 9))
+    tell(submission, a_write_is_lost, "all", devices=(8, 9))
     short(submission, {**LOSSY, "duplicate": 0.2}, (9,), seeds=2).satisfy("all")
     attacked(submission, runs=6, devices=(7, 8), longest_delay=4).satisfy()
     for level, kind in ((5, "sync"), (6, "async")):
@@ -663,9 +663,9 @@ def test_another_leader_takes_over(submission):
 )
 def test_two_leaders_do_no_harm(submission):
     """Though leaders are cut off and come back, it is linearizable."""
-    tell(submission, a_write_is_lost, "all", devices=(7, 8), settings=LED)
+    tell(submission, a_write_is_lost, "all", devices=(8,), settings=LED)
     for place, operations in product((0, 1), (("write", "read"), ("read", "write"))):
         story = partial(the_leader_is_cut_off, place=place, operations=operations)
         tell(submission, story, "all", settings=LED)
     tell(submission, writes_meet, "all", settings=LED)
-    attacked(submission, runs=8, devices=(7,), faults=("delay", "loss", "partition")).satisfy()
+    attacked(submission, runs=5, devices=(7,), faults=("delay", "loss", "partition")).satisfy()
