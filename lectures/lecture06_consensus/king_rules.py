@@ -17,26 +17,27 @@ Place = tuple[int, int]
 
 
 class Tally(NamedTuple):
-    """The votes that a device has to count, and the most that it may count, for each value."""
+    """The `votes` that a device has to count, and how many senders it may count as it likes."""
 
-    least: Counter[int]
-    most: Counter[int]
+    votes: Counter[int]
+    doubtful: int
 
     def __str__(self) -> str:
-        counts = ((value, self.least[value], most) for value, most in self.most.most_common())
-        return words.listed(
-            f"{least if least == most else f'{least} to {most}'} for value {value}"
-            for value, least, most in counts
-        )
+        counts = [f"{count} for value {value}" for value, count in self.votes.most_common()]
+        return words.listed(counts + [f"{self.doubtful} in doubt"] * bool(self.doubtful))
+
+    def most(self, value: int) -> int:
+        """Return how many votes the device may count for a value."""
+        return self.votes[value] + self.doubtful
 
 
 class KingRules(Property):
     """Property that each word of a correct king, each vote and each decision follows from what its
     device has received.
 
-    A device may take any one of several messages of a sender, and may ignore for good a sender
-    whose messages have been out of order. Other rounds or messages than those of the text end the
-    check, and leave the program to the other properties.
+    Once a sender has said too much or too little, a device may count it for any value, or for none.
+    Other rounds or messages than those of the text end the check, and leave the program to the
+    other properties.
     """
 
     name = "king_rules"
@@ -80,7 +81,8 @@ class KingRules(Property):
         has_voted = (event.device, 2 * phases - 2) in self._said
         if method in self.calls and is_judged and has_voted and type(value) is int:
             self._judge_value(event, value, phases - 1)
-            if phases < self._phases and not self._sure(self._tally(event.device, phases - 1).most):
+            is_sure = self._is_enough(self._tally(event.device, phases - 1).most(value))
+            if phases < self._phases and not is_sure:
                 self.violated(
                     f"device {event.device} decides after {phases} of {self._phases} phases",
                     event,
@@ -109,7 +111,7 @@ class KingRules(Property):
     def _judge_word(self, event: Event, word: int, phase: int) -> None:
         tally = self._tally(event.device, phase)
         self._judged += 1
-        if tally.most[word] < max(tally.least.values(), default=1):
+        if tally.most(word) < max(tally.votes.values(), default=0):
             self.violated(
                 f"the king, device {event.device}, sends {word}; its votes were {tally}",
                 event,
@@ -123,9 +125,9 @@ class KingRules(Property):
         device, tally = event.device, self._tally(event.device, phase)
         said = self._got.get((device, 2 * phase + 1), {}).get(phase, [])
         self._judged += 1
-        if value in self._sure(tally.most):
+        if self._is_enough(tally.most(value)):
             return
-        if kept := self._sure(tally.least):
+        if kept := [one for one, votes in tally.votes.items() if self._is_enough(votes)]:
             reason = f"that is more than n/2 + f for value {kept[0]}"
         elif self._is_plain(device, phase, 2 * phase + 1) and _value(said[0]) != value:
             reason = f"none has more than n/2 + f, and the king has said {_value(said[0])}"
@@ -144,26 +146,24 @@ class KingRules(Property):
             else about.call(device, "consensus_reached"),
         )
 
-    def _sure(self, votes: Counter[int]) -> list[int]:
-        """Return the values with more than n/2 + f votes."""
-        enough = self.number_of_devices / 2 + self._phases - 1
-        return [value for value, count in votes.items() if count > enough]
+    def _is_enough(self, votes: int) -> bool:
+        """Return whether so many votes are more than n/2 + f."""
+        return votes > self.number_of_devices / 2 + self._phases - 1
 
     def _tally(self, device: int, phase: int) -> Tally:
-        got, own = self._got.get((device, 2 * phase), {}), self._said[device, 2 * phase]
-        least, most = Counter[int](), Counter[int]()
-        for sender, events in {device: [own], **got}.items():
-            values = [*{value for value in map(_value, events) if type(value) is int}]
-            most.update(values)
-            if self._is_plain(device, sender, 2 * phase):
-                least.update(values)
-        return Tally(least, most)
+        got = self._got.get((device, 2 * phase), {})
+        plain = [got[sender][0] for sender in got if self._is_plain(device, sender, 2 * phase)]
+        if device not in got:  # its own vote needs no message
+            plain.append(self._said[device, 2 * phase])
+        return Tally(Counter(map(_value, plain)), self.number_of_devices - len(plain))
 
     def _is_plain(self, device: int, sender: int, now: int) -> bool:
         """Return whether a device has no reason to doubt a sender, up to its message of a round."""
         for past in range(now + 1):
             events = self._got.get((device, past), {}).get(sender, ())
             if len(events) != (past % 2 == 0 or sender == past // 2):
+                return False
+            if events and type(_value(events[0])) is not int:
                 return False
             if events and sender in self.faulty:
                 model = self._said.get((sender if past % 2 else device, past))

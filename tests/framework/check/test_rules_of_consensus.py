@@ -47,8 +47,9 @@ def test_a_device_that_is_sure_too_early_is_named_with_its_votes(tmp_path):
             "got = self.medium.receive_all(); senders = [one.source for one in got]; "
             "heard = {one.source: one.value for one in got if senders.count(one.source) == 1}"
         ),
+        f"{HEARD}; heard[0] = DEFAULT_VALUE",
     ],
-    ids=["the first", "none"],
+    ids=["the first", "none", "the default"],
 )
 def test_any_of_several_messages_of_a_liar_may_count(tmp_path, heard):
     assert not of_king(tmp_path, (HEARD, heard), liar=DoubleVoter)
