@@ -90,7 +90,9 @@ FINDS = {
     "Impatient --faults partition": "(lost: partition)",
     "Impatient --faults delay --longest-delay 5": "(held back)",
     "Toggling --faults duplicate": "(again)",
-    "StableBallot --faults byzantine --most-liars 1 --victims 2": "(a lie: granted was False)",
+    "StableBallot --faults byzantine --most-liars 1 --victims 2 --seed 1": (
+        "(a lie: granted was False)"
+    ),
     "Hasty --faults restart --type sync": "round 2  device 2",
 }
 
