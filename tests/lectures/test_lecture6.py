@@ -367,7 +367,8 @@ def in_vain(submission, seeds):
 
 
 class CrashesTheRival(Adversary):
-    """For ten seconds the messages of one kind are late, and all that go to one device.
+    """For ten seconds the messages of some kinds are late, all that go to one device, and in the
+    end the promises.
 
     Then the device with the largest number crashes, and the others have to try once more.
     """
@@ -376,7 +377,8 @@ class CrashesTheRival(Adversary):
         self.late, self.largest = late, None
 
     def begin(self):
-        """Plan the crash."""
+        """Plan when promises begin to be late, and the crash."""
+        self.after(5, lambda: setattr(self, "late", (*self.late, "PromiseMessage")))
         self.after(10, self.strike)
 
     def on_send(self, event):
@@ -385,13 +387,15 @@ class CrashesTheRival(Adversary):
         if message.is_a("PrepareMessage"):
             attempt = message.field("uid"), event.device
             self.largest = max(attempt, self.largest or attempt)
-        is_late = self.late and (message.is_a(self.late) or message.destination == rival)
-        if is_late and message.destination != event.device:
+        is_late = self.late and (message.is_a(*self.late) or message.destination == rival)
+        is_near = message.destination == (event.device + 1) % len(self.run.ids)
+        is_spared = is_near and message.is_a("RequestAcceptMessage")  # a minority accepts
+        if is_late and message.destination != event.device and not is_spared:
             self.hold(event)
 
     def strike(self):
         """Crash the device with the largest number, and let all messages go on."""
-        self.late = ""
+        self.late = ()
         if self.largest:
             self.crash(self.largest[1])
         self.release()
@@ -529,7 +533,7 @@ def test_paxos_survives_a_crash(submission):
         raise NotYetImplemented(
             f"the original course asks for no second try; when a proposer fails, {failed.happened}"
         ) from None
-    for late in () if submission.is_original else ("PromiseMessage", "RequestAcceptMessage"):
+    for late in () if submission.is_original else (("PromiseMessage",), STEPS[2:]):
         rival = partial(CrashesTheRival, late)
         runs(adversary=rival, seeds=3, max_time=300).satisfy(*promised, *RULES)
 

@@ -222,6 +222,7 @@ NOT_BY_A_SEARCH = {
     "one_group_of_all": "nothing is wrong with the order: who hears of what it need not",
     "accepts_above_its_promise_only": "nobody decides any more, and all look for messages for ever",
     "waits_for_all_promises": "nobody decides any more, and all look for messages for ever",
+    "done_with_any_numbers": "nobody decides any more, and all look for messages for ever",
     "as_many_liars_as_without_a_king": "shows from ten devices on",
     "anybody_is_the_king": "the liar of the search speaks in its turn only",
     "failed_device_stays_in_the_ring": "nobody works any more: shows when a long time has passed",
