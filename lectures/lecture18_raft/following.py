@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from textwrap import indent
 from typing import ClassVar
 
-from emulators.api.lectures import Event, Property, about
+from emulators.api.lectures import Envelope, Event, Property, about
 from emulators.api.students import MessageStub
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.logs import READ, ServerState, side_by_side, state_of
@@ -34,7 +34,16 @@ _KINDS = {
     Reply: "reply",
     MessageStub: "other",
 }
+
+
 _new, _set = object.__new__, object.__setattr__
+
+
+def _read(envelope: Envelope) -> object:
+    """Return the message in an envelope. It is only to be read, so a copy would be a waste."""
+    message: object = _new(envelope.cls)
+    _set(message, "__dict__", envelope.fields)
+    return message
 
 
 class _Listeners(dict[type, Callable[..., None] | None]):
@@ -122,23 +131,16 @@ class ServerProperty(Property):
 
     def on_send(self, event: Event) -> None:
         """Pass a message that a server sends to the method for its kind."""
-        if listener := self._of_sent[event.envelope.cls]:
-            self._pass_on(listener, event)
+        _, _, device, envelope = event
+        if (listener := self._of_sent[envelope.cls]) and (server := self.servers.get(device)):
+            listener(self, server, event, _read(envelope))
 
     def on_receive(self, event: Event) -> None:
         """Pass a message that a server receives to the method for its kind."""
-        self._received[event.device] = event
-        if listener := self._of_got[event.envelope.cls]:
-            self._pass_on(listener, event)
-
-    def _pass_on(self, listener: Callable[..., None], event: Event) -> None:
-        if server := self.servers.get(event.device):
-            envelope = event.envelope
-            message = _new(envelope.cls)
-            _set(
-                message, "__dict__", envelope.fields
-            )  # only to be read, so a copy would be a waste
-            listener(self, server, event, message)
+        _, _, device, envelope = event
+        self._received[device] = event
+        if (listener := self._of_got[envelope.cls]) and (server := self.servers.get(device)):
+            listener(self, server, event, _read(envelope))
 
     def cause(self, server: ServerState) -> Event | None:
         """Return the message that a server has received at the moment of its change, if any."""

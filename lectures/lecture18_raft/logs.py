@@ -55,12 +55,14 @@ class ServerState(NamedTuple):
 
     def term_at(self, index: int) -> int | None:
         """Return the term of the entry at an index, or None if it is not known."""
-        entry = self.entry(index)
-        return entry.term if entry else self.start_term if index == self.start else None
+        place = index - self.start
+        if 0 < place <= len(self.log):
+            return self.log[place - 1].term
+        return None if place else self.start_term
 
     def holds(self, index: int, term: int | None) -> bool:
         """Return whether its log has an entry of a term at an index, or its snapshot covers it."""
-        return index < self.start or (index <= self.last and self.term_at(index) == term)
+        return index < self.start or (term is not None and self.term_at(index) == term)
 
     def first_lost(self, before: ServerState) -> int | None:
         """Return the first index whose entry was removed or replaced since an earlier state."""

@@ -46,7 +46,10 @@ def about_backlog(
 
 
 class ProgressProperty(ServerProperty):
-    """Base class of properties that know since when the network has been calm."""
+    """Base class of properties that know since when the network has been calm.
+
+    They judge at the end, and have no methods for single kinds of messages.
+    """
 
     needs_clock = True
 
@@ -84,14 +87,13 @@ class ProgressProperty(ServerProperty):
         envelope = event.envelope
         if envelope.arrives - envelope.sent > _IN_TIME:
             self.calm_since = max(self.calm_since, envelope.arrives)
-        ServerProperty.on_send(self, event)
 
     def on_receive(self, event: Event) -> None:
         """Note a message that is late."""
         envelope = event.envelope
         if envelope.arrives - envelope.sent > _IN_TIME:
             self.calm_since = max(self.calm_since, envelope.arrives)
-        ServerProperty.on_receive(self, event)
+        self._received[event.device] = event
 
     def running(self) -> list[ServerState]:
         """Return the servers that have not crashed."""
@@ -206,6 +208,10 @@ class FewMessages(ServerProperty):
         """Count the entries that leaders make."""
         if now.leads:
             self.entries += max(0, now.last - before.last)
+
+    def ignores(self, kind: str) -> bool:
+        """Return whether events of a kind are not counted."""
+        return kind == "receive"
 
     def on_timeout(self, event: Event) -> None:
         """Allow as many messages for an early timeout as for an entry."""
