@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import time
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import chain, groupby
@@ -62,7 +63,7 @@ class Runs:
     The judgements in `always` are asked of every run, after the others. Runs with a `repair` have
     no recording: no command plays them again. `adversary` makes the one of a run. Without
     `pages` the evidence cannot be played in a page. `evidence_of` and `until_failure` are those of
-    `Submission`.
+    `Submission`. Each function in `smaller` makes runs that may be shown in place of a long one.
     """
 
     configs: list[RunConfig]
@@ -77,6 +78,7 @@ class Runs:
     pages: bool = True
     evidence_of: Callable[[GradedRun, str], Evidence] | None = None
     until_failure: bool = False
+    smaller: Sequence[Callable[[], Runs]] = ()
 
     def __len__(self) -> int:
         return len(self.configs)
@@ -154,7 +156,7 @@ class Runs:
         if violation is not None:
             run.violations.insert(0, violation)
         elif shortens and self.shown and not self.repair:
-            run, how = shortened(run, self.one, self._retold, shrink)
+            run, how = shortened(run, self, shrink)
             context += how
         guilty = run.violations[0]
         warned = [
@@ -184,6 +186,15 @@ class Runs:
         """Do one run that needs no adversary, and return it with its violations."""
         return _run(config, judgements, self.case, self.judged_apart, self.repair)
 
+    def smaller_runs(self, judgements: Sequence[Judgement]) -> Iterator[tuple[GradedRun, Runs]]:
+        """Do those smaller runs that the program allows; return each with the runs of its kind."""
+        for make in self.smaller:
+            with suppress(NotPassed, CannotTell):
+                made = make()
+                runs = replace(self, configs=made.configs, adversary=made.adversary)
+                for config in runs.configs:
+                    yield runs._attacked(config, judgements), runs
+
     def _done(
         self,
         configs: Sequence[RunConfig],
@@ -211,7 +222,7 @@ class Runs:
         adversary = self.adversary and self.adversary(config)
         return _run(config, judgements, self.case, self.judged_apart, self.repair, adversary)
 
-    def _retold(self, run: GradedRun, deadline: int) -> GradedRun:
+    def retold(self, run: GradedRun, deadline: int) -> GradedRun:
         """Tell the story of a run again; at the `deadline` it gives up on what it expects."""
         config = replace(run.config, attack=None, checks=())
         runner = self.adversary and self.adversary(config)

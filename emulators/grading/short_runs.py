@@ -1,16 +1,18 @@
 """Short runs: what a failed case shows in place of the run in which it has failed.
 
 A part of that run, its beginning or what leads to the violation, has to fail in the very same
-words. Any other run has to break a promise of the algorithm, which no right program does.
+words. Any other run has to break a promise of the algorithm, which no right program does, or be one
+of the smaller runs that the case names.
 """
 
 from __future__ import annotations
 
 import contextlib
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from typing import Protocol
 
 from emulators.check import subjects
 from emulators.check.violation import Violation
@@ -34,38 +36,75 @@ LONGEST = 3_000
 """Messages of a run that is still shrunk: that repeats it many times."""
 _SPARE = 100
 """Messages that a variant may have beyond twice those of the run: it might flood."""
+_OF_SMALLER = 6_000
+"""Work of the smaller runs of a case, after which no further one is tried."""
 
 Shrink = Callable[[int], Find | None]
 """Returns the short variant of a run that it finds with some effort."""
 
 
-def shortened(
-    run: GradedRun,
-    judged: Callable[[RunConfig, Sequence[Judgement]], GradedRun],
-    retold: Callable[[GradedRun, int], GradedRun],
-    shrink: Shrink | None = None,
-) -> tuple[GradedRun, str]:
-    """Return a short run that fails as a given one does, and in words what was done.
+class Repeater(Protocol):
+    """The runs of a case, which can be done again."""
 
-    `judged` does a run of the case, and `retold` tells the story of one up to a deadline.
-    """
+    def one(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
+        """Do a run."""
+
+    def retold(self, run: GradedRun, deadline: int) -> GradedRun:
+        """Tell the story of a run up to a deadline."""
+
+    def smaller_runs(self, judgements: Sequence[Judgement]) -> Iterator[tuple[GradedRun, Repeater]]:
+        """Do the smaller runs of the case, and return each with what can do it again."""
+
+
+def shortened(
+    run: GradedRun, runs: Repeater, shrink: Shrink | None = None
+) -> tuple[GradedRun, str]:
+    """Return a short run that fails as one of some `runs` does, and in words what was done."""
     if is_costly(run) or run.statistics.received <= (READABLE if run.story else _SHORT):
         return run, ""
-    parts = _Parts(judged, retold)
-    best = parts.beginning(run)
-    # Variants of a run that repeats itself are long, and gain little. Those of a story lose it.
-    if best.messages > (2 * READABLE if best.remark else READABLE if run.story else _SHORT):
-        with contextlib.suppress(Exception):  # no verdict depends on it
-            if other := _shrunk(run, best.run, parts, shrink):
-                best = min(parts.beginning(other), best, key=lambda shown: shown.messages)
+    parts = _Parts(runs)
+    best = own = parts.beginning(run)
     if best.messages > READABLE:
-        best = parts.causal_past(best)
+        with contextlib.suppress(Exception):  # no verdict depends on it
+            best = _shortest([best, *_from_smaller(run, runs, best.messages)])
+    if best is own or best.messages > READABLE:
+        best = _shortest([_reduced(run, own, parts, shrink), best])
     if best.run is run:
         return run, ""
     before = run.statistics.received
     if best.messages == before:
         return best.run, "; made simpler"
     return best.run, f"; made shorter from {before:,} messages to {best.messages:,}{best.remark}"
+
+
+def _shortest(runs: Iterable[_Shown]) -> _Shown:
+    return min(runs, key=lambda shown: shown.messages)
+
+
+def _reduced(run: GradedRun, best: _Shown, parts: _Parts, shrink: Shrink | None) -> _Shown:
+    """Return the shortest variant or part of a run; `best` is its beginning."""
+    # Variants of a run that repeats itself are long, and gain little. Those of a story lose it.
+    if best.messages > (2 * READABLE if best.remark else READABLE if run.story else _SHORT):
+        with contextlib.suppress(Exception):  # no verdict depends on it
+            if other := _shrunk(run, best.run, parts, shrink):
+                best = _shortest([parts.beginning(other), best])
+    return parts.causal_past(best) if best.messages > READABLE else best
+
+
+def _from_smaller(run: GradedRun, runs: Repeater, messages: int) -> Iterator[_Shown]:
+    """Return the best of the smaller runs that fail as a run does, if it has fewer `messages`."""
+    kind, work = _kind(run.violations[0]), 0
+    best: tuple[GradedRun, _Shown, _Parts] | None = None
+    for small, repeater in runs.smaller_runs(run.judgements):
+        work += small.work
+        if small.violations and _kind(small.violations[0]) == kind and not is_costly(small):
+            parts = _Parts(repeater)
+            if (shown := parts.beginning(small)).messages < messages:
+                best, messages = (small, shown, parts), shown.messages
+        if messages <= READABLE or work > _OF_SMALLER or small.hangs:
+            break
+    if best is not None:
+        yield _reduced(*best, None) if messages > READABLE else best[1]
 
 
 def prospect(run: GradedRun) -> int:
@@ -93,8 +132,7 @@ class _Shown:
 class _Parts:
     """Makes parts of a failing run, and has the case judge them."""
 
-    judged: Callable[[RunConfig, Sequence[Judgement]], GradedRun]
-    retold: Callable[[GradedRun, int], GradedRun]
+    runs: Repeater
 
     def beginning(self, run: GradedRun) -> _Shown:
         """Return a run up to its violation, or until it repeats itself, or else all of it."""
@@ -142,7 +180,7 @@ class _Parts:
 
     def _told_until(self, run: GradedRun, end: int) -> GradedRun | None:
         with contextlib.suppress(Exception):
-            part = self.retold(run, end)
+            part = self.runs.retold(run, end)
             is_same = part.story[:-1] == run.story[:-1] and _words(part) == _words(run)
             return part if is_same and part.statistics.time < run.statistics.time else None
         return None
@@ -155,7 +193,7 @@ class _Parts:
         """Do another run; return it if it violates the same judgement, or fails in that line."""
         unnamed = [judgement for judgement in run.judgements if not isinstance(judgement, str)]
         try:
-            other = self.judged(config, unnamed)
+            other = self.runs.one(config, unnamed)
         except Exception:  # a judgement is written for the runs of its case
             return None
         kind = _kind(run.violations[0])
@@ -222,7 +260,9 @@ def _is_complete(run: GradedRun) -> bool:
 
 
 def _kind(violation: Violation) -> tuple[str, str]:
-    """Return the property of a violation; for a failure, also its place."""
+    """Return the property of a violation, with the place of a failure or what a story expects."""
+    if violation.property == STORY:
+        return STORY, violation.sentence
     place = violation.reason.rpartition(", at ")[2]
     return violation.property, place * (violation.property == FAILS)
 

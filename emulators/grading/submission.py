@@ -233,6 +233,7 @@ class Submission:
         adversary: Callable[[], Adversary] | None = None,
         story: Callable[[Stage], object] | None = None,
         mix: Sequence[str] | None = None,
+        smaller: Sequence[Mapping[str, Any]] = (),
         **options: Any,
     ) -> Runs:
         """Return runs with each number of devices, network type and seed.
@@ -245,12 +246,23 @@ class Submission:
         A `story` is told in each run instead, which lasts as long (docs/writing-suites.md).
         Each run has the corners that `mix` names. Without it, each draws its own, unless there is a
         story or there are decisions.
+        Each item of `smaller` replaces some of these arguments, and adds to the `settings`. Such
+        runs are done only to show a failure in fewer messages; a right program has to pass them.
         `options` are those of a `RunConfig`: limits, latency, fifo, settings.
         Raises `NotYetImplemented` where the file has no such class, `CouldNotRun` where it cannot
         be loaded.
         """
         name = self.name_of(algorithm or self.algorithm)
         template = self.template_name
+        sizes = sorted(devices)
+        asked: dict[str, Any] = {"types": types, "devices": sizes, "seeds": seeds}
+        asked |= {
+            "network": network,
+            "decisions": decisions,
+            "adversary": adversary,
+            "story": story,
+        }
+        makers = [partial(self._smaller, algorithm, asked | options, form) for form in smaller]
         if story is not None:
             if adversary is not None:
                 raise ValueError("a run has a story or an adversary, not both")
@@ -270,7 +282,7 @@ class Submission:
                 template=template,
                 **options,
             )
-            for size, seed, kind in self._matrix(sorted(devices), seeds, types)
+            for size, seed, kind in self._matrix(sizes, seeds, types)
         ]
         if not configs:
             raise ValueError("there is no run: devices, seeds or types is empty")
@@ -284,8 +296,14 @@ class Submission:
         runs = Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
         attacker = None if adversary is None else lambda config: adversary()
         runs = replace(runs, pages=self.pages, evidence_of=self.evidence_of)
-        runs = replace(runs, until_failure=self.until_failure)
+        runs = replace(runs, until_failure=self.until_failure, smaller=makers)
         return replace(runs, coverage=self.coverage, adversary=attacker)
+
+    def _smaller(self, algorithm: str, asked: Mapping[str, Any], form: Mapping[str, Any]) -> Runs:
+        """Return the runs that were `asked` for in a smaller `form`, the same on any seeds."""
+        settings = {**asked.get("settings", {}), **form.get("settings", {})}
+        usual = replace(self, seeds=None, first=1, in_turns=False)
+        return usual.runs(algorithm, **{**asked, "mix": (), **form, "settings": settings})
 
     def _mixed(self, configs: Sequence[RunConfig]) -> list[RunConfig]:
         """Return runs of which each has drawn its mix, but for the first, which stays plain."""

@@ -171,3 +171,44 @@ def test_a_story_that_breaks_a_promise_is_shrunk_with_its_cues(tmp_path):
     assert "made shorter" in found.evidence.run
     assert events(found)["receive"] < 12
     assert replayed(found, tmp_path)[0].splitlines()[0] in found.happened
+
+
+# -- smaller runs that a case names
+
+
+def somebody_says_minus_one(run):
+    """Somebody says -1."""
+    said = [word.number for _, word in run.messages(of="Word")]
+    return None if -1 in said else f"none of {len(said)} words is -1"
+
+
+def at_most_fifty_words(run):
+    """At most 50 words are said."""
+    return "there are too many words" if run.statistics.sent > 50 else None
+
+
+def words(number):
+    return {"settings": {"WORDS": number}}
+
+
+def test_a_smaller_run_is_shown_if_it_fails_alike(tmp_path):
+    found = verdict(tmp_path, somebody_says_minus_one, **words(40), smaller=[words(3)])
+    assert found.happened == "none of 6 words is -1"
+    assert found.evidence.run.endswith("made shorter from 80 messages to 6")
+    assert found.happened in replayed(found, tmp_path)[0]
+
+
+def test_a_smaller_run_that_fails_otherwise_is_not_shown(tmp_path):
+    judgements = at_most_fifty_words, somebody_says_minus_one
+    found = verdict(tmp_path, *judgements, **words(40), smaller=[words(3)])
+    assert found.happened == "there are too many words"
+
+
+def test_a_smaller_run_that_the_program_does_not_allow_is_passed_over(tmp_path):
+    smaller = [{"settings": {"LETTERS": 1}}, words(3)]
+    found = verdict(tmp_path, somebody_says_minus_one, **words(40), smaller=smaller)
+    assert found.happened == "none of 6 words is -1"
+
+
+def test_a_smaller_run_costs_no_points(tmp_path):
+    assert verdict(tmp_path, at_most_fifty_words, **words(3), smaller=[words(40)]).earns
