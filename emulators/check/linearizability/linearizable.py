@@ -319,10 +319,9 @@ class Linearizable(Property):
     def _refused_behind(self, conflict: Sequence[Operation]) -> Operation | None:
         """Return a refused operation that would explain a conflict, had it taken effect."""
         key, end = conflict[0].key, max(operation.end or 0 for operation in conflict)
-        suspects: list[Operation]
-        suspects = [one for one in self._history.refused if one.key == key and one.start < end]
-        history = _until((one for one in self._history.operations if one.key == key), end)
-        for refused in reversed(suspects[-_MOST:]):
+        suspects = [call for call in self._history.refused if call.key == key and call.start < end]
+        history = _until((call for call in self._history.operations if call.key == key), end)
+        for refused in suspects[::-1][:_MOST]:
             pending = refused._replace(end=None, returned=None)
             operations = sorted([*history, pending], key=lambda operation: operation.start)
             if search_for(operations, self._specification).go(_TURN):
