@@ -14,10 +14,12 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     from emulators.api.lectures import configured
-    from lectures.lecture02_routing.properties import NeighborsOnly, NoLoops
+    from lectures.lecture02_routing.properties import NeighborsOnly
     from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
+    from lectures.lecture12_aodv.rules import FloodRule, NeverACircle
 
-    return NeighborsOnly, NoLoops, configured(DataArrives, True), configured(SavedOnce, True)
+    of_data = configured(DataArrives, True), configured(SavedOnce, True)
+    return NeighborsOnly, NeverACircle, FloodRule, *of_data
 
 
 def _workload() -> Workload:
@@ -41,7 +43,7 @@ LECTURE = Lecture(
             ("neighbors_only", "delivery", "saved_once"), survives=("delay", "crash")
         ),
     },
-    promises=("neighbors_only", "no_loops", "delivery", "termination"),
+    promises=("neighbors_only", "no_loops", "delivery", "termination", "flood_rule"),
     survives=("delay",),
     assumes=_NETWORKS,
     devices=(2, 50),

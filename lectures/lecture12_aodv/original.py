@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
-    from lectures.lecture02_routing.properties import Delivery, NeighborsOnly, network_of
+    from lectures.lecture02_routing.properties import Delivery, NeighborsOnly, NoLoops, network_of
 
     class NeighborsOnlyUntilTheEnd(NeighborsOnly):
         """Property that all but a QuitMessage goes to neighbors, as far as they are still known."""
@@ -45,7 +45,7 @@ def _properties() -> Sequence[Declared]:
             """Return the devices that were taken out of the network."""
             return dict.fromkeys(self._alone, "it has no neighbors left")
 
-    return NeighborsOnlyUntilTheEnd, Delivery
+    return NeighborsOnlyUntilTheEnd, Delivery, NoLoops
 
 
 EARLIER = EarlierTemplates(

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Corner, Lecture, Limits
 from lectures.lecture14_monitor.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -15,8 +15,9 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture14_monitor.properties import AllCounted, NoStarvation, OneToken
+    from lectures.lecture14_monitor.rules import RequestRule, TokenRules
 
-    return OneToken, AllCounted, NoStarvation
+    return OneToken, AllCounted, NoStarvation, RequestRule, TokenRules
 
 
 def _of_buffer() -> Sequence[Declared]:
@@ -37,12 +38,18 @@ def _workload(name: str) -> Workload:
     return WORKLOADS[name]
 
 
-_OF_ANY_STATE = ("mutual_exclusion", "one_token", "no_starvation", "termination")
+_RULES = ("request_rule", "token_rules")
+_OF_ANY_STATE = ("mutual_exclusion", "one_token", "no_starvation", "termination", *_RULES)
 _LATE = Assumptions(
     longest_delay=2.0,  # a device that is done keeps the token for FINISH_ROUNDS only
     devices=(2, 5),
     constants={"ENTRIES": (3, 8), "ITEMS": (8,), "THINKING": (0, 5, 20), "FINISH_ROUNDS": (120,)},
+    corners={
+        "long_backlog": Corner(constants={"ENTRIES": 11}, share=0.1),  # numbers of two digits
+        "two_digit_indices": Corner(devices=11, share=0.03),
+    },
 )
+_BUFFERS = _LATE._replace(corners={"small_buffer": Corner(constants={"CAPACITY": 1}, share=0.2)})
 _SAFE = Algorithm(
     ("mutual_exclusion", "termination"),
     ("delay", "loss", "crash"),
@@ -61,7 +68,9 @@ LECTURE = Lecture(
     "A distributed monitor",
     algorithms={
         "MonitorDevice": Algorithm(laws={"messages/entries": "at most n"}),
-        "BoundedBuffer": Algorithm(properties=_of_buffer, workload=partial(_workload, "buffer")),
+        "BoundedBuffer": Algorithm(
+            assumes=_BUFFERS, properties=_of_buffer, workload=partial(_workload, "buffer")
+        ),
         "SafeMonitorDevice": _SAFE,
         "SafeBoundedBuffer": _SAFE._replace(  # the others wait for the items of one that crashes
             survives=("delay", "loss"), properties=_of_buffer, workload=partial(_workload, "buffer")
@@ -72,7 +81,10 @@ LECTURE = Lecture(
             workload=partial(_workload, "readers"),
         ),
     },
-    promises=("mutual_exclusion", "one_token", "no_task_lost", "no_starvation", "termination"),
+    promises=(
+        *("mutual_exclusion", "one_token", "no_task_lost", "no_starvation", "termination"),
+        *_RULES,
+    ),
     survives=("delay",),
     assumes=_LATE,
     devices=(2, 12),

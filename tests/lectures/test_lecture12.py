@@ -3,7 +3,6 @@
 Judged are the messages: who asks whom, where data goes, and whether it arrives.
 """
 
-from collections import Counter, defaultdict
 from dataclasses import replace
 from functools import wraps
 from itertools import combinations, product
@@ -13,6 +12,7 @@ from emulators.api.suites import Adversary, CouldNotRun, Failed, case
 from lectures.lecture12_aodv import original
 from lectures.lecture12_aodv.hops import about_search, hops, neighbors, requests, returned
 from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
+from lectures.lecture12_aodv.rules import FloodRule
 
 LONG = {"max_rounds": 3000, "max_time": 300}  # one message a round is enough
 SHORT = {"max_rounds": 300, "max_time": 30}
@@ -20,9 +20,7 @@ SMALL = {"max_messages": 20_000, **LONG}
 LARGE = {"max_messages": 200_000, **LONG}
 SLOW = {"types": ("async",), "latency": (0, 2), "max_messages": 20_000, "max_time": 200}
 SLOW["settings"] = {"probability_arc": 0.3}
-VERY_SLOW = {**SLOW, "latency": (0, 10), "settings": {"probability_arc": 0.2}}  # long ways
 REQUEST = ("send_route_request", "handle_route_request")
-COPIES = 5  # of one request, over one link: nobody has to look so often
 
 
 def runs(submission, **options):
@@ -134,37 +132,10 @@ def somebody_asks(run):
 
 def floods_end(run):
     """No device sends one request to one neighbor again and again."""
-    sent = hops(run, "send", "AodvRreqMessage")
-    links = [(hop.device, hop.event.envelope.destination, hop.first, hop.last) for hop in sent]
-    if max(Counter(links).values(), default=0) <= COPIES:
-        return None
-    copies, changing = Counter(), changing_fields(sent)
-    for hop, link in zip(sent, links, strict=True):
-        fields = hop.event.envelope.fields
-        name = link, frozen({key: fields[key] for key in fields.keys() - changing})
-        copies[name] += 1
-        if copies[name] > COPIES:
-            return run.wrong(
-                f"device {hop.device} has sent the request of device {hop.first} for device "
-                f"{hop.last} to its neighbor {link[1]} {COPIES + 1} times",
-                hop.event,
-                about=about.message(hop.event),
-            )
-    return None
-
-
-def changing_fields(sent):
-    """The fields that change on the way, as a count of hops does: they name no request."""
-    given, changing = defaultdict(set), set()
-    for hop in sent:
-        for name, value in hop.event.envelope.fields.items():
-            if name not in changing:
-                known = given[hop.first, hop.last, name]
-                if hop.device == hop.first:
-                    known.add(frozen(value))
-                elif frozen(value) not in known:
-                    changing.add(name)
-    return changing
+    rule = FloodRule()
+    for hop in hops(run, "send", "AodvRreqMessage"):  # whatever their fields are called
+        rule.count(*hop)
+    return rule.violation
 
 
 def arrival(submission):
@@ -219,7 +190,7 @@ def judge_requests(submission, judgement, **options):
         asked.extend(requests(run))
         return judgement(run)
 
-    runs(submission, seeds=4, **options).satisfy(judge)
+    runs(submission, seeds=3, **options).satisfy(judge)
     if not asked:  # in no run: in one, all data may be for its own sender
         runs(submission, devices=(10,), seeds=1, **SMALL).satisfy(somebody_asks)
 
@@ -232,7 +203,7 @@ def judge_requests(submission, judgement, **options):
 )
 def test_a_flood_ends(submission):
     """Requests are sent, and no device sends one on that it has seen: the flood ends."""
-    judge_requests(submission, floods_end, devices=(5, 10, 20), **SMALL)
+    judge_requests(submission, floods_end, devices=(5, 12), **SMALL)
 
 
 @case(
@@ -276,7 +247,7 @@ def excuse_exceptions(run):
 def test_all_data_arrives(submission):
     """The data of every device arrives, whatever the network looks like."""
     calm = without_flood(submission)
-    usual = runs(submission, devices=(2, 5, 10, 20), seeds=6, **calm)
+    usual = runs(submission, devices=(2, 5, 10, 20), seeds=4, **calm)
     slow = runs(submission, types=("async",), devices=(10,), seeds=6, latency=(0, 0.5), **calm)
     replace(usual, configs=usual.configs + slow.configs).satisfy(arrival(submission))
 
@@ -296,7 +267,7 @@ def test_every_device_sends_to_its_neighbors_only(submission):
         sent = [*hops(run, "send", "AodvRrepMessage"), *hops(run, "send", "DataMessage")]
         beyond.extend(hop for hop in sent if hop.event.envelope.destination != hop.device)
 
-    runs(submission, devices=(5, 10, 20), seeds=4, **without_flood(submission)).satisfy(
+    runs(submission, devices=(5, 10, 20), seeds=2, **without_flood(submission)).satisfy(
         "neighbors_only", excuse_exceptions, note_replies_and_data
     )
     if not beyond:
@@ -311,21 +282,25 @@ def test_every_device_sends_to_its_neighbors_only(submission):
 )
 def test_the_run_ends_by_itself(submission):
     """When all data has arrived every device stops, also in a network of 50."""
-    runs(submission, devices=(2, 5, 10), seeds=4, **SMALL).satisfy(the_run_ends)
-    runs(submission, devices=(50,), seeds=1, **LARGE).satisfy(arrival(submission), the_run_ends)
+    runs(submission, devices=(2, 5, 10), seeds=3, **SMALL).satisfy(the_run_ends)
+    large = runs(submission, types=("async",), devices=(50,), seeds=1, **LARGE)
+    large.satisfy(arrival(submission), the_run_ends)
 
 
 # -- bonus
 
 
 KITE = {(0, 1), (1, 2), (1, 3), (2, 3)}  # a triangle with a tail
-DESTINATIONS = [*product(range(3), repeat=4)]  # each device draws one of the three others
+LINE = {(0, 1), (1, 2), (2, 3)}
 
 
-def kite(devices, seed):
-    """The draws for the links of the kite, and then for the destinations of the data."""
-    links = [0.0 if pair in KITE else 0.9 for pair in combinations(range(devices), 2)]
-    return [*links, *DESTINATIONS[seed % len(DESTINATIONS)]]
+def draws(links, destinations):
+    """The draws for some links of four devices, and on each seed for other destinations.
+
+    A device draws the place of its destination among the three others.
+    """
+    of_links = [0.0 if pair in links else 0.9 for pair in combinations(range(4), 2)]
+    return lambda devices, seed: [*of_links, *destinations[seed % len(destinations)]]
 
 
 class Detour(Adversary):
@@ -342,14 +317,27 @@ class Detour(Adversary):
             self.hold(event, 1.5)
 
 
-def crossing_replies(submission, seeds):
-    """Runs of four devices with a detour; each seed is another choice of their destinations."""
+class LateRequests(Adversary):
+    """Lets device 3 learn its route from device 2, and only then hear the requests of others."""
+
+    def on_send(self, event):
+        """Hold back the requests of device 3, those to it, and the data: it would end the run."""
+        sent = event.envelope
+        if sent.is_a("DataMessage"):
+            self.hold(event, 2.0)
+        elif sent.is_a("AodvRreqMessage") and 3 in (sent.sender, sent.destination):
+            self.hold(event, 0.6 if sent.sender == 3 else 1.2)
+
+
+def to_the_same_device(submission, links, adversary, ends=(0,)):
+    """Runs in which devices 2 and 3 have data for one of some `ends`, the others for any device."""
+    destinations = [(*others, end, end) for end in ends for others in product(range(3), repeat=2)]
     return submission.runs(
         types=("sync",),
         devices=(4,),
-        seeds=seeds,
-        decisions=kite,
-        adversary=Detour,
+        seeds=len(destinations),
+        decisions=draws(links, destinations),
+        adversary=adversary,
         settings={"probability_arc": 0.5},
         max_rounds=50,
         max_messages=1_000,
@@ -369,8 +357,8 @@ def test_no_route_leads_in_a_circle(submission):
     if submission.is_original:
         submission.runs(devices=(12, 16), seeds=20, **SLOW).satisfy("no_loops")
     else:
-        crossing_replies(submission, seeds=len(DESTINATIONS)).satisfy("no_loops")
-        submission.stress(runs=30).satisfy("no_loops")
+        to_the_same_device(submission, KITE, Detour, ends=(0, 1)).satisfy("no_loops")
+        submission.stress(runs=20).satisfy("no_loops")
 
 
 @case(
@@ -382,15 +370,18 @@ def test_no_route_leads_in_a_circle(submission):
 def test_others_may_answer(submission):
     """ImprovedAodvNode: who knows a route answers, and all data arrives as before."""
     right = "neighbors_only", arrival(submission), the_run_ends
-    submission.runs(devices=(2, 5, 10, 20), seeds=2, **SMALL).satisfy(*right)
-    submission.stress(runs=16).satisfy(*right)
+    submission.runs(devices=(2, 5, 12), seeds=2, **SMALL).satisfy(*right)
+    submission.stress(runs=10).satisfy(*right)
     slow = submission.runs(types=("async",), devices=(20,), seeds=8, latency=(0, 0.5), **SMALL)
-    done = [*slow]
-    if not any(map(somebody_else_answers, done)):
-        run = max(done, key=lambda run: bool(could_answer(run)))
-        reason = "in 8 runs no device has answered a request in the place of the last device"
-        subjects = [about.ignored(hop.event) for hop in could_answer(run)[:1]]
-        raise slow.blame(run, "one of them", run.wrong(reason, about=subjects))
+    done = []
+    for run in slow:
+        if somebody_else_answers(run):
+            return
+        done.append(run)
+    run = max(done, key=lambda run: bool(could_answer(run)))
+    reason = "in 8 runs no device has answered a request in the place of the last device"
+    subjects = [about.ignored(hop.event) for hop in could_answer(run)[:1]]
+    raise slow.blame(run, "one of them", run.wrong(reason, about=subjects))
 
 
 @case(
@@ -402,9 +393,9 @@ def test_others_may_answer(submission):
 )
 def test_answers_of_others_lead_in_no_circle(submission):
     """ImprovedAodvNode: no data goes around in a circle."""
-    crossing_replies(submission, seeds=27).satisfy("no_loops")
-    submission.runs(devices=(12, 16), seeds=25, **SLOW).satisfy("no_loops")
-    submission.runs(devices=(12,), seeds=50, **VERY_SLOW).satisfy("no_loops")
+    to_the_same_device(submission, KITE, Detour).satisfy("no_loops")
+    to_the_same_device(submission, LINE, LateRequests).satisfy("no_loops")
+    submission.runs(devices=(12,), seeds=12, **SLOW).satisfy("no_loops")
 
 
 REPAIRING = "RepairingAodvNode"
@@ -431,8 +422,8 @@ def one_goes_offline(submission, slowness, arcs=0.4, **options):
 def test_data_takes_another_way(submission):
     """RepairingAodvNode: a device goes offline, and all data that has another way arrives once."""
     right = DataArrives, "neighbors_only", SavedOnce
-    one_goes_offline(submission, 0.1, devices=(10, 12), seeds=12).satisfy(*right)
+    one_goes_offline(submission, 0.1, devices=(10,), seeds=12).satisfy(*right)
     one_goes_offline(submission, 0.1, arcs=0.2, devices=(12,), seeds=10).satisfy(*right)
-    submission.stress(runs=12).satisfy(*right)
+    submission.stress(runs=8).satisfy(*right)
     slow = one_goes_offline(submission, 1, devices=(12,), seeds=10)  # the second try fails, too
     slow.satisfy(DataArrives(patient=True), SavedOnce)

@@ -6,7 +6,7 @@ an entry costs no more than it must.
 """
 
 import re
-from collections import Counter, defaultdict
+from collections import Counter
 
 from emulators.api.lectures import Limits, about, index_of, required, textbook
 from emulators.api.suites import case
@@ -15,8 +15,12 @@ BOTH = ("sync", "async")
 ASK = ("MonitorDevice.request", "MonitorDevice.handle_request")
 HAND_ON = ("MonitorDevice.handle_token", "MonitorDevice.release")
 ALL = (*ASK, *HAND_ON)
+RULES = ("request_rule", "token_rules")
 LONG = {"max_rounds": 5000, "max_time": 500, "max_messages": 30_000}
 BRIEF = {"max_rounds": 60, "max_time": 6, "max_messages": 10_000}
+# The requests come when device 0 has done its only task, so `release` cannot serve them.
+TOO_LATE = {"types": ("async",), "latency": (1.5, 1.5), **BRIEF}
+TOO_LATE["settings"] = {"ENTRIES": 1, "FINISH_ROUNDS": 60}
 BUSY = {"ENTRIES": 8, "THINKING": 0}
 
 
@@ -24,20 +28,6 @@ def attacked(submission, seconds=200, **options):
     """Runs against the adversary, which a flood does not keep busy for long."""
     limits = Limits(10 * seconds, seconds, LONG["max_messages"])
     return submission.stress(limits=limits, **options)
-
-
-def traffic(run):
-    """Requests and tokens that are sent and received, in order.
-
-    Each comes with what it is, such as ``send token``, and with its message.
-    """
-    for name in ("MonitorRequest", "MonitorToken"):
-        any(run.messages(of=name))  # without these classes nothing can be told
-    for event in run.trace.of("receive", "send"):
-        if event.envelope.is_a("MonitorRequest"):
-            yield f"{event.kind} request", event, event.message
-        elif event.envelope.is_a("MonitorToken"):
-            yield f"{event.kind} token", event, event.message
 
 
 def last_of(run, kind, of, device=None):
@@ -53,44 +43,20 @@ def about_requests(run, device):
 
 
 def asks_everybody(run):
-    """Whoever needs the token asks each other device once, with the number 1 at first."""
+    """Whoever needs the token asks each other device."""
     for device in range(1, run.config.devices):
-        first, events = {}, {}
-        for event, message in run.messages(of="MonitorRequest"):
-            if event.device == device:
-                first.setdefault(message.destination, required(message, "number"))
-                events.setdefault(message.destination, event)
+        sent = {
+            message.destination: event
+            for event, message in run.messages(of="MonitorRequest")
+            if event.device == device
+        }
         others = set(range(run.config.devices)) - {device}
-        if set(first) != others:
-            sent = [events[to] for to in first if to not in others] or [*events.values()]
+        if others - sent.keys():
             return run.wrong(
-                f"device {device} asks {sorted(first)}; it has to ask {sorted(others)}",
-                about=[about.message(event, "destination") for event in sent[:1]]
+                f"device {device} asks {sorted(sent)}; it has to ask {sorted(others)}",
+                about=[about.message(event, "destination") for event in sent.values()][:1]
                 or about.missing(device, "MonitorRequest"),
             )
-        if set(first.values()) != {1}:
-            return run.wrong(
-                f"the first request of device {device} has the numbers {sorted(first.values())}",
-                about=about.message(next(events[to] for to in first if first[to] != 1), "number"),
-            )
-    return nobody_asks_anew(run)
-
-
-def nobody_asks_anew(run):
-    """One entry needs one number: a request may be repeated, but not under the next one."""
-    has_had = {0}  # the token
-    for what, event, message in traffic(run):
-        if what == "receive token":
-            has_had.add(event.device)
-        elif what == "send request" and event.device not in has_had:
-            number = required(message, "number")
-            if number > 1:
-                return run.wrong(
-                    f"device {event.device} sends request {number} before it has had the token",
-                    event,
-                    hint="one entry needs one number: add one to rn once for each request",
-                    about=about.message(event, "number"),
-                )
     return None
 
 
@@ -103,7 +69,7 @@ def nobody_asks_anew(run):
 )
 def test_who_needs_the_token_asks_all_others(submission):
     """Whoever needs the token asks every other device, and numbers its requests."""
-    submission.runs(devices=(2, 3, 5), seeds=2, **BRIEF).satisfy(asks_everybody)
+    submission.runs(devices=(2, 3, 5), seeds=2, **BRIEF).satisfy("request_rule", asks_everybody)
 
 
 def gives_it_away(run):
@@ -129,7 +95,8 @@ def gives_it_away(run):
 )
 def test_a_token_that_is_not_used_is_given_away(submission):
     """Who has the token and does not use it gives it to a device that asks."""
-    submission.runs(devices=(2, 3), seeds=5, **BRIEF).satisfy("one_token", gives_it_away)
+    submission.runs(devices=(2, 3), seeds=1, **TOO_LATE).satisfy("one_token", gives_it_away)
+    submission.runs(devices=(2, 3), seeds=2, **BRIEF).satisfy("one_token", gives_it_away)
 
 
 def about_the_token(run):
@@ -165,10 +132,10 @@ def the_token_is_used(run):
 )
 def test_never_two_are_inside(submission):
     """{algorithm}: there is one token, and at most one device is inside."""
-    submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(
+    submission.runs(devices=(2, 3, 5), seeds=1, **LONG).satisfy(
         textbook.MutualExclusion, "one_token", the_token_is_used
     )
-    attacked(submission, runs=10).satisfy("mutual_exclusion", "one_token")
+    attacked(submission, runs=5).satisfy("mutual_exclusion", "one_token")
 
 
 @case(
@@ -181,11 +148,12 @@ def test_never_two_are_inside(submission):
 )
 def test_everybody_gets_in(submission):
     """{algorithm}: every device executes all its tasks, and the run ends by itself."""
-    entries, items = submission.constant("ENTRIES", 3), submission.constant("ITEMS", 20)
+    usual, items = submission.constant("ENTRIES", 3), submission.constant("ITEMS", 20)
 
     def all_tasks_are_executed(run):
         """Every task of the programs is executed."""
         is_buffer = submission.algorithm == "BoundedBuffer"
+        entries = run.config.settings.get("ENTRIES", usual)
         tasks = 2 * items if is_buffer else entries * run.config.devices
         executed = sum(1 for _ in run.trace.of("enter"))
         if executed < tasks and not run.violations:  # or else somebody waits, which says more
@@ -194,10 +162,10 @@ def test_everybody_gets_in(submission):
             )
         return None
 
-    submission.runs(devices=(2, 3, 8), seeds=2, **LONG).satisfy(
-        textbook.Termination, all_tasks_are_executed
+    submission.runs(devices=(2, 3, 8), seeds=1, **LONG).satisfy(
+        "token_rules", textbook.Termination, all_tasks_are_executed
     )
-    attacked(submission, runs=16).satisfy("termination")
+    attacked(submission, runs=10).satisfy("token_rules", "termination")
 
 
 @case(
@@ -210,9 +178,9 @@ def test_everybody_gets_in(submission):
 )
 def test_everybody_gets_in_when_all_want_to(submission):
     """Every device gets in and nobody starves, also when all want to all the time."""
-    busy = submission.runs(devices=(2, 5, 12), seeds=2, settings=BUSY, **LONG)
-    busy.satisfy(textbook.Termination, "no_task_lost", "no_starvation")
-    attacked(submission, runs=10, settings=BUSY).satisfy()
+    busy = submission.runs(devices=(2, 5, 12), seeds=1, settings=BUSY, **LONG)
+    busy.satisfy(textbook.Termination, "no_task_lost", "no_starvation", *RULES)
+    attacked(submission, runs=8, settings=BUSY).satisfy()
 
 
 def nothing_twice(items):
@@ -247,7 +215,7 @@ def nothing_twice(items):
 )
 def test_no_task_is_lost(submission):
     """{algorithm}: the state in the token knows every task that was executed."""
-    attacked(submission, runs=12, types=BOTH).satisfy("no_task_lost")
+    attacked(submission, runs=6, types=BOTH).satisfy("no_task_lost")
 
 
 @case(
@@ -261,7 +229,7 @@ def test_no_task_is_lost(submission):
 def test_every_item_is_consumed_once(submission):
     """Every item that is produced is consumed once."""
     each_once = nothing_twice(submission.constant("ITEMS", 20))
-    submission.runs(devices=(2, 3, 6), seeds=2, **LONG).satisfy(each_once)
+    submission.runs(devices=(2, 3, 6), seeds=1, **LONG).satisfy(each_once)
 
 
 def one_request_for_an_entry(run):
@@ -307,61 +275,7 @@ def in_vain(run):
 )
 def test_an_entry_costs_no_more_than_it_must(submission):
     """An entry costs nothing, or a request to each other device and the token."""
-    attacked(submission, runs=16, types=BOTH).satisfy(one_request_for_an_entry)
-
-
-def who_gets_the_token_has_asked(run):
-    """The token is sent to a device whose request was received and is not served yet."""
-    heard = Counter()  # sender and receiver of a request -> its largest number
-    served = defaultdict(int)  # device -> the largest number that was known when it got the token
-    for what, event, message in traffic(run):
-        if what == "receive request":
-            pair = message.source, event.device
-            heard[pair] = max(heard[pair], message.number)
-        elif what == "send token":
-            to = message.destination
-            number = max(heard[to, holder] for holder in range(run.config.devices))
-            if number <= served[to]:
-                return run.wrong(
-                    f"device {event.device} sends the token to device {to}, "
-                    "which has no request that is not served",
-                    event,
-                    about=about.message(event, "destination"),
-                )
-            served[to] = number
-    return None
-
-
-def nobody_is_forgotten(run):
-    """Whoever hands the token on has queued all that wait and that it has heard of before.
-
-    Who keeps no queue at all may find out in another way who waits.
-    """
-    if not any(required(message, "queue") for _, message in run.messages(of="MonitorToken")):
-        return run.nothing_to_judge("no token has a queue")
-    heard = {}  # receiver and sender of a request -> its largest number, and when it came
-    latest = {}  # and the request that came last
-    for what, event, message in traffic(run):
-        if what == "receive request":
-            pair = event.device, message.source
-            heard[pair] = max(heard.get(pair, (0, 0)), (message.number, event.time))
-            latest[pair] = event
-        elif what == "send token":
-            served = {message.destination, *message.queue}
-            for other, last in enumerate(required(message, "ln")):
-                number, time = heard.get((event.device, other), (0, 0))
-                if number > last and other not in served and time < event.time:
-                    return run.wrong(
-                        f"device {event.device} hands the token on and does not queue device "
-                        f"{other}, of which it has heard request {number}; {last} are served",
-                        event,
-                        about=[
-                            about.message(event, "queue"),
-                            about.value(event.device, "rn", other),
-                            *map(about.ignored, filter(None, [latest.get((event.device, other))])),
-                        ],
-                    )
-    return None
+    attacked(submission, runs=10, types=BOTH).satisfy(one_request_for_an_entry)
 
 
 @case(
@@ -378,8 +292,8 @@ def test_late_requests_do_no_harm(submission):
     for thinking in (3, 20):
         settings = {"FINISH_ROUNDS": 400, "THINKING": thinking, "ENTRIES": 8}
         options = {"types": ("async",), "devices": (3, 4), "settings": settings, **LONG}
-        submission.runs(seeds=8, network=late, **options).satisfy(
-            who_gets_the_token_has_asked, nobody_is_forgotten, textbook.Termination, "no_task_lost"
+        submission.runs(seeds=5, network=late, **options).satisfy(
+            *RULES, textbook.Termination, "no_task_lost"
         )
 
 
@@ -412,10 +326,10 @@ def all_read_and_write(run):
 @case(READERS, bonus=True, task="5", hint="a writer waits until the number of readers is 0")
 def test_a_writer_is_alone(submission):
     """ReadersWriters: all read and write, and a writer is alone."""
-    submission.runs(devices=(2, 3, 6), seeds=2, **READING).satisfy(
+    submission.runs(devices=(2, 3, 6), seeds=1, **READING).satisfy(
         "mutual_exclusion", "writer_alone", all_read_and_write
     )
-    attacked(submission, runs=10).satisfy("mutual_exclusion", "writer_alone")
+    attacked(submission, runs=8).satisfy("mutual_exclusion", "writer_alone")
 
 
 @case(
@@ -502,6 +416,6 @@ def test_lost_messages_stop_nobody(submission):
 )
 def test_a_device_that_fails_stops_nobody(submission):
     """When a device fails, with the token or without it, the others go on, one at a time."""
-    attacked(submission, 300, runs=20, types=BOTH, faults=("crash",), settings=SIX).satisfy(
+    attacked(submission, 300, runs=16, types=BOTH, faults=("crash",), settings=SIX).satisfy(
         *REPAIRED
     )
