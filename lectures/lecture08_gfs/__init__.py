@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Algorithm, Assumptions, Constant, Lecture, Limits
+from emulators.api.lectures import Algorithm, Assumptions, Constant, Corner, Lecture, Limits
 from lectures.lecture08_gfs.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -14,9 +14,10 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
-    from lectures.lecture08_gfs.properties import Acknowledged, SameRecords
+    from lectures.lecture08_gfs.properties import SameRecords
+    from lectures.lecture08_gfs.rules import StoredWhenAcknowledged
 
-    return SameRecords, Acknowledged
+    return SameRecords, StoredWhenAcknowledged
 
 
 def _workload() -> Workload:
@@ -47,6 +48,10 @@ _ANY_DELAY = Assumptions(
     constants={"ATTEMPTS": (1, 3)},
     limits=Limits(rounds=600, time=60.0, messages=20_000),
 )
+_CORNERS = {
+    "long_backlog": Corner(constants={"RECORDS_PER_CLIENT": 11}, share=0.1),  # two digits
+    "short_backlog": Corner(constants={"RECORDS_PER_CLIENT": 1}, share=0.15),
+}
 
 LECTURE = Lecture(
     "GFS",
@@ -72,7 +77,7 @@ LECTURE = Lecture(
     },
     promises=(*_OF_RECORDS, "termination"),
     survives=("delay",),
-    assumes=_ANY_DELAY,
+    assumes=_ANY_DELAY._replace(corners=_CORNERS),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
     reads=(

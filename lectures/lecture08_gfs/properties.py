@@ -355,16 +355,16 @@ class Acknowledged(Replicas):
         possible = [asked for asked in waiting if named is None or str(named).strip() == asked[1]]
         if not possible or words == "fail":
             return
-        request = next((asked for asked in possible if not self._doubt(server, asked)), possible[0])
+        request = next((asked for asked in possible if not self.doubt(server, asked)), possible[0])
         waiting.remove(request)
         answer = (request, words)
         if not self.answers.get(answer):
-            self.answers[answer] = self._doubt(server, request)
+            self.answers[answer] = self.doubt(server, request)
             self._told[answer] = event
         if words in self._ok:
             self._check_moment(answer)
 
-    def _doubt(self, server: int, request: Request) -> str:
+    def doubt(self, server: int, request: Request) -> str:
         """Return why a server cannot know that all replicas have a record, or an empty text."""
         _, record, handle = request
         clock = self.clocks.get(server, {})
@@ -385,6 +385,7 @@ class Acknowledged(Replicas):
                 f"{in_one_line(record)}; {doubt}",
                 self._asked[request],
                 event,
+                hint="rule 4: the client is told ok when all replicas have stored its record",
                 about=about.message(event),
                 notes=["asks", "says ok"],
             )

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, UsageError
+from emulators.api.lectures import Algorithm, Assumptions, Corner, Lecture, Limits, UsageError
 from lectures.lecture09_mapreduce.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -17,8 +17,9 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture09_mapreduce.properties import WordCounts, with_folders
+    from lectures.lecture09_mapreduce.rules import ReduceRule
 
-    return (with_folders(WordCounts),)
+    return with_folders(WordCounts), ReduceRule
 
 
 def _workload() -> Workload:
@@ -60,6 +61,8 @@ _SMALL_JOBS = Assumptions(
 _SLOW_MAPPERS = _SMALL_JOBS._replace(
     longest_delay=20.0, limits=Limits(rounds=6000, time=600.0, messages=100_000)
 )
+_ONE_BOOK = {"short_backlog": Corner(constants={"NUMBER_OF_BOOKS": 1}, share=0.2)}
+"""All mappers but one have no book, and many partitions are empty."""
 
 LECTURE = Lecture(
     "MapReduce",
@@ -69,9 +72,9 @@ LECTURE = Lecture(
         ),
         "BackupMapReduceNetwork": Algorithm(devices=_SMALL_JOBS.devices, assumes=_SLOW_MAPPERS),
     },
-    promises=("word_counts", "termination"),
+    promises=("word_counts", "termination", "reduce_rule"),
     survives=("delay",),
-    assumes=_SMALL_JOBS,
+    assumes=_SMALL_JOBS._replace(corners=_ONE_BOOK),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,
     reads=(

@@ -6,7 +6,15 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
+from emulators.api.lectures import (
+    Algorithm,
+    Assumptions,
+    Corner,
+    Lecture,
+    Limits,
+    Measure,
+    MeasuredRun,
+)
 from lectures.lecture10_blockchain import signatures  # noqa: F401  (so that students get it)
 from lectures.lecture10_blockchain.picture import PICTURE
 
@@ -50,6 +58,10 @@ _FORKS = Assumptions(
 _LONG_CHAINS = _FORKS._replace(
     devices=(8, 8), constants={"difficulty": (2,), "TRANSACTIONS_PER_CLIENT": (10,)}
 )
+_CORNERS = {
+    "long_backlog": Corner(constants={"TRANSACTIONS_PER_CLIENT": 12}, share=0.05),
+    "two_digit_indices": Corner(devices=12, share=0.05),
+}
 
 LECTURE = Lecture(
     "Blockchain",
@@ -57,7 +69,7 @@ LECTURE = Lecture(
         "BlockchainNetwork": Algorithm(
             roles=("BlockchainMiner", "BlockchainClient"), requires=_requires
         ),
-        "SignedBlockchainNetwork": Algorithm(devices=_FORKS.devices),
+        "SignedBlockchainNetwork": Algorithm(devices=_FORKS.devices, assumes=_FORKS),
         "AttackedBlockchainNetwork": Algorithm(
             devices=(8, 10), survives=("delay",), assumes=_LONG_CHAINS
         ),
@@ -70,7 +82,7 @@ LECTURE = Lecture(
         "mining_ends",
     ),
     survives=("delay", "byzantine"),
-    assumes=_FORKS,
+    assumes=_FORKS._replace(corners=_CORNERS),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
     reads=(

@@ -21,16 +21,14 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.api.lectures import ROUND, EarlierTemplates, Event, index_of
+from emulators.api.lectures import EarlierTemplates, Event, index_of
 from lectures.lecture10_blockchain import properties as ours
-from lectures.lecture10_blockchain.properties import Attacking, Chain, chain_in, hash_of
+from lectures.lecture10_blockchain.properties import HEEDED, Attacking, Chain, chain_in, hash_of
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
     from emulators.api.suites import Submission
 
-HEEDED = 5 * ROUND
-"""After this time a miner has heeded what it was shown."""
 _DEEP = 3
 """To give up so many blocks for nothing is no slip."""
 _SURVEY = 6

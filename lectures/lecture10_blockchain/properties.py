@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
 Chain = Sequence[Any]
 ATTACKER = "BlockchainAttacker"
+HEEDED = 5 * ROUND
+"""After this time a miner has heeded what it was shown."""
 _PATIENCE = 25
 """So many times the rounds that a block should take, a tie may last."""
 _MOST_EVENTS = 2_000
@@ -444,40 +446,59 @@ class LongestChain(OfMiners):
 
     def __init__(self) -> None:
         super().__init__()
-        self.longest: dict[int, int] = {}
+        self.longest: dict[int, dict[int, int]] = {}  # miner -> sender -> length
         self._shown: dict[int, list[Event]] = {}
+        self._behind: list[Event] = []  # chains that were sent after a longer one had come
         self._received: Counter[int] = Counter()
 
     def on_receive(self, event: Event) -> None:
-        """Note a message that contains a longer chain than all before."""
+        """Note a chain that is longer than all before from its sender: a lie hides no other one."""
         if not event.envelope.is_a("BlockchainMessage"):
             return
-        length = len(chain_in(event))
+        length, longest = len(chain_in(event)), self.longest.setdefault(event.device, {})
         self._received[event.device] += 1
-        if length > self.longest.get(event.device, 0):
-            self.longest[event.device] = length
+        if length > longest.get(event.envelope.sender, 0):
+            longest[event.envelope.sender] = length
             self._shown.setdefault(event.device, []).append(event)
 
+    def on_send(self, event: Event) -> None:
+        """Keep a chain that is shorter than one which its sender was shown."""
+        longest = self.longest.get(event.device)
+        is_chain = event.envelope.is_a("BlockchainMessage") and len(self._behind) < _MOST_EVENTS
+        if longest and is_chain and len(chain_in(event)) < max(longest.values()):
+            self._behind.append(event)
+
+    def _better(self, run: RunView, miner: int, chain: Chain) -> Iterator[Event]:
+        """Return the messages that have shown a miner a longer valid chain, the latest first."""
+        genesis, liars = hash_of(chain[0]) if chain else "", _liars(run)
+        for event in reversed(self._shown.get(miner, [])):
+            shown = chain_in(event)
+            counts = len(shown) > len(chain) and event.envelope.sender not in liars
+            if counts and not flaw(shown, difficulty(run), genesis):
+                yield event
+
+    def _report(self, shown: Event, does: str, chain: Chain, *sent: Event) -> None:
+        own = [about.message(event, "chain") for event in sent] or [chain_at(shown.device)]
+        self.violated(
+            f"miner {shown.device} {does} with {counted(len(chain), 'block')}, and was shown a "
+            f"valid chain of {len(chain_in(shown))} by device {shown.envelope.sender}",
+            shown,
+            *sent,
+            hint="rule 4: a longer valid chain takes the place of one's own",
+            about=[about.ignored(shown), *own],
+        )
+
     def judge(self, run: RunView, found: dict[int, Chain]) -> None:
-        """Report a miner whose chain is shorter than one that it received."""
-        zeros, liars = difficulty(run), _liars(run)
+        """Report a miner that sends, or ends with, a shorter chain than one that it received."""
+        for sent in () if self.has_own_clocks else self._behind:
+            if sent.device in found and self.violation is None:
+                for shown in self._better(run, sent.device, chain_in(sent)):
+                    if shown.time < sent.time - HEEDED:
+                        self._report(shown, "goes on", chain_in(sent), sent)
         for miner, chain in found.items():
-            genesis = hash_of(chain[0]) if chain else ""
-            for event in reversed(self._shown.get(miner, [])):
-                shown = chain_in(event)
-                counts = (
-                    event.time != self.last_moment(run, miner)
-                    and event.envelope.sender not in liars
-                )
-                if counts and len(shown) > len(chain) and not flaw(shown, zeros, genesis):
-                    self.violated(
-                        f"miner {miner} ends with {counted(len(chain), 'block')}, and was shown a "
-                        f"valid chain of {len(shown)} by device {event.envelope.sender}",
-                        event,
-                        hint="a longer valid chain takes the place of one's own",
-                        about=[about.ignored(event), chain_at(miner)],
-                    )
-                    return
+            for shown in self._better(run, miner, chain):
+                if shown.time != self.last_moment(run, miner):
+                    self._report(shown, "ends", chain)
         received = sum(self._received[miner] for miner in found)
         self._idle = "" if received else "no miner was shown a chain"
         self._looked_at = f"{counted(received, 'chain')} shown"

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from emulators.api.lectures import (
     Algorithm,
     Assumptions,
+    Corner,
     Lecture,
     Limits,
     Measure,
@@ -27,8 +28,10 @@ ADDRESS_BITS = 4096
 
 def _properties() -> Sequence[Declared]:
     from lectures.lecture11_chord import properties as own
+    from lectures.lecture11_chord.rules import RoutingRule
 
-    return [kind.sized() for kind in (own.KeysAtOwners, own.RightRing, own.FewHops, own.DataFound)]
+    kinds = own.KeysAtOwners, own.RightRing, own.FewHops, own.DataFound, RoutingRule
+    return [kind.sized() for kind in kinds]
 
 
 def _workload() -> Workload:
@@ -64,13 +67,25 @@ LECTURE = Lecture(
             laws={"hops": "at most log n"},
         ),
     },
-    promises=("keys_at_owners", "right_ring", "few_hops", "data_found", "termination"),
+    promises=(
+        "keys_at_owners",
+        "right_ring",
+        "few_hops",
+        "data_found",
+        "termination",
+        "routing_rule",
+    ),
     survives=("delay",),
     assumes=Assumptions(
         # The given client gives up in the end. One of a student's own may count on usual delays.
         longest_delay=lambda constant: 1.0 if constant("patience", 0) else 0.0,
         devices=(4, 10),
         constants={"patience": (100,)},
+        corners={
+            # Every address: 0, the last one, and the id of each node.
+            "long_backlog": Corner(constants={"number_of_puts": 64}, share=0.05),
+            "short_backlog": Corner(constants={"number_of_puts": 2}, share=0.2),
+        },
         limits=Limits(rounds=2_000, time=200.0, messages=20_000),
     ),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),

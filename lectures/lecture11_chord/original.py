@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.api.lectures import EarlierTemplates, Event, about, attribute, index_of, peek
 from lectures.lecture11_chord import properties as ours
 from lectures.lecture11_chord.properties import Ended, Node, pairs_in
+from lectures.lecture11_chord.rules import RoutingRule as GivenRule
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -100,6 +101,18 @@ class DataFound(ours.DataFound):
             self._idle = "the original course asks for no GET"
 
 
+class RoutingRule(GivenRule):
+    """Property that judges no hop: the original course does not say which finger to take."""
+
+    def __init__(self, bits: int = 6, client: int = 0) -> None:
+        super().__init__(bits, client)
+        self.is_given = False
+
+    def not_judged(self) -> str:
+        """Return why no hop was judged."""
+        return "the original course does not say which finger a node takes"
+
+
 def device_1_joins(run: GradedRun) -> Answer:
     """Device 1 has a place in the ring."""
     from emulators.api.suites import NotYetImplemented
@@ -148,5 +161,5 @@ EARLIER = EarlierTemplates(
         ),
         "device_1_joins": "JOIN: device 1 gets a place in the ring.",
     },
-    properties=lambda: [kind.sized() for kind in (KeysAtOwners, RightRing, DataFound)],
+    properties=lambda: [kind.sized() for kind in (KeysAtOwners, RightRing, DataFound, RoutingRule)],
 )

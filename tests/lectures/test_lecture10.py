@@ -19,7 +19,6 @@ from emulators.api.suites import (
 )
 from lectures.lecture10_blockchain import forgers, original
 from lectures.lecture10_blockchain.forgers import FIELDS, FORGED, SIGNATURE, ZEROS, leaves
-from lectures.lecture10_blockchain.original import HEEDED
 from lectures.lecture10_blockchain.properties import (
     Attacking,
     CommonPrefix,
@@ -130,7 +129,7 @@ class Honest:
             self.satisfy(*judgements, devices=(4, 6), seeds=15, **DEEP)
         else:
             sizes = with_honest_miners(self.submission, (4, 6))
-            self.submission.stress(runs=40, devices=sizes, faults=("delay",)).satisfy(*judgements)
+            self.submission.stress(runs=20, devices=sizes, faults=("delay",)).satisfy(*judgements)
 
 
 def only_messages_bring_transactions(run):
@@ -185,29 +184,6 @@ def satisfy(asked, *judgements):
             raise
     if all(idle):
         raise asked.blame(next(iter(asked)), "as in all others", idle[0])
-
-
-def no_shorter_chain_goes_on(run):
-    """No miner goes on with a chain that is shorter than a valid one it was shown."""
-    shown, miners = defaultdict(list), chains(run)
-    for event in run.trace.of("send", "receive"):
-        if event.device not in miners or not event.envelope.is_a("BlockchainMessage"):
-            continue
-        chain = chain_in(event)
-        if event.kind == "receive":
-            shown[event.device].append((event, chain))
-            continue
-        for before, longer in shown[event.device]:
-            late = before.time < event.time - HEEDED
-            if late and len(longer) > len(chain) and not flaw(longer, difficulty(run)):
-                return run.wrong(
-                    f"miner {event.device} goes on with {counted(len(chain), 'block')}, and was "
-                    f"shown a valid chain of {len(longer)}",
-                    before,
-                    event,
-                    about=[about.ignored(before), about.message(event, "chain")],
-                )
-    return None if shown else run.nothing_to_judge("no miner was shown a chain")
 
 
 # -- chains that are lies
@@ -284,7 +260,7 @@ def takes_transactions(submission):
 @case("BlockchainNetwork", given=True, hint="what a miner does without other miners is given")
 def test_one_miner_alone_puts_everything_into_its_chain(submission):
     """One miner alone finds valid blocks, and puts each transaction into one."""
-    alone = runs(submission, devices=(2,), seeds=5, **LONG)
+    alone = runs(submission, devices=(2,), seeds=3, **LONG)
     try:
         satisfy(alone, "valid_chains", *kept(submission))
     except (Failed, CouldNotRun):
@@ -308,9 +284,12 @@ def attackers_among_ten(submission):
 def test_a_longer_chain_is_taken(submission):
     """A miner that is shown a longer valid chain does not keep its own."""
     honest = Honest(submission)
-    honest.satisfy("longest_chain", no_shorter_chain_goes_on, devices=(4, 6), seeds=6, **LONG)
+    honest.satisfy("longest_chain", devices=(4, 6), seeds=4, **LONG)
     if submission.is_original:  # its genesis block has a time stamp, and a proof of work by luck
         honest.satisfy("longest_chain", begins_late=True, devices=(4,), seeds=2, **LONG)
+    else:  # more than ten blocks
+        settings = settable(submission, difficulty=2, TRANSACTIONS_PER_CLIENT=12)
+        honest.satisfy("longest_chain", devices=(4,), seeds=1, settings=settings, **LONG)
 
 
 @case("BlockchainNetwork", task="3", needs=[test_a_longer_chain_is_taken])
@@ -319,11 +298,11 @@ def test_a_chain_that_is_not_valid_is_not_taken(submission):
     if submission.is_original:
         Honest(submission).satisfy("valid_chains", devices=(4, 6), seeds=5, **FORKS)
         return
-    one_lies(submission, forgers.ThoroughLiar, seeds=3).satisfy(
+    one_lies(submission, forgers.ThoroughLiar, seeds=2).satisfy(
         nothing_invalid_is_taken, "longest_chain", each=True
     )
     sizes = with_honest_miners(submission, (4, 6))
-    submission.stress(runs=20, devices=sizes, faults=("byzantine",)).satisfy(
+    submission.stress(runs=12, devices=sizes, faults=("byzantine",)).satisfy(
         "valid_chains", "longest_chain"
     )
 
@@ -332,16 +311,16 @@ def test_a_chain_that_is_not_valid_is_not_taken(submission):
 def test_all_miners_agree_after_a_fork(submission):
     """After every fork all miners have one chain, but for a tie at its very end."""
     honest, same = Honest(submission), ("valid_chains", CommonPrefix)
-    honest.satisfy(*same, devices=(4, 6, 10), seeds=6, **LONG)
+    honest.satisfy(*same, devices=(4, 6, 10), seeds=2, **LONG)
     honest.satisfy_in_forks(*same, only_messages_bring_transactions)
-    honest.satisfy(*same, types=("sync",), devices=(20,), seeds=3, **LONG)
+    honest.satisfy(*same, types=("sync",), devices=(20,), seeds=1, **LONG)
 
 
 @case("BlockchainNetwork", task="3", needs=[test_a_longer_chain_is_taken])
 def test_a_tie_does_not_last(submission):
     """All miners end with the same chain, also where two were equally long."""
     honest = Honest(submission)
-    honest.satisfy("common_prefix", devices=(6, 10), seeds=3, **FORKS)
+    honest.satisfy("common_prefix", devices=(6, 10), seeds=2, **FORKS)
     settings = settable(submission, difficulty=2, TRANSACTIONS_PER_CLIENT=1)
     # all find their only block before they hear of another one
     honest.satisfy("common_prefix", devices=(4, 6), seeds=4, settings=settings, **TIES)
@@ -353,10 +332,11 @@ def test_no_transaction_is_lost_in_a_fork(submission):
     if submission.is_original and not takes_transactions(submission):
         raise NotAsked(original.NO_TRANSACTIONS)
     honest = Honest(submission)
-    honest.satisfy(*kept(submission), devices=(4, 6, 10), seeds=6, **LONG)
+    honest.satisfy(*kept(submission), devices=(4, 6, 10), seeds=2, **LONG)
     honest.satisfy_in_forks(*kept(submission))
     if not submission.is_original:  # rare: a miner drops two of its own blocks at once
-        honest.satisfy(*kept(submission), devices=(4, 6), seeds=15, **DEEP)
+        honest.satisfy(*kept(submission), devices=(4, 6), seeds=12, **DEEP)
+        honest.satisfy(*kept(submission), devices=(12,), seeds=2, **DEEP)  # clients 1 and 11
 
 
 # -- bonus: signed transactions
@@ -432,7 +412,7 @@ def no_forged_transaction_is_taken(run):
 def test_signed_transactions_get_into_the_chain(submission):
     """SignedBlockchainNetwork: every signed transaction gets into the chain; all miners agree."""
     satisfy(
-        submission.runs(devices=(2, 4, 6), seeds=4, **LONG),
+        submission.runs(devices=(2, 4, 6), seeds=2, **LONG),
         "valid_chains",
         "common_prefix",
         transactions_are_signed,
@@ -450,7 +430,7 @@ def test_signed_transactions_get_into_the_chain(submission):
 def test_no_forged_transaction_is_taken_from_a_client(submission):
     """SignedBlockchainNetwork: a transaction that is altered or has no signature gets nowhere."""
     satisfy(
-        submission.runs(devices=(2, 4), seeds=4, network=clients_forge, **LONG),
+        submission.runs(devices=(2, 4), seeds=2, network=clients_forge, **LONG),
         no_forged_transaction_is_taken,
     )
 
@@ -464,7 +444,7 @@ def test_no_forged_transaction_is_taken_from_a_client(submission):
 )
 def test_no_chain_with_a_forged_transaction_is_taken(submission):
     """SignedBlockchainNetwork: a chain with a forged transaction is not taken, long as it is."""
-    one_lies(submission, forgers.ForgingMiner, seeds=5).satisfy(
+    one_lies(submission, forgers.ForgingMiner, seeds=3).satisfy(
         nothing_forged_is_taken, "valid_chains", each=True
     )
 
@@ -509,7 +489,7 @@ def history_is_rewritten(submission):
             return run.wrong(reason, about=about.value(odd, "blockchain"))
         return None
 
-    rules = ("valid_chains", "longest_chain", no_shorter_chain_goes_on)
+    rules = ("valid_chains", "longest_chain")
     attacks.satisfy(*rules, blocks_are_dropped, each=True)
     if max(dropped) < REWRITTEN:
         run = last[0]

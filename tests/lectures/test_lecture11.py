@@ -36,6 +36,11 @@ def runs(submission, devices, **options):
     return submission.runs(**options)
 
 
+def with_every_address(submission, devices, **options):
+    """Runs in which the client stores data under each address, if it can be told to."""
+    return runs(submission, devices, types=("async",), seeds=1, mix=("long_backlog",), **options)
+
+
 def way_of(run, kind, guid, since=-1):
     """The events in which requests for a guid arrive, or find nobody."""
     arrivals = (*run.messages("receive", of=kind), *run.messages("undeliverable", of=kind))
@@ -170,6 +175,11 @@ def device_1_joins(run):
     return first_unanswered(run, done[0].time)
 
 
+def waits(submission):
+    """Whether the client can be told to wait for slow messages."""
+    return not submission.is_original and submission.constant("patience", 0)
+
+
 def about_gets(submission):
     """What GETs are judged by: the original course asks for none."""
     return () if submission.is_original else ("data_found", the_client_gets_answers)
@@ -191,8 +201,9 @@ def about_the_join(submission):
 )
 def test_a_put_ends_at_the_owner(submission):
     """What the client stores is saved by the node that owns its guid."""
-    for devices, seeds in ((4, 5, 10), 8), ((30,), 3):
+    for devices, seeds in ((4, 5, 10), 8 if submission.is_original else 3), ((30,), 1):
         runs(submission, devices, seeds=seeds, **ALONE).satisfy(*STORED)
+    with_every_address(submission, (4, 12), **ALONE).satisfy(*STORED)
 
 
 @case(
@@ -205,9 +216,12 @@ def test_a_put_ends_at_the_owner(submission):
 )
 def test_the_client_finds_all_data(submission):
     """The client finds all that it has stored."""
-    runs(submission, devices=(4, 5, 10, 20), seeds=4, **ALONE).satisfy(
-        *about_gets(submission), everything_is_stored, puts_come_near
-    )
+    found = *about_gets(submission), everything_is_stored, puts_come_near
+    runs(submission, devices=(4, 5, 10, 20), seeds=2, **ALONE).satisfy(*found)
+    with_every_address(submission, (6,), **ALONE).satisfy(*found)
+    if waits(submission):  # a GET overtakes its PUT
+        attacked = submission.stress(runs=4, devices=(4, 6), network=ALONE["network"])
+        attacked.satisfy("data_found", "keys_at_owners")
 
 
 @case(
@@ -218,8 +232,10 @@ def test_the_client_finds_all_data(submission):
 )
 def test_a_request_takes_few_hops(submission):
     """Also in a large ring a request takes at most one hop for each finger."""
+    rule = () if submission.is_original else ("routing_rule",)  # the original course has none
     try:
-        runs(submission, devices=(20, 40), seeds=4, **ALONE).satisfy("few_hops", puts_come_near)
+        large = runs(submission, devices=(20, 40), seeds=2 if rule else 4, **ALONE)
+        large.satisfy(*rule, "few_hops", puts_come_near)
     except Failed:
         try:
             test_a_put_ends_at_the_owner(replace(submission, evidence=False))
@@ -240,7 +256,7 @@ def test_a_request_takes_few_hops(submission):
 )
 def test_device_1_joins(submission):
     """JOIN: device 1 gets a place in the ring, and the client finds all data once more."""
-    runs(submission, devices=(4, 5, 10), seeds=5, **LIMITS).satisfy(*about_the_join(submission))
+    runs(submission, devices=(4, 5, 10), seeds=3, **LIMITS).satisfy(*about_the_join(submission))
 
 
 @case(
@@ -252,7 +268,9 @@ def test_device_1_joins(submission):
 )
 def test_data_moves_to_the_new_node(submission):
     """JOIN: the data that device 1 owns moves to it, all other data stays."""
-    runs(submission, devices=(4, 5, 10), seeds=8, **LIMITS).satisfy(*STORED)
+    seeds = 8 if submission.is_original else 3
+    runs(submission, devices=(4, 5, 10), seeds=seeds, **LIMITS).satisfy(*STORED)
+    with_every_address(submission, (4, 5), **LIMITS).satisfy(*STORED)
 
 
 @case(
@@ -264,7 +282,8 @@ def test_data_moves_to_the_new_node(submission):
 )
 def test_the_ring_is_right_after_the_join(submission):
     """JOIN: every prev and every finger is right in the end, those of device 1 too."""
-    runs(submission, devices=(4, 5, 10, 20), seeds=5, **LIMITS).satisfy("right_ring")
+    few = ("short_backlog",)  # the data does not matter here
+    runs(submission, devices=(4, 5, 10, 20), seeds=5, mix=few, **LIMITS).satisfy("right_ring")
 
 
 @case(
@@ -277,8 +296,8 @@ def test_the_ring_is_right_after_the_join(submission):
 )
 def test_a_slow_network_breaks_no_join(submission):
     """JOIN: ring and data are right also when messages are slow and overtake each other."""
-    if submission.is_original or not submission.constant("patience", 0):  # it would not wait
-        slow = runs(submission, devices=(4, 10), seeds=10, **SLOW)
-    else:
+    if waits(submission):
         slow = submission.stress(runs=20, devices=(4, 5, 6))
+    else:
+        slow = runs(submission, devices=(4, 10), seeds=10, **SLOW)
     slow.satisfy("right_ring", "keys_at_owners", *about_the_join(submission))

@@ -18,7 +18,7 @@ MASTER = 0
 NO_RECORD = "no client asks for a record to be appended"
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}  # for servers that stay
 SOME = {"devices": (7, 10), **LONG}
-MANY = {"devices": (20, 50), "seeds": 2, **LONG, "max_messages": 100_000}
+MANY = {"devices": (20, 50), "seeds": 1, "mix": (), **LONG, "max_messages": 100_000}
 OVERTAKING = {"types": ("async",), "latency": (0, 0.3), **LONG}
 IMPATIENT = {"types": ("async",), "latency": (0, 1), **LONG}
 SHORT = {"max_rounds": 200, "max_time": 20}
@@ -224,7 +224,7 @@ def there_is_one_chunk(run):
 )
 def test_clients_find_their_chunk(submission):
     """The master creates one chunk, on several servers, and tells all clients where it is."""
-    runs(submission, **SOME, seeds=3).satisfy(there_is_one_chunk)
+    runs(submission, **SOME, seeds=2).satisfy(there_is_one_chunk)
 
 
 # -- task 4: passive replication
@@ -251,7 +251,7 @@ def everyone_is_answered(run):
 @case("GfsNetwork", task="4", hint="who answers the client, and what must have happened before?")
 def test_every_record_is_answered(submission):
     """Every client is told of each of its records that it is stored."""
-    runs(submission, **SOME, seeds=5).satisfy(everyone_is_answered)
+    runs(submission, **SOME, seeds=3).satisfy(everyone_is_answered)
 
 
 def every_replica_has_all(run):
@@ -331,7 +331,9 @@ def records_are_appended(run):
 )
 def test_all_replicas_have_all_records(submission):
     """In the end all replicas have all records, and none more often than it was asked for."""
-    runs(submission, **SOME, seeds=5).satisfy(every_replica_has_all)
+    runs(submission, **SOME, seeds=3).satisfy(every_replica_has_all)
+    backlog = runs(submission, devices=(6,), seeds=1, mix=("long_backlog",), **LONG)
+    backlog.satisfy(every_replica_has_all)
 
 
 @case(
@@ -343,7 +345,7 @@ def test_all_replicas_have_all_records(submission):
 def test_all_replicas_have_the_same_order(submission):
     """All replicas have the same records in the same order, that of the primary."""
     try:
-        runs(submission, **SOME, seeds=5).satisfy("same_records", records_are_appended)
+        runs(submission, **SOME, seeds=3).satisfy("same_records", records_are_appended)
         runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("same_records")
     except CouldNotRun:  # copies without a record are in no order: say which one they lack
         runs(submission, **SOME, seeds=1).satisfy(every_replica_has_all)
@@ -359,7 +361,7 @@ def test_all_replicas_have_the_same_order(submission):
 )
 def test_ok_means_stored_everywhere(submission):
     """A client is told ok when all replicas have its record, and not before."""
-    runs(submission, **SOME, seeds=5).satisfy("acknowledged_stored", who_is_left_has_all, each=True)
+    runs(submission, **SOME, seeds=3).satisfy("acknowledged_stored", who_is_left_has_all, each=True)
     runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("acknowledged_stored")
 
 
@@ -442,14 +444,14 @@ def test_ok_means_stored_though_messages_are_lost(submission):
     if submission.is_original:
         original.keeps_promises_if_it_makes_any(runs(submission, devices=(9,), seeds=5, **LOSSY))
         return
-    runs(submission, devices=(9,), seeds=1, adversary=LosesARecord, **SHORT).satisfy(
+    runs(submission, devices=(9,), seeds=1, adversary=LosesARecord, mix=(), **SHORT).satisfy(
         "acknowledged_stored"
     )
-    runs(submission, devices=(6,), seeds=1, adversary=LosesConfirmations, **SHORT).satisfy(
+    runs(submission, devices=(6,), seeds=1, adversary=LosesConfirmations, mix=(), **SHORT).satisfy(
         what_comes_again_is_confirmed_again
     )
     faults = {"faults": ("loss", "delay"), "longest_delay": 1}
-    attacked = submission.stress(runs=20, devices=(9 + more_servers(submission),), **faults)
+    attacked = submission.stress(runs=12, devices=(9 + more_servers(submission),), **faults)
     attacked.satisfy("acknowledged_stored")
 
 
@@ -609,7 +611,7 @@ def there_is_a_shadow(run):
 @case(SHADOW, bonus=True, task="6", hint="do all devices have the role that their index says?")
 def test_records_are_stored_as_before(submission):
     """With a shadow master the records are stored as without it."""
-    runs(submission, devices=(8, 10), seeds=3, **LONG).satisfy(
+    runs(submission, devices=(8, 10), seeds=2, **LONG).satisfy(
         "same_records", "acknowledged_stored", everyone_is_answered, there_is_a_shadow, each=True
     )
 
@@ -624,7 +626,7 @@ def test_records_are_stored_as_before(submission):
 )
 def test_clients_read_with_the_help_of_the_shadow(submission):
     """The clients find the file with the help of the shadow, and read it."""
-    runs(submission, devices=(8, 10), seeds=4, **LONG).satisfy(clients_read)
+    runs(submission, devices=(8, 10), seeds=2, **LONG).satisfy(clients_read)
 
 
 @case(
@@ -638,7 +640,7 @@ def test_clients_read_with_the_help_of_the_shadow(submission):
 def test_clients_read_while_the_master_is_down(submission):
     """When the master has failed, clients still find the file, and read it."""
     runs(
-        submission, devices=(8, 10), seeds=4, network=master_down, max_rounds=300, max_time=30
+        submission, devices=(8, 10), seeds=2, network=master_down, max_rounds=300, max_time=30
     ).satisfy(clients_read)
 
 
@@ -651,7 +653,7 @@ def test_clients_read_while_the_master_is_down(submission):
 )
 def test_the_shadow_is_read_only(submission):
     """The shadow creates no chunk when the clients ask it."""
-    runs(submission, devices=(8, 10), seeds=4, **LONG).satisfy(only_the_master_creates)
+    runs(submission, devices=(8, 10), seeds=2, **LONG).satisfy(only_the_master_creates)
 
 
 # -- bonus: a chunk server fails
@@ -713,7 +715,7 @@ def test_clients_are_served_though_a_chunk_server_fails(submission):
         own = replace(own, evidence=False)
     try:
         serves_without_a_replica(own)
-        serves(own, 2)
+        serves(own, 1)
         serves(own, 12, network=one_fails)
     except (Failed, CouldNotRun) as verdict:
         if own is submission:

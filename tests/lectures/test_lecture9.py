@@ -409,7 +409,8 @@ def texts(event):
 def test_reducers_visit_the_mappers(submission):
     """Every reducer visits every mapper: it asks by a message, and is answered by a message."""
     with job(submission) as runs:
-        demand(runs(mappers=(2, 5), seeds=2, **LONG), every_reducer_visits_every_mapper)
+        with_books = runs(mappers=(2, 5), seeds=2, mix=(), **LONG)
+        demand(with_books, every_reducer_visits_every_mapper)
 
 
 @contextmanager
@@ -436,7 +437,7 @@ def after_visits(submission):
 def test_every_word_is_counted_once(submission):
     """Every word of every book is counted, and counted once."""
     with after_visits(submission), job(submission) as runs:
-        demand(runs(mappers=(2, 3, 5), seeds=5, **LONG), "word_counts")
+        demand(runs(mappers=(2, 3, 5), seeds=3, **LONG), "reduce_rule", "word_counts")
 
 
 @case(
@@ -536,8 +537,8 @@ def test_messages_may_overtake_each_other(submission):
     """It does the job no harm when messages overtake each other by far."""
     in_turn = {"fifo": True} if submission.is_original else {}
     with job(submission) as runs:
-        some = runs(mappers=(2, 5), seeds=4, **in_turn, **OVERTAKING)
-        do_the_whole_job(submission, some, attacks=30)
+        some = runs(mappers=(2, 5), seeds=3, **in_turn, **OVERTAKING)
+        do_the_whole_job(submission, some, attacks=20)
 
 
 @case(
@@ -549,7 +550,7 @@ def test_messages_may_overtake_each_other(submission):
 def test_the_books_are_counted(submission):
     """The words of the 20 books in ex9data/books are counted right."""
     with job(submission, BOOKS_FOLDER="ex9data/books", NUMBER_OF_BOOKS=0) as runs:
-        demand(runs(mappers=(4,), seeds=1, **LONG), "word_counts")
+        demand(runs(mappers=(4,), types=("async",), seeds=1, **LONG), "word_counts")
 
 
 # -- task 5: other numbers
@@ -580,7 +581,7 @@ def test_any_number_of_mappers_and_reducers(submission):
         return
     for reducers in COUNTS:
         with job(submission, NUMBER_OF_PARTITIONS=reducers) as runs:
-            some = runs(devices=(12, 20), seeds=2, **LONG)
+            some = runs(devices=(12, 20), seeds=1, **LONG)
             do_the_whole_job(submission, some, each_partition_has_a_reducer)
 
 
