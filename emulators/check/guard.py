@@ -410,6 +410,14 @@ class SafeProperty(Observer):
         if self._raises and self.fault is not None:
             raise self.fault
 
+    def has_answer(self) -> bool:
+        """Return what the property says to that. What it raises is its `fault`."""
+        try:
+            return bool(ask(self.judge, self.judge.has_answer, self._devices()))
+        except Exception as error:
+            self.fault = error
+            return False
+
     def _ask_end(self, run: Simulation) -> None:
         judge, seen = self.judge, as_seen_by(self.judge, run)
         if not has_end(judge):

@@ -74,6 +74,14 @@ class PropertyInterface(Observer):
     def end(self, run: RunView) -> None:
         """Check what can only be decided at the end of a run, such as liveness."""
 
+    def has_answer(self) -> bool:
+        """Return whether it would hold if the servers only repeated their messages from now on.
+
+        `stress` asks when all other devices have ended, and then may end the run.
+        """
+        waits = self.needs_clock or self.needs_pace or hasattr(self, "on_quiet") or not self.final
+        return not waits and (type(self).end is PropertyInterface.end or self.prefix_closed)
+
     def not_judged(self) -> str:
         """Return why there was nothing to judge, as in ``nothing was delivered``, or an empty
         text.

@@ -72,7 +72,7 @@ class Stress:
     def _search(self, checks: tuple[str, ...], each: bool) -> bool:
         """Do the runs; return False if they stop at an open part that the case may not need."""
         models = self._judged_by(checks)
-        attacker = Attacker(models)
+        attacker = Attacker(models, full_length=True)
         tally, long_runs = Tally(), LongRuns(self.runs)
         self._attack(attacker, tally, long_runs)
         if long_runs.cuts:

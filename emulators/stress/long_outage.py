@@ -145,6 +145,10 @@ class LongOutage(TimedAdversary):
         self._healed = min(ticks(self._length), self._longest)
         self._look_again(self._healed)
 
+    def _end_faults(self, now: int) -> None:
+        if not self._dead:  # or the outage decides on its own end
+            super()._end_faults(now)
+
     def _note(self, event: RawEvent) -> None:
         """Note a retry in vain. Right after one, the pause until the next is at its longest."""
         _, now, sender, envelope = event

@@ -94,9 +94,10 @@ class Tally:
     corners: Counter[str] = field(default_factory=Counter)
     eased: int = 0
 
-    def note(self, trial: Trial) -> None:
-        """Add a run that is over."""
+    def note(self, trial: Trial, is_at_rest: bool = False) -> None:
+        """Add a run that is over. One that was cut off counts for its end only if it is at rest."""
         emulator = trial.emulator
+        is_cut_off = emulator.stopped_by == "moves" and not is_at_rest
         self.runs += 1
         self.own_clocks += emulator.timing.has_own_clocks
         self.sizes.add(len(emulator.ids))
@@ -105,7 +106,7 @@ class Tally:
         self.corners.update(emulator.run_options.mix)
         self.todos = self.todos or emulator.todos
         for guard in emulator.properties:
-            if emulator.stopped_by == "moves" and guard.judge.is_of_the_end():
+            if is_cut_off and guard.judge.is_of_the_end():
                 continue
             judgement = guard.judgement()
             if judgement.outcome in (HOLDS, BLOCKED):
@@ -136,10 +137,13 @@ class Report(NamedTuple):
 
 
 class Attacker:
-    """Makes the runs of series. It keeps the program's code, and a survey for each network."""
+    """Makes the runs of series. It keeps the program's code, and a survey for each network.
 
-    def __init__(self, models: Sequence[Model]) -> None:
-        self.models, self.program = models, Program()
+    With `full_length`, no run is cut short because it only repeats itself.
+    """
+
+    def __init__(self, models: Sequence[Model], full_length: bool = False) -> None:
+        self.models, self.program, self._full_length = models, Program(), full_length
         self._surveys: dict[str, Survey] = {}
 
     def survey_of(self, model: Model) -> Survey:
@@ -177,6 +181,7 @@ class Attacker:
             model = models[place]
             known = self.survey_of(model)
             ease = easing.begin_run(f"{series.seed} {number}")
+            adversary = None
             if is_walk := number > 1 and luck.random() < _share_of_walks(model, known):
                 kept = ways[place] if series.first >= _SHORT * _SHORT_ONES else None
                 model, trial = self._walk(model, luck, kept, ease, easing)
@@ -186,9 +191,11 @@ class Attacker:
                 adversary = timed_adversary(
                     model, known, seed, known.judges_progress, number == 1, ease
                 )
+                if number > 1 and not self._full_length:
+                    adversary.skip_idling()
                 trial = Trial(adversary.config, self.program, None, adversary, [easing]).build()
             flaw, before = trial.run(), tally.judged.total()
-            tally.note(trial)
+            tally.note(trial, adversary is not None and adversary.has_come_to_rest)
             tally.eased += bool(ease)
             if trial.emulator.properties and (known.judges_safety or not is_walk):
                 easing.end_run(tally.judged.total() > before)

@@ -22,6 +22,7 @@ from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.stress.byzantine.conspiracy import Conspiracy, with_liars
 from emulators.stress.byzantine.liars import OF_TIMED_RUNS, TimedLiars
 from emulators.stress.easing import Ease
+from emulators.stress.idling import Idling
 from emulators.stress.lies import Lies
 from emulators.stress.novelty import Shape, changes, kind_of, shape_of
 from emulators.stress.races import Races
@@ -81,7 +82,15 @@ class TimedAdversary(Adversary):
         self._latency = 0 if calm else equal_latency(model, seed)
         self._traits = [] if calm else traits_of(model, survey, seed)
         self._luck_of_clients = luck_of("cut clients", seed) if model.cut_clients else None
+        self._idling: Idling | None = None
+        self.has_come_to_rest = False
         self.config = self._configured(seed)
+
+    def skip_idling(self) -> None:
+        """Spend little on repetitions, and cut the run off at rest; a few keep their length."""
+        seed = self.config.seed or 0
+        if luck_of("full length", seed) is None:
+            self._idling = Idling(self._model, self._survey, Random(f"idling {seed}"))
 
     def _draw_liars(self) -> list[int]:
         model, known = self._model, self._survey.liars
@@ -184,6 +193,12 @@ class TimedAdversary(Adversary):
     def on_restart(self, event: RawEvent) -> None:
         """Note that a device is up again."""
         self._down.discard(event[2])
+        self.on_heal(event)
+
+    def on_heal(self, event: RawEvent) -> None:
+        """Note the end of an outage, which is news."""
+        if self._idling is not None:
+            self._idling.note_news(event[1])
 
     def on_send(self, event: RawEvent) -> None:
         """Decide on the fate of a message, and on what follows from it."""
@@ -192,11 +207,14 @@ class TimedAdversary(Adversary):
             self._conspirators.on_send(event)
         elif self._liars and self._conspiracy is None:
             self._lie(event)
+        if self._idling is not None:
+            self._idling.note_message(envelope)
+            if self._idling.has_answers(self.run):
+                self._wind_up(self._idling, now)
         if not self._may_begin:
             return
-        if self.run.sent >= self._most_messages and not self._liars and not self._is_over:
-            self._is_over = True
-            self._heal_at(now + 1)
+        if self.run.sent >= self._most_messages:
+            self._end_faults(now)
         kind = kind_of(envelope)
         if sender != envelope[3]:
             self._decide_fate(event, kind)
@@ -205,6 +223,20 @@ class TimedAdversary(Adversary):
             self._strike(sender, self._luck.choice(self._strikes))
         if (self._strikes and self._eagerness) or self._echo or self._held:
             self._watch(sender, kind, now)
+
+    def _wind_up(self, idling: Idling, now: int) -> None:
+        """End a run that is at rest without an outage, or else its faults if they were enough."""
+        has_outage = self.run.lifecycle.returning or self._injector.open("cut")
+        if idling.is_at_rest(self.run) and not has_outage:
+            self.has_come_to_rest = True
+            self._injector.end_at(now)
+        elif idling.has_had_enough and self._may_begin:
+            self._end_faults(now)
+
+    def _end_faults(self, now: int) -> None:
+        if not (self._liars or self._is_over):
+            self._is_over = True
+            self._heal_at(now + 1)
 
     def _lie(self, event: RawEvent) -> None:
         name, envelope = self._injector.sending, event[3]
@@ -237,12 +269,17 @@ class TimedAdversary(Adversary):
 
     def _hit(self, event: RawEvent, fault: str, share: float) -> None:
         """Lose, repeat or hold a message; `share` says how long, from a latency to two scales."""
-        model = self._model
+        model, idling = self._model, self._idling
+        is_news = idling is None or not idling.is_repetition
         if fault == "duplicate":
-            self.repeat(event)
+            if is_news:  # or else it is a copy already
+                self.repeat(event)
         elif fault == "delay":
             longest = self._longest_hold if model.longest_delay is None else model.longest_delay
-            self.hold(event, min(longest, self._survey.latency + share * share * longest))
+            duration = min(longest, self._survey.latency + share * share * longest)
+            self.hold(event, duration)
+            if idling is not None and is_news:
+                idling.note_news(event[3][0] + ticks(duration))
             self._held[event[3][3]].append(event)
         elif model.most_losses is None or self._losses < model.most_losses:
             self._losses += 1

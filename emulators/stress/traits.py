@@ -28,6 +28,7 @@ _SHARES = {
     "equal times": 0.1,
     "cut clients": 0.3,
     "random walk": 0.15,
+    "full length": 0.1,
 }
 """How many of the runs have each trait, where their model allows it."""
 

@@ -45,6 +45,10 @@ class ClockedProperty(ServerProperty):
             self._all_upset = event.time - 1
         self._round_began = event.time
 
+    def has_answer(self) -> bool:
+        """Return True: no deadline is missed by servers that repeat what they did in time."""
+        return True
+
     def _is_held_up(self, time: int) -> bool:
         return self._round_began is not None and time - self._round_began > ROUND
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict, deque
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
@@ -135,6 +135,10 @@ class LeaderElected(ProgressProperty):
                 about=about_election(running, effects_of(*of_votes[-2:])),
             )
 
+    def has_answer(self) -> bool:
+        """Return whether there is a leader."""
+        return self.leader() is not None
+
     def looked_at(self) -> str:
         """Return who leads in the end."""
         leader = self.leader()
@@ -162,27 +166,34 @@ class Agreement(ProgressProperty):
         leader = self.leader()
         if leader is None or leader.end[0] != leader.term:
             return
-        commands = [entry.command is not None for entry in leader.log]
-        due = max((at for at, has in enumerate(commands, leader.start + 1) if has), default=0)
         servers = sorted(self.running(), key=lambda server: (server.last, not server.leads))
-        late = next((server for server in servers if _backlog(server, leader, due)), None)
+        late = next((server for server in servers if _backlog(server, leader)), None)
         calm = self.calm_for(run, self.last_news)
         if late is None:
             self.agreed = leader.last
         elif calm >= bounds.time_to_agree(leader.last):
             news = effects_of(*map(self._received.get, (late.device, leader.device)))
             self.accuse(
-                f"after {calm:.0f} s without a fault, {_backlog(late, leader, due)}",
+                f"after {calm:.0f} s without a fault, {_backlog(late, leader)}",
                 about=about_backlog(late, leader, news),
             )
+
+    def has_answer(self) -> bool:
+        """Return whether there is a leader, and no server owes it anything."""
+        if (leader := self.leader()) is None:
+            return False
+        is_late = any(_backlog(server, leader) for server in self.running())
+        return leader.end[0] != leader.term or not is_late
 
     def looked_at(self) -> str:
         """Return on how many entries all agree."""
         return f"entries: {self.agreed}"
 
 
-def _backlog(server: ServerState, leader: ServerState, due: int) -> str:
-    """Return what a server has still to do, if anything. `due` is the index of the last command."""
+def _backlog(server: ServerState, leader: ServerState) -> str:
+    """Return what a server has still to do, if anything."""
+    commands = [entry.command is not None for entry in leader.log]
+    due = max((at for at, has in enumerate(commands, leader.start + 1) if has), default=0)
     who = f"device {server.device}"
     if not server.holds(leader.last, leader.term):
         return f"{who} still lacks the leader's entry at index {leader.last}"
@@ -203,6 +214,7 @@ class FewMessages(ServerProperty):
         super().__init__()
         self.counts: Counter[tuple[int, int]] = Counter()
         self.entries = 0
+        self._times: dict[tuple[int, int], deque[int]] = defaultdict(lambda: deque(maxlen=4))
 
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Count the entries that leaders make."""
@@ -225,6 +237,7 @@ class FewMessages(ServerProperty):
         if not is_between_servers or sender == destination or issubclass(kind, (Vote, AppendReply)):
             return
         self.counts[sender, destination] += 1
+        self._times[sender, destination].append(event.time)
         count, time = self.counts[sender, destination], seconds(event.time)
         if count > bounds.message_budget(time, self.entries):
             self.accuse(
@@ -232,6 +245,14 @@ class FewMessages(ServerProperty):
                 (event, "one too many"),
                 about=[about.message(event)],
             )
+
+    def has_answer(self) -> bool:
+        """Return whether the last messages of the leader came no faster than its budget grows."""
+        return all(
+            seconds(times[-1] - times[0]) * bounds.MESSAGES_PER_SECOND >= len(times) - 1
+            for (sender, _), times in self._times.items()
+            if self.servers[sender].leads
+        )
 
     def looked_at(self) -> str:
         """Return the largest count."""
@@ -253,6 +274,10 @@ class ShortLogs(ProgressProperty):
         """Note when a server has committed something."""
         if now.commit != before.commit:
             self.last_commits[now.device] = self._now
+
+    def has_answer(self) -> bool:
+        """Return whether all logs are short enough."""
+        return all(server.commit - server.start <= bounds.LONGEST_LOG for server in self.running())
 
     def end(self, run: RunView) -> None:
         """Judge the servers that have had a second to make a snapshot."""

@@ -168,6 +168,10 @@ class Termination(Property):
                 about=map(about.device, lasting),
             )
 
+    def has_answer(self) -> bool:
+        """Return that it holds, since only servers are left, unless a device has failed."""
+        return not self.failed
+
     def not_judged(self) -> str:
         """Return that nobody is left to end, if all have crashed."""
         if len(self.crashed | self._servers) < self.number_of_devices:
