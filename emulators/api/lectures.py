@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from emulators.base.usage_error import UsageError
     from emulators.check.factories import Declared, PropertyFactory, configured
     from emulators.check.property import Property, frozen, when_quiet
+    from emulators.check.sharing import SharingProperty
     from emulators.course.declaration import (
         Algorithm,
         Assumptions,
@@ -74,6 +75,7 @@ __all__ = [
     "PropertyFactory",
     "RunView",
     "Score",
+    "SharingProperty",
     "StudentError",
     "UsageError",
     "Workload",

@@ -17,9 +17,10 @@ from emulators.check.run_watcher import RunWatcher
 from emulators.check.snapshots.device_copies import DeviceCopies
 from emulators.kernel.scheduler import Resumable
 from emulators.kernel.this_thread import in_this_thread
-from emulators.trace.events import CALL, CHANGE, KINDS, RawEvent, named
+from emulators.trace.events import CALL, CHANGE, KINDS, Event, RawEvent, named
 
 if TYPE_CHECKING:
+    from emulators.check.sharing import SharingProperty
     from emulators.simulation.simulation import Simulation
 
 
@@ -36,7 +37,54 @@ class Guard(Protocol):
         """Note that the property has a violation, perhaps a new one in a device that `changed`."""
 
 
-_Listeners = dict[str, list[tuple[Callable[[Any], object], PropertyInterface, Guard]]]
+_Listener = tuple[Callable[..., object], PropertyInterface, Guard]
+_Listeners = dict[str, list[_Listener]]
+SHARED_KINDS = (CHANGE, "send", "receive")
+
+
+class _Group(dict[str, list[_Listener]]):
+    """Properties for which the `first` follows the run; it has their methods by name.
+
+    For a dispatcher it is one guard, whose faults are those of all.
+    """
+
+    wants_names = True
+
+    def __init__(self, first: SharingProperty) -> None:
+        self.judge, self._first = PropertyInterface(), first
+        self._guards: list[Guard] = []
+
+    def __missing__(self, name: str) -> list[_Listener]:
+        found = ((getattr(one.judge, name, None), one.judge, one) for one in self._guards)
+        self[name] = [(method, judge, guard) for method, judge, guard in found if method]
+        return self[name]
+
+    def add(self, guard: Guard) -> None:
+        for name in self._first.shared:
+            setattr(guard.judge, name, getattr(self._first, name))
+        self._guards.append(guard)
+        self.clear()
+
+    def remove(self, guard: Guard) -> None:
+        self._guards = [other for other in self._guards if other is not guard]
+        self.clear()
+
+    def tell(self, event: Event) -> None:
+        for name, arguments in self._first.follow(event):
+            for method, judge, guard in self[name]:
+                try:
+                    method(*arguments)
+                except RAISED as error:
+                    guard.keep(error, method)
+                if judge.violation is not None:
+                    guard.note_violation(event.device if event.kind == CHANGE else None)
+
+    def keep(self, error: BaseException, method: object) -> None:
+        for guard in self._guards:
+            guard.keep(error, self._first.follow)
+
+    def note_violation(self, changed: int | None = None) -> None:
+        """Do nothing: a violation is that of a member."""
 
 
 class _Follower(NamedTuple):
@@ -59,6 +107,7 @@ class Dispatcher:
         self._raw: _Listeners = defaultdict(list)
         self._named: _Listeners = defaultdict(list)
         self._followers: list[_Follower] = []
+        self._groups: dict[object, _Group] = {}
         self._is_watching = False
 
     @classmethod
@@ -85,6 +134,14 @@ class Dispatcher:
             self._listen_to(kind)
         (self._named if guard.wants_names else self._raw)[kind].append((method, guard.judge, guard))
 
+    def share(self, guard: Guard, judge: SharingProperty) -> None:
+        """Tell a property of the `SHARED_KINDS`, as one with those that follow them alike."""
+        if (group := self._groups.get(judge.shares())) is None:
+            group = self._groups[judge.shares()] = _Group(judge)
+            for kind in SHARED_KINDS:
+                self.join(group, kind, group.tell)
+        group.add(guard)
+
     def follow(self, guard: Guard, on_change: Callable[[RawEvent], object] | None) -> RunWatcher:
         """Watch the devices for a guard; return the watcher."""
         self._followers.append(_Follower(guard, on_change))
@@ -93,6 +150,8 @@ class Dispatcher:
     def leave(self, guard: Guard) -> None:
         """Tell a property no more. The lists are replaced, since a loop may be going over them."""
         self._followers = [other for other in self._followers if other.guard is not guard]
+        for group in self._groups.values():
+            group.remove(guard)
         for listeners in (self._raw, self._named):
             for kind, some in listeners.items():
                 listeners[kind] = [other for other in some if other[2] is not guard]
@@ -111,8 +170,8 @@ class Dispatcher:
         kind = event[0]
         self.heard[kind] += 1
         listeners = self._raw[kind]
-        if self._named[kind]:  # a named event is a tuple, too
-            event, listeners = named(event), listeners + self._named[kind]
+        if others := self._named[kind]:  # a named event is a tuple, too
+            event, listeners = named(event), listeners + others if listeners else others
         for method, judge, guard in listeners:
             try:
                 method(event)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property, partial
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import Unresponsive, UsageError, describe, listed
@@ -47,6 +47,7 @@ from emulators.trace.events import (
 if TYPE_CHECKING:  # what a run without properties does not need is imported where it is used
     from emulators.check.dispatcher import Dispatcher
     from emulators.check.run_watcher import RunWatcher
+    from emulators.check.sharing import SharingProperty
     from emulators.simulation.simulation import Simulation
 
 
@@ -305,10 +306,14 @@ class SafeProperty(Observer):
         return self
 
     def _join_dispatcher(self, run: Simulation) -> None:
-        from emulators.check.dispatcher import Dispatcher
+        from emulators.check.dispatcher import SHARED_KINDS, Dispatcher
 
         dispatcher = self._dispatcher = Dispatcher.of(run, self.judge.watches)
-        for kind in self._dispatched:
+        kinds = self._dispatched
+        if self.judge.shares() and {*kinds}.issuperset(SHARED_KINDS):
+            dispatcher.share(self, cast("SharingProperty", self.judge))
+            kinds = [kind for kind in kinds if kind not in SHARED_KINDS]
+        for kind in kinds:
             dispatcher.join(self, kind, self._methods[kind][0])
         if CHANGE in self._methods:
             self._watcher = dispatcher.follow(self, self._listeners.get(CHANGE))

@@ -60,6 +60,10 @@ class PropertyInterface(Observer):
         """Return whether, with `events_only`, the method for a kind does nothing in this run."""
         return False
 
+    def shares(self) -> object:
+        """Return what is equal for the `SharingProperty` objects that can be told as one."""
+        return None
+
     def note_clocks(self, run: Simulation) -> None:
         """Keep the clocks of a run for `clock_of`."""
         if run.clocks:

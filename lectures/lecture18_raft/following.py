@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable, Iterator
 from textwrap import indent
-from typing import ClassVar
+from typing import Any
 
-from emulators.api.lectures import Envelope, Event, Property, about
+from emulators.api.lectures import Event, SharingProperty, about
 from emulators.api.students import MessageStub
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.logs import READ, ServerState, side_by_side, state_of
@@ -34,30 +34,18 @@ _KINDS = {
     Reply: "reply",
     MessageStub: "other",
 }
-
-
+_METHODS = {
+    event: {message: f"{verb}_{kind}" for message, kind in _KINDS.items()}
+    for event, verb in (("send", "sent"), ("receive", "got"))
+}
+_BEFORE = {kind: f"before_{kind}" for kind in ("change", "send", "receive")}
 _new, _set = object.__new__, object.__setattr__
 
 
-def _read(envelope: Envelope) -> object:
-    """Return the message in an envelope. It is only to be read, so a copy would be a waste."""
-    message: object = _new(envelope.cls)
-    _set(message, "__dict__", envelope.fields)
-    return message
-
-
-class _Listeners(dict[type, Callable[..., None] | None]):
-    """The methods of a class of properties that begin with a verb, by the class of a message."""
-
-    def __init__(self, judge: type, verb: str) -> None:
-        for message, kind in _KINDS.items():
-            self[message] = getattr(judge, f"{verb}_{kind}", None)
-
-    def __missing__(self, message: type) -> Callable[..., None] | None:
-        for base in message.__mro__:  # it is not kept: a program's classes are new in each run
-            if base in self:
-                return self[base]
-        return None
+def _method_for(event: Event) -> str:
+    """Return the name of the method for a message, whose class may be one of the program."""
+    names = _METHODS[event.kind]
+    return next(names[base] for base in event.envelope.cls.__mro__ if base in names)
 
 
 def effects_of(*events: Event | None) -> list[about.Subject]:
@@ -69,30 +57,30 @@ def _state_if_server(device: object) -> ServerState | None:
     return state_of(device) if isinstance(device, BaseServer) else None
 
 
-class ServerProperty(Property):
+class ServerProperty(SharingProperty):
     """A property that knows the last state of each server, also of one that has crashed.
 
     A subclass has `changed`, or methods like `sent_vote` and `got_append_reply`. These get the
     state of the server that sends or receives, the event, and the message. `sent_other` and
-    `got_other` get the messages that a program has added, such as trial votes.
+    `got_other` get the messages that a program has added, such as trial votes. Before all
+    that, `before_change`, `before_send` or `before_receive` gets the event, of whatever device.
     """
 
     events_only = True
     clock_optional = True
     watches: tuple[str, ...] = READ
-    _of_sent: ClassVar[_Listeners]
-    _of_got: ClassVar[_Listeners]
-
-    def __init_subclass__(cls) -> None:
-        super().__init_subclass__()
-        cls._of_sent, cls._of_got = _Listeners(cls, "sent"), _Listeners(cls, "got")
+    shared = ("servers", "crashed", "_received", "_last_change")
 
     def __init__(self) -> None:
         super().__init__()
         self.servers: dict[int, ServerState] = {}
         self.crashed: set[int] = set()
         self._received: dict[int, Event] = {}
-        self._now = 0
+        self._last_change = [0]
+
+    @property
+    def _now(self) -> int:
+        return self._last_change[0]
 
     @property
     def size(self) -> int:
@@ -107,40 +95,28 @@ class ServerProperty(Property):
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Judge a change of a server within one life. At the start of a life both are the same."""
 
-    def ignores(self, kind: str) -> bool:
-        """Return whether no method is there for any message that is sent."""
-        if kind != "send" or type(self).on_send is not ServerProperty.on_send:
-            return False
-        return not any(self._of_sent.values())
-
-    def on_change(self, event: Event) -> None:
-        """Note the new state of a server."""
-        if now := self.summary(event.device, _state_if_server):
-            device = now.device
-            before = self.servers.get(device, now)
-            self.servers[device], self._now = now, event.time
-            if device in self.crashed:
-                self.crashed.remove(device)
-                before = now
-            self.changed(before, now)
+    def follow(self, event: Event) -> Iterator[tuple[str, tuple[Any, ...]]]:
+        """Note the new state of a server, or pass its message to the method for that kind."""
+        kind, time, device, envelope = event
+        yield _BEFORE[kind], (event,)
+        if kind == "change":
+            if now := self.summary(device, _state_if_server):
+                before = now if device in self.crashed else self.servers.get(device, now)
+                self.servers[device], self._last_change[0] = now, time
+                self.crashed.discard(device)
+                yield "changed", (before, now)
+            return
+        if kind == "receive":
+            self._received[device] = event
+        if server := self.servers.get(device):
+            message = _new(envelope.cls)
+            _set(message, "__dict__", envelope.fields)  # only to be read: a copy would be a waste
+            yield _METHODS[kind].get(envelope.cls) or _method_for(event), (server, event, message)
 
     def on_crash(self, event: Event) -> None:
         """Note that a server is down."""
         if event.device in self.servers:
             self.crashed.add(event.device)
-
-    def on_send(self, event: Event) -> None:
-        """Pass a message that a server sends to the method for its kind."""
-        _, _, device, envelope = event
-        if (listener := self._of_sent[envelope.cls]) and (server := self.servers.get(device)):
-            listener(self, server, event, _read(envelope))
-
-    def on_receive(self, event: Event) -> None:
-        """Pass a message that a server receives to the method for its kind."""
-        _, _, device, envelope = event
-        self._received[device] = event
-        if (listener := self._of_got[envelope.cls]) and (server := self.servers.get(device)):
-            listener(self, server, event, _read(envelope))
 
     def cause(self, server: ServerState) -> Event | None:
         """Return the message that a server has received at the moment of its change, if any."""

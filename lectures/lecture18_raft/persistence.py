@@ -31,17 +31,15 @@ class Persistence(AckProperty):
         if event.device in self.servers:
             self.last_lives.setdefault(event.device, (self.servers[event.device], event))
 
-    def on_send(self, event: Event) -> None:
+    def before_send(self, event: Event) -> None:
         """Judge a server at its first message: until then it may restore what it has stored."""
         if event.device in self.last_lives:
             self._judge_restart(event)
-        super().on_send(event)
 
-    def on_receive(self, event: Event) -> None:
+    def before_receive(self, event: Event) -> None:
         """Judge a server at its first message."""
         if event.device in self.last_lives:
             self._judge_restart(event)
-        super().on_receive(event)
 
     def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
         """Judge the vote of a candidate for itself."""

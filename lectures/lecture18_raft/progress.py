@@ -46,10 +46,7 @@ def about_backlog(
 
 
 class ProgressProperty(ServerProperty):
-    """Base class of properties that know since when the network has been calm.
-
-    They judge at the end, and have no methods for single kinds of messages.
-    """
+    """Base class of properties that know since when the network has been calm."""
 
     needs_clock = True
 
@@ -82,18 +79,17 @@ class ProgressProperty(ServerProperty):
         if event.envelope.destination not in self.crashed:
             self._disturb(event)
 
-    def on_send(self, event: Event) -> None:
+    def before_send(self, event: Event) -> None:
         """Note a message that will be late."""
         envelope = event.envelope
         if envelope.arrives - envelope.sent > _IN_TIME:
             self.calm_since = max(self.calm_since, envelope.arrives)
 
-    def on_receive(self, event: Event) -> None:
+    def before_receive(self, event: Event) -> None:
         """Note a message that is late."""
         envelope = event.envelope
         if envelope.arrives - envelope.sent > _IN_TIME:
             self.calm_since = max(self.calm_since, envelope.arrives)
-        self._received[event.device] = event
 
     def running(self) -> list[ServerState]:
         """Return the servers that have not crashed."""
@@ -221,15 +217,11 @@ class FewMessages(ServerProperty):
         if now.leads:
             self.entries += max(0, now.last - before.last)
 
-    def ignores(self, kind: str) -> bool:
-        """Return whether events of a kind are not counted."""
-        return kind == "receive"
-
     def on_timeout(self, event: Event) -> None:
         """Allow as many messages for an early timeout as for an entry."""
         self.entries += 1
 
-    def on_send(self, event: Event) -> None:
+    def before_send(self, event: Event) -> None:
         """Count a message that is no answer."""
         sent = event.envelope
         sender, destination, kind = sent.sender, sent.destination, sent.cls

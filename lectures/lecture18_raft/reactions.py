@@ -54,17 +54,15 @@ class Reactions(ClockedProperty):
         self._earlier: dict[int, ServerState] = {}
         """Each server as it was at least `REACT_WITHIN` ago."""
 
-    def on_change(self, event: Event) -> None:
+    def before_change(self, event: Event) -> None:
         """Judge the messages whose time is over."""
         if event.time > self._next:
             self._judge_until(event.time)
-        super().on_change(event)
 
-    def on_send(self, event: Event) -> None:
+    def before_send(self, event: Event) -> None:
         """Judge the messages whose time is over, and note an answer."""
         if event.time > self._next:
             self._judge_until(event.time)
-        super().on_send(event)
 
     def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
         """Note a vote or its refusal."""

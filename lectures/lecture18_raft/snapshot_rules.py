@@ -135,7 +135,7 @@ class SnapshotRules(CommitProperty):
             about=[about.value(now.device, name), *effects_of(self.cause(now))],
         )
 
-    def on_send(self, event: Event) -> None:
+    def before_send(self, event: Event) -> None:
         """Judge what a server has stored. It changes its state first, so that is complete now."""
         if now := self.present.get(event.device):
             before, self.settled[event.device] = self.settled.get(event.device), now
@@ -143,7 +143,6 @@ class SnapshotRules(CommitProperty):
                 self._judge_beginning(now, event)
             elif before.parts != now.parts:
                 self._judge_parts(before, now, event)
-        super().on_send(event)
 
     def _judge_beginning(self, now: _Stored, event: Event) -> None:
         device, index = event.device, now.server.start

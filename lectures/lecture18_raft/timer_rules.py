@@ -70,23 +70,20 @@ class TimerRules(ClockedProperty):
         """Note that the time of a server has jumped."""
         self._hurried[event.device] = event.time
 
-    def on_change(self, event: Event) -> None:
+    def before_change(self, event: Event) -> None:
         """Judge the deadlines that have passed, before a change lifts them."""
         if event.time > self._next:
             self._judge_deadlines(event.time)
-        super().on_change(event)
 
-    def on_send(self, event: Event) -> None:
+    def before_send(self, event: Event) -> None:
         """Judge the deadlines that have passed, before a message meets one."""
         if event.time > self._next:
             self._judge_deadlines(event.time)
-        super().on_send(event)
 
-    def on_receive(self, event: Event) -> None:
+    def before_receive(self, event: Event) -> None:
         """Judge the deadlines that have passed, before a message moves one."""
         if event.time > self._next:
             self._judge_deadlines(event.time)
-        super().on_receive(event)
 
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Set the deadlines of a new role or term."""
