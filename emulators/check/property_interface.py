@@ -79,9 +79,9 @@ class PropertyInterface(Observer):
         """Check what can only be decided at the end of a run, such as liveness."""
 
     def has_answer(self) -> bool:
-        """Return whether it would hold if the servers only repeated their messages from now on.
+        """Return whether it would hold if only servers were left, and these repeated themselves.
 
-        `stress` asks when all other devices have ended, and then may end the run.
+        If all properties say so, `stress` may end its faults, or a run that has come to rest.
         """
         waits = self.needs_clock or self.needs_pace or hasattr(self, "on_quiet") or not self.final
         return not waits and (type(self).end is PropertyInterface.end or self.prefix_closed)

@@ -165,6 +165,7 @@ class Attacker:
                     )
                 if tally.todos:
                     break
+                del trial
         return Report(series.first, tally, None)
 
     def runs(
@@ -201,6 +202,7 @@ class Attacker:
                 easing.end_run(tally.judged.total() > before)
             yield number, model, trial, flaw
             trial.emulator.observers.clear()
+            del trial, adversary  # or the last run would outlive the collection
             if not number % 8:
                 gc.collect(0 if number % 128 else 2)  # what was in use then has become old
 

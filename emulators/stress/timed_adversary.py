@@ -209,7 +209,7 @@ class TimedAdversary(Adversary):
             self._lie(event)
         if self._idling is not None:
             self._idling.note_message(envelope)
-            if self._idling.has_answers(self.run):
+            if self._idling.look(self.run):
                 self._wind_up(self._idling, now)
         if not self._may_begin:
             return
@@ -225,12 +225,13 @@ class TimedAdversary(Adversary):
             self._watch(sender, kind, now)
 
     def _wind_up(self, idling: Idling, now: int) -> None:
-        """End a run that is at rest without an outage, or else its faults if they were enough."""
-        has_outage = self.run.lifecycle.returning or self._injector.open("cut")
-        if idling.is_at_rest(self.run) and not has_outage:
-            self.has_come_to_rest = True
-            self._injector.end_at(now)
-        elif idling.has_had_enough and self._may_begin:
+        """End a run at rest, or faults that were enough, if no property waits for its answer."""
+        run = self.run
+        if idling.is_at_rest and not (run.lifecycle.returning or self._injector.open("cut")):
+            if idling.has_all_answers(run):
+                self.has_come_to_rest = True
+                self._injector.end_at(now)
+        elif idling.has_had_enough and self._may_begin and idling.has_all_answers(run):
             self._end_faults(now)
 
     def _end_faults(self, now: int) -> None:

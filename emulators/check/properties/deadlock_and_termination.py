@@ -169,7 +169,7 @@ class Termination(Property):
             )
 
     def has_answer(self) -> bool:
-        """Return that it holds, since only servers are left, unless a device has failed."""
+        """Return whether no device has failed: servers need not end."""
         return not self.failed
 
     def not_judged(self) -> str:

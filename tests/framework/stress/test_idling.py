@@ -1,0 +1,74 @@
+"""A search spends little time on servers that only repeat their heartbeats."""
+
+from pathlib import Path
+
+import pytest
+
+from emulators.check.mistakes import PropertyMistake
+from emulators.course.declaration import NO_LECTURE
+from emulators.kernel.time_units import seconds
+from emulators.runs.run import RunConfig
+from emulators.stdlib.loader import Program
+from emulators.stress import series, traits
+from emulators.stress.model import models_of
+from emulators.stress.series import Attacker, Series, Tally
+from emulators.stress.trial import Trial
+
+PROGRAMS = Path(__file__).with_name("heartbeat_programs.py")
+LINGERS = 6
+
+
+@pytest.fixture(autouse=True)
+def _plain_timed_runs(monkeypatch):
+    monkeypatch.setattr(series, "_share_of_walks", lambda *_: 0)
+    monkeypatch.setattr(traits, "_SHARES", dict.fromkeys(traits._SHARES, 0))
+
+
+def runs(judge, tally=None, full_length=False, **settings):
+    checks = (f"{PROGRAMS}:{judge}", "termination")
+    config = RunConfig(
+        NO_LECTURE, "Beating", exercises=PROGRAMS, max_time=20, checks=checks, settings=settings
+    )
+    models = models_of(config, faults=["duplicate"], devices=[3])
+    done = Attacker(models, full_length).runs(Series(models, 0, 1, 3), tally or Tally())
+    return [(trial, flaw) for _, _, trial, flaw in done]
+
+
+def lengths(*arguments, **options):
+    return [seconds(trial.scheduler.now) for trial, _ in runs(*arguments, **options)]
+
+
+def test_a_run_at_rest_ends_and_counts_for_the_properties_of_its_end():
+    tally = Tally()
+    assert max(lengths("AdoptedSoon", tally)) < LINGERS / 2
+    assert [*tally.judged.values()] == [3, 3]
+
+
+def test_a_run_that_has_ended_at_rest_is_repeated_exactly():
+    (trial, _), *_ = runs("AdoptedSoon")
+    again = Trial(trial.config, Program()).build()
+    assert again.run() is None
+    assert again.size == trial.size
+
+
+def test_a_run_goes_on_until_each_property_has_its_answer():
+    for trial, flaw in runs("AdoptedSoon", LATE=4):
+        assert flaw is None
+        assert seconds(trial.scheduler.now) > 4
+
+
+def test_servers_that_are_stuck_are_not_taken_for_servers_at_rest():
+    assert all(flaw.violation.at_end for _, flaw in runs("AdoptedSoon", LATE=100))
+
+
+def test_a_property_of_the_end_that_does_not_say_otherwise_gets_the_whole_run():
+    assert min(lengths("Adopted")) > LINGERS
+
+
+def test_the_few_runs_of_a_suite_keep_their_length():
+    assert min(lengths("AdoptedSoon", full_length=True)) > LINGERS
+
+
+def test_an_exception_in_has_answer_is_a_mistake_of_the_property():
+    with pytest.raises(PropertyMistake, match="ZeroDivisionError"):
+        runs("Careless")
