@@ -7,7 +7,7 @@ called directly, as long as it listens: each call in between would cost as much 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
@@ -20,7 +20,6 @@ from emulators.kernel.this_thread import in_this_thread
 from emulators.trace.events import CALL, CHANGE, KINDS, Event, RawEvent, named
 
 if TYPE_CHECKING:
-    from emulators.check.sharing import SharingProperty
     from emulators.simulation.simulation import Simulation
 
 
@@ -37,6 +36,18 @@ class Guard(Protocol):
         """Note that the property has a violation, perhaps a new one in a device that `changed`."""
 
 
+class Sharing(Protocol):
+    """What a dispatcher needs of a `SharingProperty`."""
+
+    shared: tuple[str, ...]
+
+    def sharing_key(self) -> object:
+        """Return what is equal for those that can be told as one."""
+
+    def follow(self, event: Event) -> Iterable[tuple[str, tuple[Any, ...]]]:
+        """Yield the names of the methods to call for an event, each with its arguments."""
+
+
 _Listener = tuple[Callable[..., object], PropertyInterface, Guard]
 _Listeners = dict[str, list[_Listener]]
 SHARED_KINDS = (CHANGE, "send", "receive")
@@ -50,7 +61,7 @@ class _Group(dict[str, list[_Listener]]):
 
     wants_names = True
 
-    def __init__(self, first: SharingProperty) -> None:
+    def __init__(self, first: Sharing) -> None:
         self.judge, self._first = PropertyInterface(), first
         self._guards: list[Guard] = []
 
@@ -134,10 +145,10 @@ class Dispatcher:
             self._listen_to(kind)
         (self._named if guard.wants_names else self._raw)[kind].append((method, guard.judge, guard))
 
-    def share(self, guard: Guard, judge: SharingProperty) -> None:
+    def share(self, guard: Guard, judge: Sharing) -> None:
         """Tell a property of the `SHARED_KINDS`, as one with those that follow them alike."""
-        if (group := self._groups.get(judge.shares())) is None:
-            group = self._groups[judge.shares()] = _Group(judge)
+        if (group := self._groups.get(judge.sharing_key())) is None:
+            group = self._groups[judge.sharing_key()] = _Group(judge)
             for kind in SHARED_KINDS:
                 self.join(group, kind, group.tell)
         group.add(guard)

@@ -45,9 +45,8 @@ from emulators.trace.events import (
 )
 
 if TYPE_CHECKING:  # what a run without properties does not need is imported where it is used
-    from emulators.check.dispatcher import Dispatcher
+    from emulators.check.dispatcher import Dispatcher, Sharing
     from emulators.check.run_watcher import RunWatcher
-    from emulators.check.sharing import SharingProperty
     from emulators.simulation.simulation import Simulation
 
 
@@ -310,8 +309,8 @@ class SafeProperty(Observer):
 
         dispatcher = self._dispatcher = Dispatcher.of(run, self.judge.watches)
         kinds = self._dispatched
-        if self.judge.shares() and {*kinds}.issuperset(SHARED_KINDS):
-            dispatcher.share(self, cast("SharingProperty", self.judge))
+        if self.judge.sharing_key() and {*kinds}.issuperset(SHARED_KINDS):
+            dispatcher.share(self, cast("Sharing", self.judge))
             kinds = [kind for kind in kinds if kind not in SHARED_KINDS]
         for kind in kinds:
             dispatcher.join(self, kind, self._methods[kind][0])
@@ -415,10 +414,12 @@ class SafeProperty(Observer):
         if self._raises and self.fault is not None:
             raise self.fault
 
-    def has_answer(self) -> bool:
+    def holds_at_rest(self) -> bool:
         """Return what the property says to that. What it raises is its `fault`."""
-        try:
-            return bool(ask(self.judge, self.judge.has_answer, self._devices()))
+        try:  # `ask` takes a plain False for a mistake
+            return bool(
+                ask(self.judge, lambda: self.judge.holds_at_rest() or None, self._devices())
+            )
         except Exception as error:
             self.fault = error
             return False

@@ -60,7 +60,7 @@ class PropertyInterface(Observer):
         """Return whether, with `events_only`, the method for a kind does nothing in this run."""
         return False
 
-    def shares(self) -> object:
+    def sharing_key(self) -> object:
         """Return what is equal for the `SharingProperty` objects that can be told as one."""
         return None
 
@@ -78,7 +78,7 @@ class PropertyInterface(Observer):
     def end(self, run: RunView) -> None:
         """Check what can only be decided at the end of a run, such as liveness."""
 
-    def has_answer(self) -> bool:
+    def holds_at_rest(self) -> bool:
         """Return whether it would hold if only servers were left, and these repeated themselves.
 
         If all properties say so, `stress` may end its faults, or a run that has come to rest.

@@ -35,7 +35,7 @@ class SharingProperty(Property):
 
     on_send = on_receive = on_change
 
-    def shares(self) -> object:
+    def sharing_key(self) -> object:
         """Return its `follow`, unless a subclass hears one of these events in a way of its own."""
         kind = type(self)
         is_usual = kind.on_change is kind.on_send is kind.on_receive is SharingProperty.on_change

@@ -38,7 +38,7 @@ class Idling:
         self._known: dict[Hashable, deque[object]] = defaultdict(lambda: deque(maxlen=_REMEMBERED))
         self._news_until = self._next_look = self._repetitions = 0
         self._left, self._after_the_work = luck.choice(_IN_ALL), luck.choice(_AFTER_THE_WORK)
-        self._unanswered: SafeProperty | None = None
+        self._undecided: SafeProperty | None = None
         self.is_repetition = False
         """Whether the last message is equal to an earlier one on its channel."""
         self.is_at_rest = False
@@ -87,8 +87,8 @@ class Idling:
             has_clients and all(port.index in victims for port in run.unfinished())
         )
 
-    def has_all_answers(self, run: Simulation) -> bool:
-        """Return whether each property has its answer. The last one without is asked first."""
-        guards = filter(None, (self._unanswered, *run.properties))
-        self._unanswered = next((guard for guard in guards if not guard.has_answer()), None)
-        return self._unanswered is None
+    def all_hold(self, run: Simulation) -> bool:
+        """Return whether each property holds at rest. The last that did not is asked first."""
+        guards = filter(None, (self._undecided, *run.properties))
+        self._undecided = next((guard for guard in guards if not guard.holds_at_rest()), None)
+        return self._undecided is None

@@ -228,10 +228,10 @@ class TimedAdversary(Adversary):
         """End a run at rest, or faults that were enough, if no property waits for its answer."""
         run = self.run
         if idling.is_at_rest and not (run.lifecycle.returning or self._injector.open("cut")):
-            if idling.has_all_answers(run):
+            if idling.all_hold(run):
                 self.has_come_to_rest = True
                 self._injector.end_at(now)
-        elif idling.has_had_enough and self._may_begin and idling.has_all_answers(run):
+        elif idling.has_had_enough and self._may_begin and idling.all_hold(run):
             self._end_faults(now)
 
     def _end_faults(self, now: int) -> None:

@@ -45,7 +45,7 @@ class ClockedProperty(ServerProperty):
             self._all_upset = event.time - 1
         self._round_began = event.time
 
-    def has_answer(self) -> bool:
+    def holds_at_rest(self) -> bool:
         """Return True: no deadline is missed by servers that repeat what they did in time."""
         return True
 

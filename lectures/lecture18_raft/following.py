@@ -97,18 +97,19 @@ class ServerProperty(SharingProperty):
 
     def follow(self, event: Event) -> Iterator[tuple[str, tuple[Any, ...]]]:
         """Note the new state of a server, or pass its message to the method for that kind."""
-        kind, time, device, envelope = event
+        kind, device = event.kind, event.device
         yield _BEFORE[kind], (event,)
         if kind == "change":
             if now := self.summary(device, _state_if_server):
                 before = now if device in self.crashed else self.servers.get(device, now)
-                self.servers[device], self._last_change[0] = now, time
+                self.servers[device], self._last_change[0] = now, event.time
                 self.crashed.discard(device)
                 yield "changed", (before, now)
             return
         if kind == "receive":
             self._received[device] = event
         if server := self.servers.get(device):
+            envelope = event.envelope
             message = _new(envelope.cls)
             _set(message, "__dict__", envelope.fields)  # only to be read: a copy would be a waste
             yield _METHODS[kind].get(envelope.cls) or _method_for(event), (server, event, message)

@@ -131,7 +131,7 @@ class LeaderElected(ProgressProperty):
                 about=about_election(running, effects_of(*of_votes[-2:])),
             )
 
-    def has_answer(self) -> bool:
+    def holds_at_rest(self) -> bool:
         """Return whether there is a leader."""
         return self.leader() is not None
 
@@ -174,7 +174,7 @@ class Agreement(ProgressProperty):
                 about=about_backlog(late, leader, news),
             )
 
-    def has_answer(self) -> bool:
+    def holds_at_rest(self) -> bool:
         """Return whether there is a leader, and no server owes it anything."""
         if (leader := self.leader()) is None:
             return False
@@ -238,7 +238,7 @@ class FewMessages(ServerProperty):
                 about=[about.message(event)],
             )
 
-    def has_answer(self) -> bool:
+    def holds_at_rest(self) -> bool:
         """Return whether the last messages of the leader came no faster than its budget grows."""
         return all(
             seconds(times[-1] - times[0]) * bounds.MESSAGES_PER_SECOND >= len(times) - 1
@@ -267,7 +267,7 @@ class ShortLogs(ProgressProperty):
         if now.commit != before.commit:
             self.last_commits[now.device] = self._now
 
-    def has_answer(self) -> bool:
+    def holds_at_rest(self) -> bool:
         """Return whether all logs are short enough."""
         return all(server.commit - server.start <= bounds.LONGEST_LOG for server in self.running())
 

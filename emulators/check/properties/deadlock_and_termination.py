@@ -168,7 +168,7 @@ class Termination(Property):
                 about=map(about.device, lasting),
             )
 
-    def has_answer(self) -> bool:
+    def holds_at_rest(self) -> bool:
         """Return whether no device has failed: servers need not end."""
         return not self.failed
 

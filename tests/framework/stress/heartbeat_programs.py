@@ -10,7 +10,9 @@ LATE = 0.0
 
 
 class Beat(MessageStub):
-    value: int
+    def __init__(self, sender, destination, value):
+        super().__init__(sender, destination)
+        self.value = value
 
 
 class Server(Device):
@@ -50,12 +52,12 @@ class Adopted(Property):
 class AdoptedSoon(Adopted):
     """The same, and it says when it holds."""
 
-    def has_answer(self):
+    def holds_at_rest(self):
         return all(server.value for server in self.devices[:2])
 
 
 class Careless(Adopted):
     """It fails to say whether it holds."""
 
-    def has_answer(self):
+    def holds_at_rest(self):
         return 1 / 0

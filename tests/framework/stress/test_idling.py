@@ -69,6 +69,6 @@ def test_the_few_runs_of_a_suite_keep_their_length():
     assert min(lengths("AdoptedSoon", full_length=True)) > LINGERS
 
 
-def test_an_exception_in_has_answer_is_a_mistake_of_the_property():
+def test_an_exception_in_holds_at_rest_is_a_mistake_of_the_property():
     with pytest.raises(PropertyMistake, match="ZeroDivisionError"):
         runs("Careless")
