@@ -33,6 +33,7 @@ def late(rounds, probability=0.5):
 
 
 LEVEL_1, LEVEL_2 = 1, 2
+IDLE = {"LONGEST_BREAK": 10**9}
 PROMPT = {"from": GATEWAY, "both": True, "latency": "0.5r:1r", "loss": 0}
 VERY_LATE = {"latency": late(40), "delay_self": False, "link": [PROMPT]}
 OVERTAKING = {"latency": "0.5r:4r", "delay_self": False, "link": [PROMPT]}
@@ -62,6 +63,8 @@ def runs(submission, settings=(), types=("async",), *, network, **options):
 def games(submission, network, settings=(), devices=(8,)):
     """Whole games with the usual workload, one with rounds and one without."""
     options = {"devices": devices, "seeds": 1, "network": network, "mix": ()}
+    story = partial(a_write_and_a_read, outage=0.3 if network is LOSSY else 0)
+    options["smaller"] = [] if settings else [briefly(story, devices=(7,), network=OVERTAKING)]
     return runs(submission, settings, ("sync", "async"), **options)
 
 
@@ -76,6 +79,7 @@ def with_a_crash(submission, *judgements, settings=()):
     for node, kind in zip(range(FIRST, FIRST + 4), ("async", "sync", "sync", "async"), strict=True):
         network = {"latency": "1r:3r", "crash": [{"device": node, "at": f"{CRASH}r"}]}
         options = {"devices": (8,), "seeds": 1, "network": network, "mix": ()}
+        options["smaller"] = [] if settings else [briefly(partial(a_write_and_a_read, after=CALM))]
         runs(submission, settings, (kind,), **options).satisfy(*judgements)
 
 
@@ -85,10 +89,15 @@ def with_a_crash(submission, *judgements, settings=()):
 def tell(submission, story, *judgements, devices=(7,), seeds=1, settings=()):
     """Judge the runs of a story, unless the given clients have been changed too much for that."""
     if submission.has_constant("LONGEST_BREAK"):
-        idle = {"LONGEST_BREAK": 10**9, **dict(settings)}
         options = {"devices": devices, "seeds": seeds, "network": OVERTAKING}
+        options["smaller"] = [] if settings else FEW_OPERATIONS
         with suppress(CouldNotRun):
-            runs(submission, idle, story=story, **options).satisfy(*judgements)
+            runs(submission, IDLE | dict(settings), story=story, **options).satisfy(*judgements)
+
+
+def briefly(story, **options):
+    """The smaller runs in which a story of a few operations is told."""
+    return {"story": story, "settings": IDLE, "types": ("async",), "seeds": 1, **options}
 
 
 class Clients:
@@ -235,6 +244,72 @@ def values_but(*written):
 
 
 a_write_is_lost = partial(a_write_reaches_few, fate=Stage.lose)
+
+
+def a_write_and_a_read(story, after=0, outage=0):
+    """After some rounds, one write and one read; each begins with an `outage` between the nodes."""
+    clients = Clients(story)
+    if after:
+        story.wait(seconds(after * ROUND))
+    for operation, node in zip(("write", "read"), story.devices[FIRST:], strict=False):
+        lost = story.lose(between_nodes, "all messages between nodes") if outage else None
+        clients.begin(operation, node.index)
+        if lost:
+            story.wait(outage)
+            lost.end()
+        clients.finish()
+
+
+def few_operations(story, moments, deaf=None):
+    """In each moment some operations begin at once, each a name and a node.
+
+    `deaf` has, by the number of a moment, the node that hears no other one during it.
+    """
+    clients = Clients(story)
+    for number, moment in enumerate(moments):
+        if node := (deaf or {}).get(number):
+            story.lose(
+                lambda one, node=node: between_nodes(one) and one.destination == node,
+                f"the messages of other nodes for {story.name(node)}",
+            )
+        for operation in moment:
+            clients.begin(*operation)
+        clients.finish()
+        if node:
+            story.heal()
+
+
+def a_write_stays_at_its_node(story):
+    """No other node gets the value of a write, and its own node is read."""
+    clients, new = Clients(story), values_but()
+    story.lose(
+        lambda one: between_nodes(one) and new & numbers_of(one),
+        "the messages between nodes that have the new value",
+    )
+    clients.do("write", FIRST, within=1.2)
+    clients.begin("read", FIRST)
+    clients.finish()
+
+
+def among(nodes, *moments, deaf=None, seeds=1):
+    """The smaller runs in which so many nodes serve a few operations."""
+    story = partial(few_operations, moments=moments, deaf=deaf)
+    return briefly(story, devices=(FIRST + nodes,), seeds=seeds)
+
+
+WRITE_A, WRITE_B, READ_A, READ_B = product(("write", "read"), (FIRST, FIRST + 1))
+FEW_OPERATIONS = [
+    among(2, [WRITE_A], [READ_B]),
+    among(3, [WRITE_A], [READ_B], deaf={0: FIRST + 1}),
+    among(3, [READ_A], [READ_A], deaf={1: FIRST}),
+    among(3, [WRITE_A], [WRITE_A], deaf={1: FIRST}),
+    briefly(a_write_stays_at_its_node, devices=(7,)),
+    among(2, [WRITE_B], [WRITE_A], [READ_B]),
+    among(2, [WRITE_A, WRITE_A], seeds=10),
+    among(2, [WRITE_A, WRITE_B], [READ_A, READ_B], seeds=6),
+    among(2, [WRITE_A], [WRITE_A], [WRITE_B], [READ_A]),
+]
+"""Smaller runs for the rules of safety. Among two nodes, an operation costs about 12 messages."""
 
 
 def numbers_of(message):

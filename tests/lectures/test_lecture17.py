@@ -132,9 +132,9 @@ def answer_for(story, client, *operation, within=PATIENCE):
     )
 
 
-def tell(submission, story, devices, settings, promises, types=ASYNC):
-    runs = submission.runs(story=story, devices=(devices,), types=types, seeds=1, settings=settings)
-    runs.satisfy(*promises)
+def tell(submission, story, devices, settings, promises, types=ASYNC, smaller=()):
+    options = {"devices": (devices,), "types": types, "seeds": 1, "settings": settings}
+    submission.runs(story=story, smaller=smaller, **options).satisfy(*promises)
 
 
 def replies_to(client):
@@ -538,9 +538,83 @@ def the_backups_take_turns(story):
     the_store_is_whole(story)
 
 
+# Each second costs a dozen pings and their answers. So the stories of the smaller runs have one
+# client, begin with their faults, and expect nothing but the promises.
+
+
+def until_view(story, number):
+    def is_announced(message):
+        return isinstance(message, ViewIs) and message.view[0] >= number
+
+    story.wait(SILENCE, until=lambda devices: story.sent(is_announced))
+
+
+def until_answer(story):
+    story.call("replica", (PRIMARY, BACKUP, SPARE))
+    story.wait(1, until=lambda devices: story.sent(is_reply))
+
+
+def a_new_backup_gets_no_state(story):
+    until_answer(story)
+    story.crash(BACKUP)
+    loses(story, PRIMARY, SPARE)
+    until_view(story, 2)
+    story.wait(0.6)
+    story.crash(PRIMARY)
+    story.wait(SILENCE)
+
+
+def only_one_replica_is_heard(replica):
+    def the_others_are_silent(story):
+        for other in {PRIMARY, BACKUP, SPARE} - {replica}:
+            isolates(story, other)
+        story.wait(SILENCE)
+
+    return the_others_are_silent
+
+
+def a_replaced_primary_is_asked(*operation):
+    def it_hears_of_no_view(story):
+        until_answer(story)
+        story.crash(SPARE)
+        story.cut([PRIMARY], [SERVER])
+        until_view(story, 2)
+        story.wait(0.5)
+        story.cue(ADA, "perform", *operation)
+        story.wait(1.5)
+
+    return it_hears_of_no_view
+
+
+def a_lost_reply_outlives(*replicas):
+    def they_crash_in_turn(story):
+        story.lose(is_reply, "all replies")
+        until_answer(story)
+        isolates(story, ADA)
+        for number, replica in enumerate(replicas, start=2):
+            story.crash(replica)
+            until_view(story, number)
+            story.wait(0.8)
+        story.heal()
+        story.wait(PATIENCE)
+
+    return they_crash_in_turn
+
+
+BRIEF_STORIES = (
+    *map(only_one_replica_is_heard, (PRIMARY, BACKUP)),
+    a_new_backup_gets_no_state,
+    a_replaced_primary_is_asked("get", "x"),
+    a_replaced_primary_is_asked("append", "x", "p"),
+    a_lost_reply_outlives(PRIMARY),
+    a_lost_reply_outlives(BACKUP, PRIMARY),
+)
+
+
 def replicated(submission, *stories):
+    smaller = [{"story": story, "devices": (5,)} for story in BRIEF_STORIES]
     for story in stories:
-        tell(submission, story, 6, ON_CUE, REPLICATED)
+        tell(submission, story, 6, ON_CUE, REPLICATED, smaller=smaller)
 
 
 @case(

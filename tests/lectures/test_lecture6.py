@@ -110,7 +110,10 @@ def among_the_honest(submission, *kinds, faulty=(), devices, also=(), by_the_rul
     runs = partial(submission.runs, **ROUNDS, **options)
     if not submission.is_original:
         rules = ["king_rules"] * by_the_rules
-        runs(devices=devices).satisfy(*also, *rules, *(kind(faulty=faulty) for kind in kinds))
+        # Three devices have one phase. Beside a liar, some seed has the mistake in the first one.
+        smaller = {"devices": devices[:1], "seeds": 30} if faulty else {"devices": (3, 4)}
+        judged = runs(devices=devices, smaller=[smaller])
+        judged.satisfy(*also, *rules, *(kind(faulty=faulty) for kind in kinds))
         return True
     is_judged = False
     for size in devices:
@@ -336,6 +339,8 @@ def paxos_runs(submission, devices, decide=False, **options):
     if submission.is_original:
         devices = [size for size in devices if size % 2] or devices
         options |= {"decisions": all_propose(3)} if decide else {}
+    else:
+        options["smaller"] = [{"devices": (3,), "seeds": 8}]
     return submission.runs(devices=devices, **options)
 
 

@@ -20,6 +20,8 @@ from emulators.course.catalog import LECTURES
 from emulators.grading import Submission
 from emulators.grading.grader import Judging, judged
 from emulators.grading.mutants import MUTANTS, SOLUTIONS, mutants, write_seed
+from emulators.grading.runs import Runs
+from emulators.grading.stress_case import Stress
 from emulators.grading.suites import lectures, suite
 from emulators.runs.run import EXERCISES
 from ex9data.unpack import ensure_books
@@ -254,6 +256,36 @@ def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_pa
     assert not failed or any(variant["reason"] in happened for happened in failed.values()), failed
     if "points" in variant:
         assert sum(one.points for one in found) == variant["points"], told(found)
+
+
+def text_of_suite(lecture):
+    return (MUTANTS.parent / "lectures" / f"test_lecture{lecture}.py").read_text(encoding="utf-8")
+
+
+def failures_of_smaller_runs(lecture, folder, monkeypatch):
+    """What is wrong in the smaller runs of a suite, which are done in place of its own runs."""
+    found = []
+
+    def satisfy(runs, *judgements, each=False):
+        for make in runs.smaller:
+            done = [*replace(runs, smaller=[make]).smaller_runs((*judgements, *runs.always))]
+            found.extend(violation.reason for run, _ in done for violation in run.violations)
+            found.extend([] if done else [f"{runs.case.name}: a smaller run cannot be done"])
+
+    monkeypatch.setattr(Runs, "satisfy", satisfy)
+    monkeypatch.setattr(Stress, "satisfy", lambda *arguments, **options: None)
+    for one in suite(lecture):
+        judged(one, Submission(lecture, folder, evidence=False))
+    return found
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "lecture",
+    [n for n in lectures() if re.search('smaller["=]', text_of_suite(n))],
+)
+def test_the_reference_passes_the_smaller_runs(lecture, monkeypatch):
+    assert failures_of_smaller_runs(lecture, SOLUTIONS, monkeypatch) == []
 
 
 # -- wrong solutions: each fails in the cases meant for it, for a reason that is about its mistake
