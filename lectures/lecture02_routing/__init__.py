@@ -22,10 +22,11 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     from emulators.api.lectures import configured
-    from lectures.lecture02_routing import properties
+    from lectures.lecture02_routing import properties, rules
 
     return (
         configured(properties.ShortestRoutes, properties.network_of, True),
+        rules.OfferRule,
         properties.AllRoutes,
         properties.Delivery,
         configured(properties.NoLoops, properties.routed, properties.next_hops),
@@ -67,7 +68,7 @@ _RINGS = Assumptions(
 LECTURE = Lecture(
     "Routing with RIP",
     algorithms={
-        "RipCommunication": Algorithm(("shortest_routes",)),
+        "RipCommunication": Algorithm(("shortest_routes", "offer_rule")),
         "RoutingRip": Algorithm(("shortest_routes", "delivery")),
         "TerminatingRip": Algorithm(
             ("all_routes", "delivery", "termination"), assumes=_RINGS, workload=_workload_with_end

@@ -403,7 +403,7 @@ def test_the_devices_form_a_ring(submission):
 )
 def test_the_tables_are_right(submission):
     """In the end every table has the shortest ways, as breadth-first search finds them."""
-    right = (AllRoutes, ShortestRoutes(ring_of))
+    right = (AllRoutes, ShortestRoutes(ring_of), "offer_rule")
     usual = ring_runs(submission, devices=(3, 4, 7, 11), seeds=3)
     late = ring_runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5))
     try:

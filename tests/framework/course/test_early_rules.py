@@ -1,8 +1,8 @@
-"""Rules of lectures 3, 4, 5, 7 and 16 fire at the step that breaks them, and leave freedom."""
+"""Rules of lectures 2 to 5, 7 and 16 fire at the step that breaks them, and leave freedom."""
 
 import pytest
 
-from exercises import exercise4, exercise5, exercise7, exercise16
+from exercises import exercise2, exercise4, exercise5, exercise7, exercise16
 from lectures.lecture03_time.time_service import Answer, Request
 from tests.framework.check.histories import Letter, asked, reason
 
@@ -26,6 +26,23 @@ def assert_reason(judge, steps, why):
     found = reason(judge, steps)
     assert why in found
     assert bool(found) == bool(why)
+
+
+@pytest.mark.parametrize(
+    ("first", "row", "why"),
+    [
+        ((2, 1), (2, 1), "has offered 1 at best"),
+        ((2, 1), (1, 2), "has made no such offer"),
+        ((2, 1), (2, 2), ""),
+        ((2, 1), (1, 16), ""),
+        ((1, 2), (2, 1), ""),  # the distance comes first
+    ],
+)
+def test_a_row_rests_on_an_offer(first, row, why):
+    steps = sent(0, 2, exercise2.RipMessage, table={2: first})
+    steps += received(2, 0, exercise2.RipMessage, table={1: (1, 1)})
+    steps += sent(0, 2, exercise2.RipMessage, table={1: row})
+    assert_reason(asked("offer_rule", 2), steps, why)
 
 
 ASKS, SOON = sent(1, 0, Request, number=7), LATER[:6]
