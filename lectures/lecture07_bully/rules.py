@@ -13,11 +13,13 @@ if TYPE_CHECKING:
 SOON = 10 * ROUND
 """Time that a device may take for what it has to do without waiting for anybody."""
 
-_ANSWER, _ELECTION, _ANNOUNCEMENT = "answer", "election", "announcement"
+_ANSWER, _ELECTION, _LEAD, _ANNOUNCEMENT = "answer", "election", "lead", "announcement"
+_OF_ASKED = _ANSWER, _ELECTION, _LEAD
 _MISSED = {
     _ANSWER: "does not answer device {} (rule 2: who is asked by a smaller device answers)",
     _ELECTION: "is asked by device {}, and asks no larger device "
     "(rule 2: who is asked starts an election of its own)",
+    _LEAD: "is asked by device {}, and waits (rule 1: the largest announces itself at once)",
     _ANNOUNCEMENT: "leads, and does not tell device {} (rule 4: the leader tells all smaller ones)",
 }
 
@@ -68,12 +70,14 @@ class ElectionRules(Property):
             return
         if event.envelope.field("decided"):
             self._done.add(device)
-            self._release(device, _ANSWER, _ELECTION)
+            self._release(device, *_OF_ASKED)
         elif other > device:
             self._answers.setdefault(device, {})[other] = event
         elif other < device:
             self._due.setdefault((device, _ANSWER, other), event)
-            if device not in self._asked and self._larger(device):
+            if device == self.number_of_devices - 1:
+                self._due.setdefault((device, _LEAD, other), event)
+            elif device not in self._asked and self._larger(device):
                 self._due.setdefault((device, _ELECTION, other), event)
 
     def on_crash(self, event: Event) -> None:
@@ -85,7 +89,7 @@ class ElectionRules(Property):
 
     def on_end(self, event: Event) -> None:
         """Let a device fail by ending; only a leader has to tell the others first."""
-        self._release(event.device, _ANSWER, _ELECTION)
+        self._release(event.device, *_OF_ASKED)
 
     def on_round(self, event: Event) -> None:
         """Report what is overdue."""
@@ -116,7 +120,7 @@ class ElectionRules(Property):
                 "(rules 3 and 6: after an answer it waits, and then asks again)",
                 answer,
                 event,
-                about=[about.message(event), about.ignored(answer)],
+                about=[about.ignored(answer), about.message(event)],
             )
         for other in self._larger(device):
             if other not in self._asked.get(device, ()):
@@ -127,7 +131,7 @@ class ElectionRules(Property):
                     about=[about.message(event), about.missing(device, "Vote")],
                 )
         self._done.add(device)
-        self._release(device, _ANSWER, _ELECTION)
+        self._release(device, *_OF_ASKED)
         smaller = (other for other in range(device) if other not in self._failed)
         self._due |= {(device, _ANNOUNCEMENT, other): event for other in smaller}
 

@@ -38,7 +38,7 @@ def test_every_report_of_a_violation_names_subjects_or_events():
         (2, "new_rows_only", [about.VALUE, about.IGNORED]),
         (3, "compares_as_lists", [about.CALL]),
         (6, "decision_is_not_told", [about.MISSING, about.DEVICE]),
-        (7, "answers_do_not_silence", [about.IGNORED, about.VALUE]),
+        (7, "answers_do_not_silence", [about.IGNORED, about.MESSAGE]),
     ],
 )
 def test_a_failed_case_passes_on_what_it_is_about(lecture, name, kinds, tmp_path, monkeypatch):
