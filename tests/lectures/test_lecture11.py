@@ -31,6 +31,12 @@ def runs(submission, devices, **options):
     options["devices"] = devices
     if submission.is_original:
         options = original.fitted(submission, ALONE, **options)
+    else:
+        options["smaller"] = [
+            {"devices": (size,), "seeds": 8, "settings": {"number_of_puts": puts}}
+            for size in sorted({4, min(*devices, 10)})
+            for puts in (1, 3)
+        ]
     most = 2 ** submission.constant("address_size", 6)
     options["devices"] = {min(size, most) for size in options["devices"]}
     return submission.runs(**options)

@@ -20,6 +20,7 @@ SMALL = {"max_messages": 20_000, **LONG}
 LARGE = {"max_messages": 200_000, **LONG}
 SLOW = {"types": ("async",), "latency": (0, 2), "max_messages": 20_000, "max_time": 200}
 SLOW["settings"] = {"probability_arc": 0.3}
+FEW_DEVICES = [{"devices": (3, 4), "seeds": 10}, {"devices": (5, 6), "seeds": 5}]
 REQUEST = ("send_route_request", "handle_route_request")
 
 
@@ -27,6 +28,8 @@ def runs(submission, **options):
     """Runs of a submission; short ones where one does not end, as when a device is offline."""
     if submission.is_original:
         options["devices"] = original.sizes(submission, options["devices"])
+    else:
+        options.setdefault("smaller", FEW_DEVICES)
     one = {"types": ("async",), "devices": (10,), "seeds": 1, "network": options.get("network")}
     try:
         first = next(iter(submission.runs(**one, **SMALL)))
@@ -192,7 +195,7 @@ def judge_requests(submission, judgement, **options):
 
     runs(submission, seeds=3, **options).satisfy(judge)
     if not asked:  # in no run: in one, all data may be for its own sender
-        runs(submission, devices=(10,), seeds=1, **SMALL).satisfy(somebody_asks)
+        runs(submission, devices=(10,), seeds=1, smaller=(), **SMALL).satisfy(somebody_asks)
 
 
 @case(
@@ -409,6 +412,7 @@ def one_goes_offline(submission, slowness, arcs=0.4, **options):
 
     options |= {"types": ("async",), "latency": (slowness / 10, slowness), "max_time": 40}
     options["settings"] = {"probability_arc": arcs}  # many give other ways, few give long ones
+    options["smaller"] = () if submission.is_original else FEW_DEVICES
     return submission.runs(network=crash, **options)
 
 

@@ -276,9 +276,8 @@ def shows_blocking(outcomes, run):
         problem = f"no bank has {outcomes[0]}: in the end {told}"
     else:
         return None
-    return run.wrong(
-        problem, *run.trace.of("crash", "restart", "partition"), *entries, about=scenario
-    )
+    faults = run.trace.of("crash", "restart", "partition")
+    return run.wrong(problem, *faults, *entries, at_end=True, about=scenario)
 
 
 def blocked_beside_a_commit(run):

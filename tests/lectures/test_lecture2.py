@@ -85,6 +85,8 @@ def runs(submission, seeds, max_messages, repair=None, **options):
     """
     if submission.is_original:
         options["devices"] = original.sizes(submission, options["devices"])
+    else:
+        options["smaller"] = [{"devices": (3, 4, 5), "seeds": 6}]
     try:
         few = submission.runs(types=("sync",), devices=(4,), seeds=1, **SHORT)
         floods = the_tables_come_to_rest(next(iter(replace(few, repair=repair))))

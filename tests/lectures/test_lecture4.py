@@ -87,7 +87,7 @@ def late_messages_undo_nothing(run):
             if late := overtaken(run, asked):
                 reason += f"; device {late.device} received its request, and then an older message"
                 subjects.insert(0, about.ignored(late))
-            return run.wrong(reason, asked, about=subjects)
+            return run.wrong(reason, asked, at_end=True, about=subjects)
     return None if any(run.trace.of("ask")) else run.nothing_to_judge("nobody asks to enter")
 
 

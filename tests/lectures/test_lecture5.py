@@ -24,6 +24,7 @@ SHORT = {"max_rounds": 60, "max_time": 6}
 OVERTAKING = {"latency": (0, 0.3), "types": ("async",), "max_time": 10}
 LATE = {"latency": (0, 1), "types": ("async",), "max_time": 12}  # so that orders are broken easily
 PATIENT = {"types": ("async",), "max_time": 60, "max_messages": 1_000}  # who sends once in a while
+FEW = [{"seeds": 8, "settings": {"CONTENTS": number, "PAUSE": 0.02}} for number in (2, 3)]
 
 
 class NothingHeldBack(multicast.Multicast):
@@ -203,7 +204,9 @@ def all_is_delivered(submission, devices=(2, 4), its_kind=None):
 
     `its_kind` tests early that the class is the kind of multicast that its task asks for.
     """
-    submission.runs(devices=devices[:1], seeds=1, **PATIENT).satisfy(*ONCE, multicast.Delivered)
+    submission.runs(devices=devices[:1], seeds=1, smaller=FEW, **PATIENT).satisfy(
+        *ONCE, multicast.Delivered
+    )
     if its_kind is not None:
         its_kind()
     together(submission.runs(devices=devices, seeds=2, **SHORT), *two_digits(submission)).satisfy(
@@ -211,7 +214,8 @@ def all_is_delivered(submission, devices=(2, 4), its_kind=None):
     )
     seeds = 1 if has_last_content(submission) else 10
     for options in (PATIENT, {**OVERTAKING, "max_time": 30}):
-        submission.runs(devices=(2, 3), seeds=seeds, mix=(), **options).satisfy(NothingHeldBack)
+        runs = submission.runs(devices=(2, 3), seeds=seeds, mix=(), smaller=FEW, **options)
+        runs.satisfy(NothingHeldBack)
     submission.stress(runs=26).satisfy(*ONCE)
 
 

@@ -169,6 +169,13 @@ def runs(submission, *, devices, **options):
         options = original.until_all_are_served(
             submission, 8 + more, StaysUntilAllAreServed, options
         )
+    elif options.get("network") is not master_down:  # that needs clients which append for long
+        sizes = (8,) if submission.algorithm == SHADOW else (6, 7)
+        options["smaller"] = [
+            {"devices": (size + more,), "seeds": 5, "settings": {"RECORDS_PER_CLIENT": records}}
+            for records in (1, 2)
+            for size in sizes
+        ]
     return submission.runs(**options)
 
 

@@ -50,6 +50,11 @@ def job(submission, **constants):
 
         def runs(mappers=(), devices=(), **options):
             sizes = devices or {max(6, OTHERS + reducers + min(some, books)) for some in mappers}
+            if settings.get("BOOKS_FOLDER") == BOOKS and "network" not in options:
+                fewer = {max(6, OTHERS + reducers + some) for some in (1, 2, 3)}
+                options["smaller"] = [{"devices": fewer, "seeds": 5}]
+                if "mix" not in options:
+                    options["smaller"] += [{"devices": fewer, "mix": ("short_backlog",)}]
             made = submission.runs(devices=sizes, settings=settings, **options)
             return replace(made, always=(remove_results,))
 
