@@ -8,7 +8,7 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import Any
 
-from emulators.api.lectures import Event, about
+from emulators.api.lectures import Envelope, Event, about
 from lectures.lecture17_rpc.given import (
     Done,
     Operation,
@@ -21,6 +21,7 @@ from lectures.lecture17_rpc.given import (
 )
 from lectures.lecture17_rpc.properties import Calls
 
+REPLICAS = (1, 2, 3)
 _GIVEN = (Request, Reply, Done, Ping, WhichView, ViewIs)
 
 
@@ -28,6 +29,12 @@ _GIVEN = (Request, Reply, Done, Ping, WhichView, ViewIs)
 def kind_of(cls: type) -> type | None:
     """Return the given class that a class of messages extends; None for a program's own."""
     return next((given for given in _GIVEN if issubclass(cls, given)), None)
+
+
+def kind_with_replicas(envelope: Envelope) -> type | None:
+    """Return `kind_of` a message of task 4. Between replicas, all are a program's own."""
+    is_internal = envelope.sender in REPLICAS and envelope.destination in REPLICAS
+    return None if is_internal else kind_of(envelope.cls)
 
 
 class NumberedCalls(Calls):

@@ -9,7 +9,7 @@ from math import inf
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.api.lectures import Event, about, seconds, ticks
-from lectures.lecture17_rpc.call_rules import NumberedCalls, kind_of
+from lectures.lecture17_rpc.call_rules import NumberedCalls, kind_of, kind_with_replicas
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
     SERVER,
@@ -173,7 +173,7 @@ class ReplicasInTime(Deadlines):
     def on_send(self, event: Event) -> None:
         """Note a message that was due, and expect the next one."""
         self.check(event.time)
-        device, kind = event.device, kind_of(event.envelope.cls)
+        device, kind = event.device, kind_with_replicas(event.envelope)
         if kind is Ping:
             self.renew(_PING, event)
         elif kind is ViewIs:
@@ -195,7 +195,7 @@ class ReplicasInTime(Deadlines):
     def on_receive(self, event: Event) -> None:
         """Expect an answer of the view server, and note what a primary has to pass on."""
         self.check(event.time)
-        device, kind = event.device, kind_of(event.envelope.cls)
+        device, kind = event.device, kind_with_replicas(event.envelope)
         if device == SERVER:
             if kind in (Ping, WhichView):
                 self.expect(_VIEW_IS, event, event.envelope.sender)

@@ -138,6 +138,7 @@ class AnswersForgotten(Property):
         self._last: dict[int, Event] = {}
         self._unheard: dict[int, Event] = {}  # what was sent and has not arrived, by serial
         self._said: dict[int, Event] = {}  # what a client has sent since its last answer
+        self._results: dict[int, list[Any]] = {}  # what each client was sent in its last call
         self._working: set[int] = set()
         self._is_over = False
 
@@ -145,6 +146,7 @@ class AnswersForgotten(Property):
         """Note a client and its word."""
         self._working.add(event.device)
         self._words.add(event.subject.argument)
+        self._results[event.device] = []
 
     def on_respond(self, event: Event) -> None:
         """Note an answer that has arrived."""
@@ -156,6 +158,8 @@ class AnswersForgotten(Property):
     def on_send(self, event: Event) -> None:
         """Note a message on its way."""
         self._unheard[event.envelope.serial] = self._said[event.device] = event
+        if event.envelope.is_a("Reply") and event.envelope.destination in self._results:
+            self._results[event.envelope.destination].append(event.envelope.field("result"))
 
     def on_receive(self, event: Event) -> None:
         """Note that a message has arrived."""
@@ -171,19 +175,22 @@ class AnswersForgotten(Property):
         if not self._is_over:
             return
         server = self.device[SERVER]
-        needed = [*server.store.values(), *(last.subject for last in self._untold())]
+        needed = [*server.store.values(), *self._untold()]
         for name, values in remembered(server).items():
             for text in values:
                 if isinstance(text, str) and text in self._answers and text not in needed:
                     self._report(name, self._answers[text])
 
-    def _untold(self) -> Iterator[Event]:
-        """Return the last answers after which a message of their client has not arrived."""
+    def _untold(self) -> Iterator[Any]:
+        """Return the last answers after which a message of their client has not arrived.
+
+        A get that was executed again has several.
+        """
         for client, last in self._last.items():
             if any(
                 sent.device == client and sent.time >= last.time for sent in self._unheard.values()
             ):
-                yield last
+                yield from (last.subject, *self._results[client])
 
     def _report(self, name: str, answer: Event) -> None:
         client, kept = answer.device, about.value(SERVER, name)

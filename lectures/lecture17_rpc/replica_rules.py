@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from emulators.api.lectures import Event, about
-from lectures.lecture17_rpc.call_rules import NumberedCalls, kind_of
+from lectures.lecture17_rpc.call_rules import NumberedCalls, kind_with_replicas
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
     SERVER,
@@ -28,9 +28,8 @@ from lectures.lecture17_rpc.views import view_in
 _ONLY_PRIMARY = (
     "rule 6 of task 4: a replica enters only newer views, and only the primary takes requests"
 )
-_TRANSFER = (
-    "rule 7 of task 4: it confirms when the backup has acknowledged the state; alone, at once"
-)
+_TRANSFER = "rule 7 of task 4: the primary confirms only when the backup has acknowledged the state"
+_AT_ONCE = "rule 7 of task 4: a primary without a backup confirms its view at once"
 _BACKUP_FIRST = "rule 8 of task 4: the backup executes and acknowledges, then the primary executes"
 _SAME_STATE = "rules 7 to 9 of task 4: both have the same state, and execute in the same order"
 _NEVER = -1
@@ -85,7 +84,7 @@ class ReplicaRules(NumberedCalls):
     def on_receive(self, event: Event) -> None:
         """Note what a replica learns."""
         device, envelope = event.device, event.envelope
-        kind, sender = kind_of(envelope.cls), envelope.sender
+        kind, sender = kind_with_replicas(envelope), envelope.sender
         if kind is ViewIs:
             if view := view_in(envelope):
                 self._received[device] = max(self._received[device], view.number)
@@ -104,7 +103,7 @@ class ReplicaRules(NumberedCalls):
     def on_send(self, event: Event) -> None:
         """Judge a `Ping` or a `Reply`."""
         device, envelope = event.device, event.envelope
-        kind, receiver = kind_of(envelope.cls), envelope.destination
+        kind, receiver = kind_with_replicas(envelope), envelope.destination
         if device == SERVER:
             if view := view_in(envelope):
                 self._views.setdefault(view, event)
@@ -132,7 +131,7 @@ class ReplicaRules(NumberedCalls):
         confirms = event.envelope.field("confirmed") == view.number
         if view.backup is None:
             if not confirms and self._entered[replica] == view.number:
-                self._report(f"does not confirm {view}", _TRANSFER, event, "confirmed", announced)
+                self._report(f"does not confirm {view}", _AT_ONCE, event, "confirmed", announced)
         elif confirms and self._acknowledged.get((replica, view.backup), _NEVER) < announced.time:
             deed = f"confirms view {view.number} before device {view.backup} has its state"
             self._report(deed, _TRANSFER, event, "confirmed", announced, self._last.get(replica))

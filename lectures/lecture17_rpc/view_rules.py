@@ -10,11 +10,10 @@ from __future__ import annotations
 from collections import defaultdict
 
 from emulators.api.lectures import Event, about
-from lectures.lecture17_rpc.call_rules import kind_of
+from lectures.lecture17_rpc.call_rules import REPLICAS, kind_of
 from lectures.lecture17_rpc.given import SERVER, Ping, View, ViewIs
 from lectures.lecture17_rpc.views import Views
 
-REPLICAS = (1, 2, 3)
 SHORTEST_SILENCE, LONGEST_SILENCE = 0.7, 2.6
 _DUE_AFTER, _LONGEST_DELAY = 2.0, 1.2
 """Seconds after which a replica is silent by the rules, and for which its view may then last."""

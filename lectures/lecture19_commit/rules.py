@@ -129,7 +129,8 @@ class ParticipantRules(OfAccounts):
         self.promised: set[int] = set()  # they have sent a yes
         self.declined: set[int] = set()  # they have sent a no, or an ABORT of their own
         self.told: set[tuple[int, str]] = set()  # who may know which outcome from a message
-        self.asked: set[int] = set()  # uncertain, and have not answered their last Prepare
+        self.questions: dict[int, int] = {}  # how often each was sent Prepare: once, or more
+        self.asked: set[int] = set()  # uncertain, and have not answered a repeated Prepare
         self._said: dict[int, Event] = {}  # the first of these votes
         self._decisions: dict[int, Event] = {}
         self._prepares: dict[int, Event] = {}
@@ -151,7 +152,9 @@ class ParticipantRules(OfAccounts):
         if bank == COORDINATOR or envelope.sender == bank or envelope.cls in (Ask, Ack):
             return
         if issubclass(envelope.cls, Prepare):
-            if bank in self.promised and self.entries.get(bank) == PREPARED:
+            is_repeated = self.questions.get(bank) == 2  # a copy by the network needs no answer
+            is_owed = bank in self.promised and self.entries.get(bank) == PREPARED
+            if is_repeated and is_owed and bank not in self.asked:
                 self.asked.add(bank)
                 self._prepares[bank] = event
         elif outcome := _outcome_in(envelope):
@@ -171,6 +174,9 @@ class ParticipantRules(OfAccounts):
         """Judge what a participant says of its vote, or of the outcome."""
         bank, envelope = event.device, event.envelope
         if bank == COORDINATOR:
+            if issubclass(envelope.cls, Prepare):
+                receiver = envelope.destination
+                self.questions[receiver] = 2 if receiver in self.questions else 1
             return
         if envelope.cls is not Ask:
             self.asked.discard(bank)

@@ -321,6 +321,11 @@ def begins(story):
     all_have(story, 1, within=TAKEOVER)
 
 
+def is_answer(message):
+    """Replicas may use a Reply among themselves, too."""
+    return is_reply(message) and message.destination in (ADA, BOB)
+
+
 def calls(story, client, *operation):
     return answer_for(story, client, *operation, within=TAKEOVER)
 
@@ -350,7 +355,8 @@ def view_comes(story, primary, backup, confirmed=True):
 
     def has_come():
         recent = [event.message for event in story.sent(since=max(0, story.now - 0.6))]
-        view = next((sent.view for sent in recent[::-1] if isinstance(sent, ViewIs)), FIRST_VIEW)
+        views = [sent.view for sent in recent if isinstance(sent, ViewIs) and sent.source == SERVER]
+        view = views[-1] if views else FIRST_VIEW
         pings = [(sent.confirmed, sent.source) for sent in recent if isinstance(sent, Ping)]
         return view[1:] == (primary, backup) and (view[:2] in pings or not confirmed)
 
@@ -377,7 +383,7 @@ def two_crash(first, second, write):
     def one_after_the_other(story):
         begins(story)
         calls(story, BOB, "put", "y", "o")()
-        lost = story.lose(is_reply, "all replies")
+        lost = story.lose(is_answer, "all replies")
         waits = [calls(story, ADA, write, "x", "p")]
         story.reach(lambda devices: lost.events, TAKEOVER, "a reply is lost before a crash")
         story.crash(first)
@@ -414,7 +420,7 @@ def the_primary_is_alone_for_a_while(story):
     story.cut([SPARE])
     is_answered()
     calls(story, BOB, "put", "y", "q")()
-    lost = story.lose(is_reply, "all replies")
+    lost = story.lose(is_answer, "all replies")
     is_answered = calls(story, ADA, "append", "x", "r")
     story.reach(lambda devices: lost.events, TAKEOVER, "a reply of a lone primary is lost")
     story.heal()

@@ -196,6 +196,12 @@ def a_vote_comes_after_the_decision(story):
     story.wait(LONG)
 
 
+def no_vote_and_no_decision_comes(story):
+    """A coordinator that asks again has to get the vote again."""
+    votes_are_held(story)
+    story.wait(PATIENCE + LONG)
+
+
 def an_abort_is_cut_short(story):
     votes_are_held(story)
     crashed = story.crash_after(is_decision, "a Decision")
@@ -329,6 +335,7 @@ def test_a_lost_message(submission):
     at_each_message(submission, [lose, link_fails(PATIENCE)], closed=2)
     at_each_message(submission, [lose], [lose])
     at_each_message(submission, [link_fails(OUTAGE)])
+    runs(submission, story=no_vote_and_no_decision_comes).satisfy(*SAFETY)
 
 
 @case("TwoPhaseCommit", task="3", needs=[test_a_lost_message])
