@@ -50,6 +50,8 @@ class PropertyInterface(Observer):
 
     has_own_clocks = False
     """Whether each device of its run has its own clock, so that no deadline can be judged."""
+    in_real_time = False
+    """Whether its run was made by real processes, which a busy computer may hold up."""
 
     number_of_devices = 0
     violation: Violation | None = None
@@ -70,6 +72,8 @@ class PropertyInterface(Observer):
             self._drifting_clocks = run.clocks
         if run.scheduler.has_own_clocks:
             self.has_own_clocks = True
+        if run.scheduler.in_real_time:
+            self.in_real_time = True
 
     def begin(self, number_of_devices: int) -> None:
         """Prepare for a run with this number of devices, before its first event."""

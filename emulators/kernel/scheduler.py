@@ -135,6 +135,8 @@ class Scheduler:
     """Ticks that pass when a task reads the clock."""
     has_own_clocks = False
     """Whether the clock of an owner stands still while others run."""
+    in_real_time = False
+    """Whether its times are those that real processes have taken."""
 
     def __init__(self, choices: DecisionSource) -> None:
         self.choices = choices

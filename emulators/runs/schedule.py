@@ -108,5 +108,7 @@ class RealRunRecord:
         return partial(replaying_emulator, in_steps=kind == "stepping")
 
     def scheduler(self, choices: DecisionSource) -> Scheduler:
-        """Return a scheduler on virtual time."""
-        return Scheduler(choices)
+        """Return a scheduler whose virtual time repeats the real one."""
+        scheduler = Scheduler(choices)
+        scheduler.in_real_time = True
+        return scheduler

@@ -47,6 +47,8 @@ _RESEND = Duty(
     1.5,
     "rule 9 of task 4: what is not acknowledged is sent again, at least every second",
 )
+_BUSY_COMPUTER = 3
+"""Seconds for which a real process may be held up through no fault of its program."""
 
 
 class Deadlines(NumberedCalls):
@@ -65,7 +67,8 @@ class Deadlines(NumberedCalls):
         """Set a deadline for the device of an event, unless it has this one already."""
         device = event.device
         if (duty, device, receiver) not in self._due and device not in self._excused:
-            deadline = event.time + ticks(duty.within / (1 + self.clock_of(device).drift))
+            within = duty.within / (1 + self.clock_of(device).drift)
+            deadline = event.time + ticks(within + _BUSY_COMPUTER * self.in_real_time)
             self._due[duty, device, receiver] = deadline, event
             self._earliest = min(self._earliest, deadline)
 

@@ -6,6 +6,7 @@ anything that its sender can know.
 
 from __future__ import annotations
 
+from math import inf
 from typing import TYPE_CHECKING
 
 from emulators.api.lectures import Envelope, Event, about, ticks
@@ -173,6 +174,8 @@ class ParticipantRules(OfAccounts):
     def on_send(self, event: Event) -> None:
         """Judge what a participant says of its vote, or of the outcome."""
         bank, envelope = event.device, event.envelope
+        if self.asked:
+            self._judge_silence(event.time)
         if bank == COORDINATOR:
             if issubclass(envelope.cls, Prepare):
                 receiver = envelope.destination
@@ -245,10 +248,14 @@ class ParticipantRules(OfAccounts):
         )
 
     def end(self, run: RunView) -> None:
+        """Report a vote that is still missing."""
+        self._judge_silence(inf if run.standstill else run.time)
+
+    def _judge_silence(self, now: float) -> None:
         """Report an uncertain participant that is asked again, and does not vote."""
         for bank in () if self.has_own_clocks else sorted(self.asked):
             prepare = self._prepares[bank]
-            if run.standstill or run.time - prepare.time >= ticks(DEADLINE):
+            if now - prepare.time >= ticks(DEADLINE):
                 self.violated(
                     f"device {bank} is asked again, and does not vote\n  {_SAME_VOTE}",
                     self._said[bank],

@@ -7,18 +7,22 @@ from tests.running import SOLUTIONS, run
 
 PING = "        self.medium.send(Ping(self.index, SERVER, self.confirmed))\n"
 BACKUP_CRASHES = {"crash": [{"device": 2, "at": "0.1s"}]}
+VOTES_ONCE = ("(message, Prepare)", "(message, Prepare) and not self.has_voted_yes")
+BLOCKED = {"latency": "0.05s", "crash": [{"device": 0, "at": "0.08s"}]}
 
 
 @pytest.fixture
 def reasons(tmp_path):
     """Return a function that says what is wrong with a run of the reference after an edit."""
 
-    def of(lecture, algorithm, old, new, scenario=None, devices=3):
+    def of(lecture, algorithm, old, new, scenario=None, devices=3, also=(), **options):
         text = (SOLUTIONS / f"exercise{lecture}.py").read_text(encoding="utf-8")
-        assert text.count(old) == 1
-        (tmp_path / f"exercise{lecture}.py").write_text(text.replace(old, new), encoding="utf-8")
+        for before, after in ((old, new), *also):
+            assert text.count(before) == 1
+            text = text.replace(before, after)
+        (tmp_path / f"exercise{lecture}.py").write_text(text, encoding="utf-8")
         network = scenario and Network.parse(scenario)
-        options = {"exercises": tmp_path, "network": network, "checks": ("all",), "max_time": 20}
+        options |= {"exercises": tmp_path, "network": network, "checks": ("all",), "max_time": 20}
         result = run(lecture, algorithm, "async", devices, **options)
         return "\n".join(violation.reason for violation in result.violations)
 
@@ -62,6 +66,13 @@ def test_a_store_that_the_replicas_share_shows_at_the_first_append(reasons):
     assert "but its backup executes" in reasons(17, "PrimaryBackup", line, line + shared, devices=5)
 
 
+def test_an_acknowledgement_may_extend_a_given_message(reasons):
+    fields = [("Updated(self.index, update.source,", "Updated(self.index, update.source, 0,")]
+    edit = ("Updated(MessageStub)", "Updated(Done)")
+    idle = {"settings": {"OPERATIONS": 2, "PAUSE": 8.0}}
+    assert reasons(17, "PrimaryBackup", *edit, BACKUP_CRASHES, 5, fields, **idle) == ""
+
+
 def test_a_vote_that_changes_is_wrong_although_all_commit(reasons):
     commit = "                self.account.commit()\n"
     no = "                self.medium.send(Vote(self.index, COORDINATOR, False))\n"
@@ -81,9 +92,10 @@ def test_a_yes_needs_a_prepared_account(reasons):
 
 
 def test_an_uncertain_participant_that_is_asked_again_has_to_vote(reasons):
-    edit = (
-        "isinstance(message, Prepare)",
-        "isinstance(message, Prepare) and not self.has_voted_yes",
-    )
-    scenario = {"duplicate": 1, "latency": "0.05s", "crash": [{"device": 0, "at": "0.08s"}]}
-    assert "is asked again" in reasons(19, "TwoPhaseCommit", *edit, scenario)
+    prepare = "            self.medium.send(Prepare(self.index, participant))\n"
+    said = reasons(19, "TwoPhaseCommit", *VOTES_ONCE, BLOCKED, also=[(prepare, prepare * 2)])
+    assert "is asked again" in said
+
+
+def test_a_copy_of_prepare_that_the_network_has_made_needs_no_vote(reasons):
+    assert reasons(19, "TwoPhaseCommit", *VOTES_ONCE, BLOCKED | {"duplicate": 1}) == ""
