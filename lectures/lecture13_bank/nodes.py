@@ -135,11 +135,11 @@ class Node(Device):
             message = self._next()
             if isinstance(message, Command):
                 getattr(self, f"_{message.name.lower()}")(message, *message.arguments)
-            elif message is None:
+            elif message is not None:
+                self._take(message)
+            else:
                 self._transfer_now_and_then()
                 self.medium.wait_for_next_round()
-            elif self._is_created:  # before that, it has no channels
-                self._take(message)
             if self._is_by_hand:
                 self._report_records()
 
@@ -195,9 +195,7 @@ class Node(Device):
     def _create(
         self, command: Command, number: int, balance: int, others: list[int], by: list[int]
     ) -> None:
-        """Start the node; `by` are master and observer of a script, if there is one. `by` are
-        master and observer in a script, otherwise nobody.
-        """
+        """Start the node; `by` are master and observer of a script, if there is one."""
         self._commanders = by
         self._is_created = True
         self.number = number

@@ -172,6 +172,14 @@ PrintSnapshot
 STATE = re.compile(r"(Node \d+|channel\(\d+->\d+\)) = -?\d+")
 
 
+def without_channels_to_the_newcomer(story):
+    """A program may send its tokens to every device that is meant for a node."""
+    story.lose(
+        lambda sent: sent.destination == 3 and getattr(sent, "snapshot", None) == 1,
+        "the tokens of snapshot 1 for node 10, which does not exist yet,",
+    )
+
+
 def prints(*expected):
     """Return a judgement: the last snapshot that is printed has these states, all others are 0."""
 
@@ -247,6 +255,7 @@ def test_two_snapshots_of_one_script_differ(submission):
     submission.runs(**script(TWO_AT_A_TIME.format(snapshot=2))).satisfy(
         prints("Node 1 = 700", "Node 2 = 400", "channel(1->2) = 300", "channel(2->1) = 100")
     )
-    submission.runs(types=("sync",), **script(NEWCOMER)).satisfy(
+    story = without_channels_to_the_newcomer
+    submission.runs(story=story, types=("async",), **script(NEWCOMER)).satisfy(
         "all", prints("Node 2 = 500", "channel(1->10) = 1000", "channel(10->3) = 40")
     )
