@@ -154,7 +154,7 @@ def _books(node: Any) -> tuple[Any, dict[int, Written]]:
         try:
             channels = {source: [*amounts] for source, amounts in record.channels.items()}
             records[snapshot] = Written(record.balance, channels, frozenset(record.open))
-        except (AttributeError, TypeError):  # it is judged when it is collected
+        except Exception:  # another form, or more than a copy has: judged when it is collected
             continue
     return node.balance, records
 

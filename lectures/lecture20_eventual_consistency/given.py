@@ -175,6 +175,13 @@ class State(MessageStub):
         return f"State {self.source} -> {self.destination}: {snapshot(self.data.value())}"
 
 
+class Delta(State):
+    """What an update has returned, if that is an object of its data type."""
+
+    def __str__(self) -> str:
+        return f"Delta {self.source} -> {self.destination}"
+
+
 class Watched(Device):
     """Base class of servers whose value somebody reads whenever it has changed."""
 
@@ -280,6 +287,8 @@ class Replica(Watched):
 class SendOnce(Replica):
     """Replica that sends its data to all others after each update, and never again."""
 
+    _sends_deltas = False
+
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         if mix.has("extra_states"):  # as anti-entropy sends them: an empty one, and a merged one
@@ -290,10 +299,19 @@ class SendOnce(Replica):
         with self._turn:
             self.updated(None)
 
+    def send_deltas(self) -> None:
+        """Send a delta in place of the data, whenever an update returns one.
+
+        That is for a test with two replicas, in which all messages arrive, in their order.
+        """
+        self._sends_deltas = True
+
     def updated(self, result: Any) -> None:
         """Tell all others."""
+        is_delta = self._sends_deltas and type(result) is type(self.data)
+        kind, data = (Delta, result) if is_delta else (State, self.data)
         for neighbor in self.medium.neighbors:
-            self.medium.send(State(self.index, neighbor, self.data))
+            self.medium.send(kind(self.index, neighbor, data))
 
     def run(self) -> None:
         """Merge all that arrives, and show the user the new value."""

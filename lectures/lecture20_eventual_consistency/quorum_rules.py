@@ -16,7 +16,11 @@ _SHORTEST_WAIT, _LONGEST_WAIT = 0.2, 1.25
 
 
 def _value(node: Any) -> Any:
-    return snapshot(node.value())
+    """Return the value of the copy of a node, or None if `value` needs more than a copy has."""
+    try:
+        return snapshot(node.value())
+    except Exception:  # a mistake in it is reported when its user looks at the node itself
+        return None
 
 
 class Holdings(Puts):
@@ -24,9 +28,10 @@ class Holdings(Puts):
 
     vacuous = ("replaced", "there was no put")
 
-    def held_by(self, node: int) -> list[str]:
-        """Return the values that a node holds now, which its user may not have seen yet."""
-        return self.written(self.summary(node, _value))
+    def held_by(self, node: int) -> list[str] | None:
+        """Return the values that a node holds now, before its user sees them; None if unknown."""
+        value = self.summary(node, _value)
+        return None if value is None else self.written(value)
 
 
 class NodeRules(Holdings):
@@ -60,12 +65,16 @@ class NodeRules(Holdings):
                     notes=["is replaced", f"knows {value}"],
                 )
 
+    def _may_hold(self, node: int, value: str) -> bool:
+        held = self.held_by(node)
+        return held is None or not self.lacking([value], held)
+
     def _judge_loss(self, event: Event, value: str) -> None:
         node = event.device
         if node in HOME:
             reason = f"device {node} drops {value}, and holds nothing that replaces it"
             rule = "rules 8 and 9: a put replaces only what its client has read or written"
-        elif self.down or not all(self.lacking([value], self.held_by(home)) for home in HOME):
+        elif self.down or any(self._may_hold(home, value) for home in HOME):
             return
         else:
             reason = f"device {node}, a stand-in, forgets {value}, which no home node has"
@@ -102,7 +111,7 @@ class GetRule(Holdings):
         """Leave out what a stand-in has handed off before its answer."""
         node, due = event.device, self.due.get(event.envelope.destination, {})
         if node in STAND_INS and due.get(node):
-            held = self.held_by(node)
+            held = self.held_by(node) or []
             due[node] = [value for value in due[node] if value in held]
 
     def on_receive(self, event: Event) -> None:

@@ -5,7 +5,7 @@ import pytest
 from emulators.network.scenario import Network
 from lectures.lecture20_eventual_consistency.given import TwoPhaseSet, snapshot
 from lectures.lecture20_eventual_consistency.specifications import AddWins, LastWrite, Sum, Update
-from tests.running import run
+from tests.running import SOLUTIONS, run
 
 CUT_OFF = Network.parse({"partition": [{"groups": [[0], [1, 2]], "heal": "3s"}]})
 
@@ -74,3 +74,14 @@ def test_the_deltas_of_a_two_phase_set_may_come_in_any_order():
     for delta in reversed([one.add("A"), one.add("B"), one.remove("A")]):
         other.merge(delta)
     assert other.value() == one.value() == {"B"}
+
+
+def test_the_value_of_a_node_may_use_what_a_copy_of_it_lacks(tmp_path):
+    text = (SOLUTIONS / "exercise20.py").read_text(encoding="utf-8")
+    old = "for version in self.versions}"
+    assert text.count(old) == 1
+    text = text.replace(old, "for version in self.versions if self.medium.now >= 0}")
+    (tmp_path / "exercise20.py").write_text(text, encoding="utf-8")
+    far = Network.parse({"partition": [{"groups": [[0, 1, 2], [3, 4, 5]], "heal": "3s"}]})
+    options = {"network": far, "checks": ("node_rules", "get_rule"), "max_time": 5}
+    assert run(20, "Dynamo", "async", 6, exercises=tmp_path, **options).violations == []

@@ -173,11 +173,13 @@ STATE = re.compile(r"(Node \d+|channel\(\d+->\d+\)) = -?\d+")
 
 
 def without_channels_to_the_newcomer(story):
-    """A program may send its tokens to every device that is meant for a node."""
+    """Device 3 becomes node 10 after snapshot 1. A program may send it tokens before that."""
     story.lose(
         lambda sent: sent.destination == 3 and getattr(sent, "snapshot", None) == 1,
-        "the tokens of snapshot 1 for node 10, which does not exist yet,",
+        "the tokens for node 10 that are sent before it exists",
     )
+    with story.told_as("the master carries out its script"):
+        story.wait(LONG["max_time"])
 
 
 def prints(*expected):

@@ -30,6 +30,7 @@ WITH_DELTAS = ("other_data_type",)
 """In place of `GrowingSet`, a set that can shrink and whose updates return deltas."""
 AT_EACH_STEP = ("right_values", "available", "few_messages")
 CART_RULES = (*AT_EACH_STEP, "quorums", "node_rules", "get_rule", "sloppy_rule")
+DELTA_RULE = "merging the delta that an update returns must have the same effect as that update"
 OUTAGE = 72
 """Seconds after which a pause that doubles without a bound is far too long."""
 MOMENT = 0.2
@@ -60,7 +61,7 @@ def about_value(story, device):
     return [*story.about_last(lambda sent: sent.destination == device), about.call(device, "value")]
 
 
-def all_show(story, value, within=MOMENT):
+def all_show(story, value, within=MOMENT, hint=""):
     def subjects(devices):
         wrong = min(devices, key=lambda device: values_of([device]) == [value]).index
         return [*about_value(story, wrong), about.missing(None, "State")]
@@ -70,6 +71,7 @@ def all_show(story, value, within=MOMENT):
         within=within,
         expected=f"all replicas show {snapshot(value)}",
         otherwise=all_values,
+        hint=hint,
         about=subjects,
     )
 
@@ -77,21 +79,30 @@ def all_show(story, value, within=MOMENT):
 def steps(*moments):
     """Return a story. In each moment some replicas update at once; then all show a value."""
 
-    def told(story):
+    def told(story, with_deltas=False):
         begin(story)
+        if with_deltas:
+            with story.told_as("the replicas send the deltas that their updates return"):
+                for device in story.devices:
+                    story.cue(device, "send_deltas")
         for *updates, value in moments:
             for update in updates:
                 story.cue(update[0], "do_update", *update[1:])
             story.wait(MOMENT)
-            all_show(story, value)
+            all_show(story, value, hint=DELTA_RULE * with_deltas)
 
     return told
 
 
 def tell(submission, story):
-    """Run a story in which no message arrives between the updates of one moment."""
-    runs = submission.runs(story=story, devices=(2,), seeds=1, network={"latency": "0.1s"}, **ASYNC)
-    runs.satisfy("right_values", "convergence")
+    """Run a story in which no message arrives between the updates of one moment.
+
+    The second run has the program's deltas, if it returns any. Each comes after all that its
+    replica had seen, which is the most that a delta can ask for.
+    """
+    options = {"devices": (2,), "seeds": 1, "network": {"latency": "0.1s", "fifo": True}, **ASYNC}
+    submission.runs(story=story, **options).satisfy("right_values", "convergence")
+    submission.runs(story=partial(story, with_deltas=True), **options).satisfy("available")
 
 
 def has_operations(submission, devices):

@@ -83,7 +83,8 @@ class Caller:
         """Call a method of a property with an event."""
         if is_outside(judge):
             kind, time, device, subject = event
-            subject = private_subject(subject) if self.is_sealed(judge) else subject
+            if judge.sealed or (self.looks and not judge.events_only):
+                subject = private_subject(subject)
             device = None if kind in _OF_ALL else device
             if judge.clock_optional:
                 event = named((kind, time, device, subject))

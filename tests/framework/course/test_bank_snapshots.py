@@ -109,3 +109,11 @@ def test_the_marker_rules_are_not_blamed_for_channels_that_are_not_fifo():
 
 def test_a_rule_that_is_not_written_yet_is_not_broken():
     assert reasons(run(13, "Bank", "async", 5, 1, checks=RULES)) == {}
+
+
+def test_a_node_that_is_never_created_takes_the_tokens_that_it_is_sent(tmp_path):
+    """Recordings of such programs have these events."""
+    text = pasted("exercise13").replace("in self.others:", "in {0, 1, 2, 3} - {self.index}:")
+    (tmp_path / "exercise13.py").write_text(text, encoding="utf-8")
+    result = bank(exercises=tmp_path, settings={"SCRIPT": SCRIPT})
+    assert {event.device for event in result.trace.of("cut")} == {0, 1, 2, 3}
