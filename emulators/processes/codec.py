@@ -2,15 +2,17 @@
 
 A message is the name of its class and its fields, in MessagePack; what that does not know (tuples,
 sets, enums, objects of the exercise's classes) is an extension. Bytes can only become objects of
-classes that the exercise files define: nothing is imported, no constructor or hook is called.
+classes that the exercise files or their lecture define: nothing is imported, no constructor or hook
+is called.
 """
 
 from __future__ import annotations
 
+import sys
 from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Callable, Iterable
 from enum import Enum, Flag
-from types import ModuleType
+from types import FunctionType, ModuleType
 from typing import Any, NoReturn, Protocol
 
 import msgspec
@@ -80,7 +82,8 @@ class ClassRegistry:
         return cls
 
     def _look(self) -> None:
-        for module in self._modules():
+        own = [*self._modules()]
+        for module in (*own, *_given_modules(own)):
             self._add(vars(module).values(), module.__name__)
 
     def _add(self, values: Iterable[Any], module: str) -> None:
@@ -90,6 +93,19 @@ class ClassRegistry:
                 name = f"{module}.{short}" if short in self._classes else short
                 self._names[cls], self._classes[name] = name, cls
                 self._add(vars(cls).values(), module)
+
+
+def _given_modules(own: list[ModuleType]) -> list[ModuleType]:
+    """Return the modules of lectures from which some modules have imported, directly or not."""
+    found = [*own]
+    for module in found:  # the list grows meanwhile
+        for value in [*vars(module).values()]:
+            if isinstance(value, (type, FunctionType)):
+                value = sys.modules.get(value.__module__)  # noqa: PLW2901
+            is_given = isinstance(value, ModuleType) and value.__name__.startswith("lectures.")
+            if is_given and value not in found:
+                found.append(value)
+    return found[len(own) :]
 
 
 def _belongs(cls: type, module: str) -> bool:

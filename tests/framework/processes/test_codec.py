@@ -15,6 +15,7 @@ from emulators.base.errors import StudentError
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from emulators.processes.codec import ClassRegistry, Codec, Malformed
+from lectures.lecture18_raft import given as raft
 from tests.framework.trace import test_envelope as contents
 
 
@@ -56,6 +57,16 @@ def test_a_message_of_a_class_that_nobody_else_knows_is_refused():
     with pytest.raises(StudentError, match=r"it is a .*Local") as raised:
         CODEC.encode(type("Local", (MessageStub,), {}), {})
     assert "top level" in raised.value.hint
+
+
+@pytest.mark.parametrize("imported", [raft, raft.BaseServer], ids=["module", "class"])
+def test_the_classes_of_a_lecture_travel_even_if_only_its_given_code_uses_them(imported):
+    exercise = ModuleType("exercise18")
+    exercise.imported = imported
+    sender, receiver = (Codec(ClassRegistry(lambda: [exercise])) for _ in range(2))
+    fields = {"result": [raft.Entry(1, raft.Operation(3, 1, "get", "x"))]}
+    cls, received = receiver.decode(sender.encode(raft.Reply, fields))
+    assert (cls, repr(received)) == (raft.Reply, repr(fields))
 
 
 def box(kind, made):
