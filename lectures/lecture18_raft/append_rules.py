@@ -78,6 +78,8 @@ class AppendRules(AckProperty, AnswerProperty):
         self, server: ServerState, event: Event, sent: AppendReply, requests: list[Received]
     ) -> None:
         index, last = sent.match_index, requests[-1]
+        if any(_is_old_news(asked.message, index, server) for asked in requests):
+            return
         most = max(self.offered.get((server.device, sent.term), 0), server.commit)
         ends = (end_of(asked.message) for asked in reversed(requests))
         if index <= most and any(at <= index and server.holds(at, term) for at, term in ends):
@@ -210,6 +212,11 @@ def _agree(follower: ServerState, leader: ServerState, index: int) -> bool:
     if index < follower.start:
         return True
     return leader.holds(index, follower.term_at(index))
+
+
+def _is_old_news(request: AppendEntries | InstallSnapshot, index: int, server: ServerState) -> bool:
+    """Return whether a follower answers a request from before a committed index with that index."""
+    return isinstance(request, AppendEntries) and request.prev_log_index < index <= server.commit
 
 
 def _lacks_previous(follower: ServerState, request: AppendEntries | InstallSnapshot) -> bool:

@@ -6,8 +6,6 @@ ELECTION_TIMEOUT_RANGE = (0.4, 1.2)
 """Every election timeout lies in this range."""
 LEAST_SPREAD = 0.4
 """Election timeouts are drawn from a range that is at least so wide."""
-REACT_WITHIN = 0.5
-"""After so long, a server has done what the rules say about a message that it has received."""
 LEAST_BATCH = 10
 """An `AppendEntries` has all the entries that are due, or at least so many."""
 

@@ -20,6 +20,7 @@ from lectures.lecture18_raft.messages import (
     Submit,
     Vote,
 )
+from lectures.lecture18_raft.tasks import task_of_rule, task_of_situation
 
 Evidence = tuple[Event | None, str]
 """A guilty event, if there is one, with a few words for the picture."""
@@ -70,6 +71,10 @@ class ServerProperty(SharingProperty):
     clock_optional = True
     watches: tuple[str, ...] = READ
     shared = ("servers", "crashed", "_received", "_last_change")
+    task = 0
+    """If it is set, only what counts in this task is reported."""
+    _has_counted = False
+    """Whether a rule was broken in a way that counts in an earlier task."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -129,13 +134,23 @@ class ServerProperty(SharingProperty):
         reason: str,
         *evidence: Evidence,
         rule: int | None = None,
+        task: int | None = None,
         hint: str = "",
         at: int | None = None,
         about: Iterable[about.Subject] = (),
     ) -> None:
-        """Report a violation, perhaps of a `rule`, with the part of the logs around an index."""
+        """Report a violation, perhaps of a `rule`, with the part of the logs around an index.
+
+        `task` is the first in which it can count, if that is not the task of the rule.
+        """
         shown = {id(event): (event, note) for event, note in evidence if event is not None}
         events = sorted(shown.values(), key=lambda pair: pair[0].time)
+        if self.task:
+            situation = task_of_situation(self.servers, [event for event, _ in events], at)
+            task = max(task or task_of_rule(rule), situation)
+            self._has_counted |= task < self.task
+            if self._has_counted or task != self.task:
+                return
         logs = side_by_side(self.servers.values(), self.crashed, at)
         self.violated(
             f"{f'rule {rule}: ' if rule else ''}{reason}\n{indent(logs, '    ')}",

@@ -106,6 +106,7 @@ class Persistence(AckProperty):
             (event, "has forgotten"),
             rule=18,
             hint=f"{name} has to survive a crash, and only what `stable` names does",
+            at=ack.at if ack and name == "log" else None,
             about=[about.value(now.device, name)],
         )
 

@@ -1,6 +1,7 @@
 """What the rules of Raft tell a server to do about a message, as a property.
 
-A server may put a message aside for a moment, so each is judged `REACT_WITHIN` after its arrival.
+A server may put a message aside, so each is judged when the bounds leave no more time for it. What
+an election needs is of no use after the longest timeout. All else has the time to agree.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from typing import Any
 
 from emulators.api.lectures import Event, about, ticks
 from lectures.lecture18_raft.answering import Received, end_of, may_be_elected
-from lectures.lecture18_raft.bounds import LEAST_BATCH, REACT_WITHIN
+from lectures.lecture18_raft.bounds import AGREE_WITHIN, ELECTION_TIMEOUT_RANGE, LEAST_BATCH
 from lectures.lecture18_raft.clocked import ClockedProperty
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import (
@@ -24,7 +25,7 @@ from lectures.lecture18_raft.messages import (
     Vote,
 )
 
-_WITHIN = ticks(REACT_WITHIN)
+_FOR_ELECTION, _FOR_LOG = ticks(ELECTION_TIMEOUT_RANGE[1]), ticks(AGREE_WITHIN)
 _Judge = Callable[[ServerState, Received], None]
 
 
@@ -37,7 +38,8 @@ class Reactions(ClockedProperty):
     def __init__(self) -> None:
         super().__init__()
         self.judged = 0
-        self._open: deque[tuple[Received, _Judge]] = deque()
+        self._open: dict[int, deque[tuple[Received, _Judge]]] = defaultdict(deque)
+        """The messages that are not judged yet, by the time that a server has for them."""
         self._next: float = inf
         self._answered: dict[tuple[int, int, bool], int] = defaultdict(lambda: -1)
         """By server, receiver, and whether it was a vote: the time of the last answer."""
@@ -50,9 +52,8 @@ class Reactions(ClockedProperty):
         """What the last `AppendEntries` has let each server commit."""
         self._numbers: dict[int, int] = defaultdict(int)
         """The number of each client's latest operation."""
-        self._trials: dict[int, int] = defaultdict(lambda: -1)
         self._earlier: dict[int, ServerState] = {}
-        """Each server as it was at least `REACT_WITHIN` ago."""
+        """Each server as it was at least a timeout ago."""
 
     def before_change(self, event: Event) -> None:
         """Judge the messages whose time is over."""
@@ -76,10 +77,6 @@ class Reactions(ClockedProperty):
 
     sent_reply = sent_append_reply
 
-    def sent_other(self, server: ServerState, event: Event, sent: object) -> None:
-        """Note what may be a trial vote, during which a server may call itself a candidate."""
-        self._trials[server.device] = event.time
-
     def got_request_vote(self, server: ServerState, event: Event, got: RequestVote) -> None:
         """Note a request for a vote."""
         self._note(Received(server, event, got), self._judge_request_vote)
@@ -97,7 +94,10 @@ class Reactions(ClockedProperty):
     def got_append_entries(self, server: ServerState, event: Event, got: Any) -> None:
         """Note a request of a leader."""
         self._commits[server.device] = _to_commit(got)
-        self._note(Received(server, event, got), self._judge_append)
+        if got.term != server.term:
+            self._note(Received(server, event, got), self._judge_other_term)
+        if got.term >= server.term and end_of(got)[0]:  # about empty logs there is nothing to say
+            self._note(Received(server, event, got), self._judge_append, _FOR_LOG)
 
     got_install_snapshot = got_append_entries
 
@@ -106,31 +106,35 @@ class Reactions(ClockedProperty):
         acks, follower = self._acks[server.device, got.term], event.envelope.sender
         if got.success and acks.get(follower, (0,))[0] != got.match_index:
             acks[follower] = got.match_index, event.time
-            self._note(Received(server, event, got), self._judge_ack)
+            self._note(Received(server, event, got), self._judge_ack, _FOR_LOG)
+            self._note(Received(server, event, got), self._judge_term)
         elif got.term > server.term:
             self._note(Received(server, event, got), self._judge_term)
 
     def got_request(self, server: ServerState, event: Event, got: Request) -> None:
         """Note the request of a client."""
         client, number = got.operation[:2]
-        self._numbers[client] = max(self._numbers[client], number)
-        self._note(Received(server, event, got), self._judge_request)
+        if number >= self._numbers[client]:
+            self._numbers[client] = number
+            self._note(Received(server, event, got), self._judge_request, _FOR_LOG)
 
-    def _note(self, received: Received, judge: _Judge) -> None:
-        if not self._open:
-            self._next = received.event.time + _WITHIN
-        self._open.append((received, judge))
+    def _note(self, received: Received, judge: _Judge, within: int = _FOR_ELECTION) -> None:
+        self._next = min(self._next, received.event.time + within)
+        self._open[within].append((received, judge))
 
     def _judge_until(self, time: int) -> None:
-        messages = self._open
-        while messages and messages[0][0].event.time + _WITHIN < time:
-            received, judge = messages.popleft()
-            device = received.server.device
-            if self.has_kept_time(device, received.event.time, time):
-                self.judged += 1
-                self._earlier[device] = received.server
-                judge(self.servers[device], received)
-        self._next = messages[0][0].event.time + _WITHIN if messages else inf
+        self._next = inf
+        for within, messages in self._open.items():
+            while messages and messages[0][0].event.time + within < time:
+                received, judge = messages.popleft()
+                device = received.server.device
+                if self.has_kept_time(device, received.event.time, time):
+                    self.judged += 1
+                    if within == _FOR_ELECTION:
+                        self._earlier[device] = received.server
+                    judge(self.servers[device], received)
+            if messages:
+                self._next = min(self._next, messages[0][0].event.time + within)
 
     def _is_answered(self, received: Received, with_vote: bool = False) -> bool:
         event = received.event
@@ -165,19 +169,18 @@ class Reactions(ClockedProperty):
         if was_candidate and server.role == "candidate" and server.term == received.server.term:
             self._report(received, 7, "has the votes of a majority, and does not lead", "role")
 
-    def _judge_append(self, server: ServerState, received: Received) -> None:
+    def _judge_other_term(self, server: ServerState, received: Received) -> None:
         self._judge_term(server, received)
-        then, event, request = received
+        if received.is_stale and not self._is_answered(received):
+            self._report(received, 2, "does not refuse a leader of an earlier term")
+
+    def _judge_append(self, server: ServerState, received: Received) -> None:
+        then, _, request = received
+        if isinstance(request, AppendEntries) and request.prev_log_index < then.commit:
+            return  # it is old news, and no rule says what to do where a snapshot covers it
         if not self._is_answered(received):
-            if received.is_stale:
-                self._report(received, 2, "does not refuse a leader of an earlier term")
-            elif end_of(request)[0]:  # as long as the logs are empty, nobody needs an answer
-                self._report(received, 14, "does not answer its leader")
-        if request.term != server.term:
-            return
-        if then.role == server.role == "candidate" and self._trials[server.device] < event.time:
-            self._report(received, 7, "hears the leader of its term, and stays a candidate", "role")
-        elif server.commit < self._commits[server.device]:
+            self._report(received, 14, "does not answer its leader")
+        elif request.term == server.term and server.commit < self._commits[server.device]:
             index = _to_commit(request)
             if server.commit < index and then.holds(request.prev_log_index, request.prev_log_term):
                 self._report(
@@ -188,7 +191,6 @@ class Reactions(ClockedProperty):
                 )
 
     def _judge_ack(self, server: ServerState, received: Received) -> None:
-        self._judge_term(server, received)
         then, event, answer = received
         if not (then.leads and server.leads and server.term == answer.term):
             return
@@ -205,9 +207,8 @@ class Reactions(ClockedProperty):
 
     def _judge_request(self, server: ServerState, received: Received) -> None:
         then, _, request = received
-        client, number = request.operation[:2]
         has_followed = then.role == server.role == "follower" and then.term == server.term
-        if has_followed and number == self._numbers[client] and not self._is_answered(received):
+        if has_followed and not self._is_answered(received):
             self._report(received, None, f"does not lead, and does not refuse {request.operation}")
 
     def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
@@ -238,7 +239,7 @@ class Reactions(ClockedProperty):
         device = received.server.device
         self.accuse(
             f"{'' if rule else 'task 4: '}device {device} {problem}",
-            (received.event, f"no reaction in {REACT_WITHIN:g} s"),
+            (received.event, "no reaction follows"),
             rule=rule,
             about=[about.ignored(received.event), *([about.value(device, name)] if name else [])],
         )

@@ -1,7 +1,9 @@
 """The rules of Raft as properties: each shows a mistake where it is made, before it does harm."""
 
+from emulators.api.lectures import Declared, configured
 from lectures.lecture18_raft.append_rules import Ack, AckProperty, AppendRules
 from lectures.lecture18_raft.commit_rule import CommitRule
+from lectures.lecture18_raft.following import ServerProperty
 from lectures.lecture18_raft.leader_rules import LeaderRules
 from lectures.lecture18_raft.persistence import Persistence
 from lectures.lecture18_raft.reactions import Reactions
@@ -24,4 +26,16 @@ __all__ = [
     "TermRules",
     "TimerRules",
     "VoteRules",
+    "by_task",
 ]
+
+
+def by_task(kind: type[ServerProperty]) -> Declared:
+    """Declare a property that takes the number of a task, as in ``vote_rules=2``."""
+
+    def make(constants: object, task: int = 0) -> ServerProperty:
+        made = kind()
+        made.task = task
+        return made
+
+    return configured(kind, numbered=True)._replace(make=make)

@@ -1,4 +1,4 @@
-"""Rules 1 to 3 of Raft, on terms, as a property.
+"""Rules 1 to 3 of Raft, on terms, and the second half of rule 7, as a property.
 
 A server is seen in the middle of a change if it writes a line or reads a clock there. So term and
 vote are compared only between the moments at which it sends or receives.
@@ -55,6 +55,10 @@ class TermRules(AnswerProperty):
         self.with_trials: set[int] = set()
         """The servers with messages of their own. They may call themselves candidates early."""
         self._causes: dict[int, Event | None] = {}
+        self._stood: dict[int, int] = {}
+        """The last term in which each server was seen as a candidate."""
+        self._accepted: dict[int, int] = {}
+        """The last term in which each server has accepted a leader's request as a candidate."""
 
     def on_crash(self, event: Event) -> None:
         """Let a server begin anew: what it has to keep is judged by `persistence`."""
@@ -65,6 +69,8 @@ class TermRules(AnswerProperty):
         """Note the message after which term or vote have changed."""
         if before.term != now.term or before.voted_for != now.voted_for:
             self._causes[now.device] = self.cause(now)
+        if now.role == "candidate" and now.voted_for == now.device:
+            self._stood[now.device] = now.term
 
     def got_vote(self, server: ServerState, event: Event, got: Any) -> None:
         """Note the term of a message, and judge a server that has nothing left to change."""
@@ -107,7 +113,20 @@ class TermRules(AnswerProperty):
         if requests := self.note_answer(event, sent):
             self._judge_answer(event, sent, requests)
 
-    sent_append_reply = sent_vote
+    def sent_append_reply(self, server: ServerState, event: Event, sent: AppendReply) -> None:
+        """Judge an answer, and a candidate that has accepted a leader before."""
+        self.sent_vote(server, event, sent)
+        device, heard = server.device, self._received.get(server.device)
+        if sent.success and sent.term == server.term and server.role == "candidate":
+            if self._accepted.get(device) == sent.term:
+                self.accuse(
+                    f"device {device} hears the leader of its term, and stays a candidate",
+                    (heard, "hears the leader"),
+                    (event, "answers"),
+                    rule=7,
+                    about=[about.value(device, "role"), *effects_of(heard)],
+                )
+            self._accepted[device] = sent.term
 
     def _judge_change(self, now: ServerState, event: Event | None, stands: bool = False) -> None:
         device, vote = now.device, now.voted_for
@@ -145,7 +164,7 @@ class TermRules(AnswerProperty):
     def _is_old_vote(self, server: ServerState) -> bool:
         vote = server.voted_for
         if vote == server.device:
-            return server.role == "follower"
+            return server.role == "follower" and self._stood.get(vote) != server.term
         return self._is_vote(vote) and (server.device, vote, server.term) not in self.askers
 
     def _is_no_follower(self, server: ServerState) -> bool:

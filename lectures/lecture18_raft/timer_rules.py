@@ -17,13 +17,15 @@ from lectures.lecture18_raft.following import effects_of
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import RequestVote, Vote
 
-# A server that polls notices a message or a timeout up to a round late.
-_SHORTEST_TIMEOUT = ticks(ELECTION_TIMEOUT_RANGE[0] - 0.05)
-_LONGEST_TIMEOUT = ticks(ELECTION_TIMEOUT_RANGE[1] + 0.25)
+_SHORTEST, _LONGEST = ELECTION_TIMEOUT_RANGE
+_AFTER_RING = ticks(_SHORTEST - 0.05), ticks(_LONGEST + 0.4)
+"""When a timer may ring that was started as it rang. A server that polls notices that late."""
+_AFTER_MESSAGE = ticks(_SHORTEST - 0.11), ticks(2 * _LONGEST + 0.2)
+"""The same after a message. That comes in the middle of a tick, or of a sleep for a timeout."""
 _LONGEST_PAUSE = ticks(HEARTBEAT_RANGE[1] + 0.16)
-_AT_ONCE = ticks(0.16)
-_HANDLED = ticks(0.11)
-"""A message that was received so long ago has been handled."""
+_AT_ONCE = ticks(HEARTBEAT_RANGE[1] + 0.01)
+"""A server that polls less often could not send its heartbeats."""
+_STOOD = "stood for election"
 _SAME_MOMENT = ticks(0.02)
 """A timer may ring just as it is started anew."""
 
@@ -91,6 +93,7 @@ class TimerRules(ClockedProperty):
         if before is now:
             self._starts[device].clear()
             self._deadlines[device].clear()
+            self._stood[device] = max(self._stood.get(device, 0), now.term)
             self._may_start(now, time, "begun", None)
         if now.term != before.term or now.voted_for != before.voted_for:
             self._vote_changed[device] = time
@@ -116,10 +119,16 @@ class TimerRules(ClockedProperty):
         """Note that a server hears its leader."""
         if got.term >= server.term:
             time, deed = event.time, "heard its leader"
-            self._starts[server.device].append(_Start(time, time + _HANDLED, deed, event))
+            self._starts[server.device].append(_Start(time, time + _AT_ONCE, deed, event))
             self._may_start(server, time, deed, event)
 
     got_install_snapshot = got_append_entries
+
+    def sent_append_reply(self, server: ServerState, event: Event, sent: object) -> None:
+        """Note that a server has handled a message of its leader as soon as it has received it."""
+        starts = self._starts[server.device]
+        if starts and starts[-1].time == event.time:
+            starts[-1] = starts[-1]._replace(certain=event.time + _SAME_MOMENT)
 
     def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
         """Note a vote. One that is only repeated need not start the timer."""
@@ -138,7 +147,7 @@ class TimerRules(ClockedProperty):
 
     def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
         """Judge the time at which a server has stood for election."""
-        device, time, deed = server.device, self._vote_changed[server.device], "stood for election"
+        device, time, deed = server.device, self._vote_changed[server.device], _STOOD
         self._deadlines[device].pop(event.envelope.destination, None)
         if sent.term <= self._stood.get(device, 0):
             return
@@ -155,7 +164,7 @@ class TimerRules(ClockedProperty):
                 (start.event, "the timer starts"),
                 (event, "stands"),
                 rule=4,
-                hint=f"that starts the timer anew, with at least {ELECTION_TIMEOUT_RANGE[0]} s",
+                hint=f"that starts the timer anew, with at least {_SHORTEST} s",
                 about=[*_subjects(start.event), about.message(event)],
             )
         self._starts[device].append(_Start(time, event.time + _SAME_MOMENT, deed, event))
@@ -178,13 +187,16 @@ class TimerRules(ClockedProperty):
         """Return a start of the timer that is so recent that it cannot ring at a time."""
         hurried = self._hurried.get(device, -inf)
         for start in reversed(self._starts[device]):
-            if start.certain < time < start.time + _SHORTEST_TIMEOUT and start.time > hurried:
+            if (
+                start.certain < time < start.time + _timeouts(start.deed)[0]
+                and start.time > hurried
+            ):
                 return start if self.has_kept_time(device, start.time, time) else None
         return None
 
     def _may_start(self, server: ServerState, time: int, deed: str, event: Event | None) -> None:
         if not server.leads:
-            self._expect(server.device, None, time, _LONGEST_TIMEOUT, deed, event)
+            self._expect(server.device, None, time, _timeouts(deed)[1], deed, event)
 
     def _expect_all(self, device: int, deed: str, event: Event | None) -> None:
         for other in self.servers.keys() - {device}:
@@ -223,9 +235,9 @@ class TimerRules(ClockedProperty):
         )
         kind, rule, cause = "RequestVote", 5, None
         if receiver is None:
-            problem, rule = "stood for election", 4
+            problem, rule = _STOOD, 4
             hint = (
-                f"a timeout is at most {ELECTION_TIMEOUT_RANGE[1]} s, and only what the rule names "
+                f"a timeout is at most {_LONGEST} s, and only what the rule names "
                 "starts the timer anew"
             )
             last = self._received.get(device)
@@ -250,6 +262,11 @@ class TimerRules(ClockedProperty):
     def looked_at(self) -> str:
         """Return how often a server has stood for election."""
         return f"elections: {self.elections}"
+
+
+def _timeouts(deed: str) -> tuple[int, int]:
+    """Return how soon and how late a timer may ring, by what has started it."""
+    return _AFTER_RING if deed == _STOOD else _AFTER_MESSAGE
 
 
 def _subjects(event: Event | None) -> list[about.Subject]:

@@ -9,6 +9,7 @@ from lectures.lecture18_raft.answering import AnswerProperty, Received, may_be_e
 from lectures.lecture18_raft.following import Evidence, effects_of
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendEntries, RequestVote, Vote
+from lectures.lecture18_raft.tasks import REPLICATION
 
 
 class VoteRules(AnswerProperty):
@@ -43,6 +44,8 @@ class VoteRules(AnswerProperty):
                 f"{named[0]}, but it ends at index {server.last}, term {server.end[0]}",
                 (event, "asks for a vote"),
                 rule=5,
+                task=REPLICATION,
+                at=server.last,
                 about=[about.message(event, field)],
             )
 
@@ -78,6 +81,7 @@ class VoteRules(AnswerProperty):
                 (request, f"its log ends at {theirs[1]}, term {theirs[0]}"),
                 (event, "votes"),
                 rule=6,
+                task=REPLICATION,
                 hint="the terms of the last entries decide, and only in a tie the lengths",
                 about=[about.message(event, "granted"), about.message(request, "last_log_term")],
             )

@@ -3,6 +3,9 @@
 Most cases are stories. A story leads the servers into a situation, and the properties of the
 lecture judge what they do there. It waits for what it sees, and demands only the bounds of the
 text. Where a right Raft need not get into the situation, the story says whether it has.
+
+A broken rule costs points once, in its own task. The first case of a task is judged only by what
+comes of the rules, and later tasks need no other case of it.
 """
 
 from collections import Counter
@@ -39,6 +42,19 @@ PATIENCE = 12
 ANSWER_WITHIN = bounds.ELECT_WITHIN + bounds.AGREE_WITHIN
 OF_THE_END = ("agreement", "termination", "short_logs")
 """Promises that only the end of a run shows. A story expects these things itself."""
+OF_ELECTION = ("term_rules", "vote_rules", "timer_rules", "reactions")
+OF_LOG = (*OF_ELECTION, "leader_rules", "append_rules", "commit_rule")
+RULES = {
+    "Election": [f"{name}=1" for name in OF_ELECTION],
+    "Replication": [f"{name}=2" for name in OF_LOG],
+    "Recovery": ["persistence"],
+    "Store": ["reactions=4", "store_rules"],
+    "CompactStore": [
+        *("snapshot_rules", "persistence=6", "store_rules"),
+        *(f"{name}=6" for name in OF_LOG),
+    ],
+}
+"""The rules that count in the task of each algorithm."""
 ASYNC, SYNC = ("async",), ("sync",)
 REQUESTS, ANSWERS = (RequestVote, AppendEntries, InstallSnapshot), (Vote, AppendReply)
 
@@ -188,7 +204,7 @@ class Cluster:
         story = self.story
         with story.told_as("for a while, the servers get only old messages that count for nothing"):
             rule = story.lose(lambda sent: True, "all new messages")
-            for _ in range(6):
+            for _ in range(10):
                 self.repeat_in_vain(self.servers)
                 story.wait(NO_TIMEOUT)
             rule.end()
@@ -201,6 +217,8 @@ class Cluster:
         words = f"the commands {new[0]} to {new[-1]}" if new[1:] else f"the command {new[0]}"
         with self.story.told_as(f"server {leader} gets {words}"):
             for command in new:
+                if not self.state(leader).leads:  # it may step down when it hears no majority
+                    break
                 self.story.expect(
                     bool(self.story.cue(leader, "submit", command)),
                     "a leader takes a command, and says so at once",
@@ -269,8 +287,15 @@ class Cluster:
         self.begin(client, *operation)()
 
 
-def told(submission, story, servers=(3, 5), seeds=1, types=ASYNC, clients=0):
-    """Tell a story with so many servers, and judge it by the promises."""
+def checks(submission, rules=True):
+    """Return the promises that are no rules, after the `rules` that count in the task."""
+    of_rules = {name.partition("=")[0] for names in RULES.values() for name in names}
+    outcomes = [name for name in submission.promises if name not in of_rules]
+    return [*RULES[submission.algorithm], *outcomes] if rules else outcomes
+
+
+def told(submission, story, servers=(3, 5), seeds=1, types=ASYNC, clients=0, rules=True):
+    """Tell a story with so many servers, and judge it by the `checks`."""
     runs = submission.runs(
         story=lambda stage: story(stage, Cluster(stage)),
         devices=[number + clients for number in servers],
@@ -281,7 +306,7 @@ def told(submission, story, servers=(3, 5), seeds=1, types=ASYNC, clients=0):
     )
     # The operations of many clients have too many orders; `store_rules` judges them by the log.
     left_out = (*OF_THE_END, *["linearizable=store"] * (clients > 2))
-    runs.satisfy(*(name for name in runs.configs[0].promises if name not in left_out))
+    runs.satisfy(*(name for name in checks(submission, rules) if name not in left_out))
 
 
 def is_yes(message):
@@ -324,8 +349,7 @@ def calm(story, cluster):
 @case("Election", points=2, task="1")
 def test_a_leader_is_elected(submission):
     """The servers elect a leader and keep it, within the budget of messages."""
-    told(submission, calm, servers=(3, 4))
-    told(submission, calm, servers=(3,), types=SYNC)
+    told(submission, calm, servers=(3,), types=(*ASYNC, *SYNC), rules=False)
 
 
 def re_election(story, cluster):
@@ -389,7 +413,7 @@ def later_terms(story, cluster, kind):
     with story.told_as(
         f"server {other} times out again and again, and gets an old {kind.__name__}"
     ):
-        for _ in range(12):
+        for _ in range(18):
             story.time_out(other)
             story.wait(ROUND_TRIP / 2)
             if is_ahead(story.devices):
@@ -407,6 +431,7 @@ def later_terms(story, cluster, kind):
 @case("Election", points=2, task="1", needs=[test_a_leader_is_elected])
 def test_a_lost_leader_is_replaced(submission):
     """A majority replaces a leader that is cut off; a minority elects nobody."""
+    told(submission, calm, servers=(4,))
     for kind in (AppendEntries, RequestVote):
         told(submission, partial(later_terms, kind=kind), servers=(3,))
     told(submission, timeouts, servers=(3,))
@@ -489,7 +514,7 @@ def rivals(story, cluster):
     cluster.pester()
 
 
-@case("Election", points=2, task="1", needs=[test_a_lost_leader_is_replaced])
+@case("Election", points=2, task="1", needs=[test_a_leader_is_elected])
 def test_each_vote_counts_once(submission):
     """A server votes once in a term, and a vote counts once and only in its term."""
     told(submission, rivals)
@@ -497,10 +522,10 @@ def test_each_vote_counts_once(submission):
     told(submission, one_voter_at_a_time, servers=(5,))
 
 
-@case("Election", task="1", needs=[test_each_vote_counts_once])
+@case("Election", task="1", needs=[test_a_lost_leader_is_replaced, test_each_vote_counts_once])
 def test_elections_survive_an_adversary(submission):
     """No term has two leaders, whatever the network does, and in the end there is one."""
-    submission.stress(runs=8).satisfy("all")
+    submission.stress(runs=8).satisfy(*checks(submission))
 
 
 # -- task 2: replication
@@ -517,14 +542,19 @@ def expect_refusal(story, server):
 
 def commands_in_a_calm_network(story, cluster):
     leader = cluster.agree()
+    expect_refusal(story, cluster.without(leader)[0])
+    cluster.await_command(cluster.submit(leader), leader, cluster.servers)
+    return leader
+
+
+def unusual_commands(story, cluster):
+    """A leader gets many commands at once, and an empty one twice. A candidate is offered one."""
+    leader = commands_in_a_calm_network(story, cluster)
     follower = cluster.without(leader)[0]
-    expect_refusal(story, follower)
-    for commands in (1, 5):
-        cluster.await_command(cluster.submit(leader, commands), leader, cluster.servers)
+    cluster.await_command(cluster.submit(leader, 5), leader, cluster.servers)
     for times in (1, 2):
         story.cue(leader, "submit", "")
         cluster.await_command("", leader, cluster.servers, times)
-    story.wait(bounds.REACT_WITHIN)
     story.cut([follower])
     story.wait(ROUND_TRIP / 4)
     story.time_out(follower)
@@ -535,9 +565,8 @@ def commands_in_a_calm_network(story, cluster):
 @case("Replication", points=2, task="2", needs=[test_a_leader_is_elected])
 def test_commands_are_applied(submission):
     """All servers apply the commands of a leader in one order, within the budget of messages."""
-    told(submission, commands_in_a_calm_network, servers=(3, 4))
-    told(submission, commands_in_a_calm_network, servers=(3,), types=SYNC)
-    submission.runs(devices=(4,), seeds=1).satisfy("all")
+    told(submission, commands_in_a_calm_network, servers=(3,), types=(*ASYNC, *SYNC), rules=False)
+    submission.runs(devices=(4,), seeds=1).satisfy(*checks(submission, rules=False))
 
 
 def minority(story, cluster):
@@ -553,6 +582,7 @@ def minority(story, cluster):
 @case("Replication", points=2, task="2", needs=[test_commands_are_applied])
 def test_only_a_majority_agrees(submission):
     """A leader in a minority commits nothing, while the majority goes on."""
+    told(submission, unusual_commands, servers=(4,))
     told(submission, minority)
 
 
@@ -725,7 +755,7 @@ def test_figure_8(submission):
 @case("Replication", points=2, task="2", needs=[test_old_messages_do_no_harm, test_figure_8])
 def test_the_log_survives_an_adversary(submission):
     """The logs stay safe whatever the network does, and in the end all servers agree."""
-    submission.stress(runs=10).satisfy("all")
+    submission.stress(runs=10).satisfy(*checks(submission))
 
 
 # -- task 3: persistence
@@ -749,7 +779,7 @@ def restarts(story, cluster):
 @case("Recovery", points=2, task="3", needs=[test_commands_are_applied])
 def test_servers_restart(submission):
     """Term, vote and log survive a restart, also of all servers at once."""
-    told(submission, restarts, servers=(3,), types=(*ASYNC, *SYNC))
+    told(submission, restarts, servers=(3,), types=(*ASYNC, *SYNC), rules=False)
 
 
 def crashes_after_sends(story, cluster):
@@ -808,11 +838,11 @@ def churn(story, cluster):
     cluster.agree()
 
 
-@case("Recovery", points=2, task="3", needs=[test_what_is_said_is_stored, test_figure_8])
+@case("Recovery", points=2, task="3", needs=[test_what_is_said_is_stored])
 def test_churn(submission):
     """While leaders crash, restart and are cut off again and again, no committed entry is lost."""
     told(submission, churn)
-    submission.stress(runs=8).satisfy("all")
+    submission.stress(runs=8).satisfy(*checks(submission))
 
 
 # -- task 4: the store
@@ -834,8 +864,8 @@ def unusual_values(story, cluster):
 @case("Store", points=2, task="4", needs=[test_commands_are_applied])
 def test_the_store_answers(submission):
     """All clients get their answers, and one store explains them."""
-    told(submission, unusual_values, servers=(3,), clients=2)
-    submission.runs(settings={"CLIENTS": 2, "OPERATIONS": 6}, devices=(5,), seeds=1).satisfy("all")
+    runs = submission.runs(settings={"CLIENTS": 2, "OPERATIONS": 6}, devices=(5,), seeds=1)
+    runs.satisfy(*checks(submission, rules=False))
 
 
 def stale_read(story, cluster):
@@ -853,7 +883,7 @@ def stale_read(story, cluster):
     cluster.elect()
 
 
-@case("Store", points=2, task="4", needs=[test_the_store_answers, test_only_a_majority_agrees])
+@case("Store", points=2, task="4", needs=[test_the_store_answers])
 def test_no_read_is_stale(submission):
     """A leader that has been replaced without knowing it answers no get from its own store."""
     told(submission, stale_read, clients=2)
@@ -915,15 +945,15 @@ def inherited(story, cluster):
     answered = cluster.begin(first, "append", "x", "a")
     story.wait(ROUND_TRIP)
     story.cut([old])
-    new = cluster.elect(cluster.without(old))
-    story.reach(
-        lambda devices: any(entry.command for entry in cluster.state(new).log),
-        0,
-        "a new leader inherits an operation",
-    )
-    story.cue(second, "ask_first", new)
+
+    def heirs(devices):
+        leaders = cluster.leaders(cluster.without(old))
+        return [new for new in leaders if any(entry.command for entry in cluster.state(new).log)]
+
+    for new in story.reach(heirs, bounds.ELECT_WITHIN, "a new leader inherits an operation") or ():
+        story.cue(second, "ask_first", new)
     other = cluster.begin(second, "append", "x", "b")
-    story.wait(3 * given.PATIENCE)
+    story.wait(4 * given.PATIENCE)
     acks.end()
     answered()
     other()
@@ -940,9 +970,10 @@ def repeat_requests(story):
     story.wait(ROUND_TRIP)
 
 
-@case("Store", points=2, task="4", needs=[test_the_store_answers, test_only_a_majority_agrees])
+@case("Store", points=2, task="4", needs=[test_the_store_answers])
 def test_a_request_is_applied_once(submission):
     """A request that comes again, also to a new leader, takes effect once and gets its result."""
+    told(submission, unusual_values, servers=(3,), clients=2)
     told(submission, lost_answers, servers=(3,), clients=2)
     told(submission, inherited, servers=(3,), clients=2)
     told(submission, retries, servers=(3,), clients=2)
@@ -951,7 +982,7 @@ def test_a_request_is_applied_once(submission):
 @case("Store", points=2, task="4", needs=[test_a_request_is_applied_once, test_servers_restart])
 def test_the_store_survives_an_adversary(submission):
     """The store is linearizable under all faults, and after them all clients are answered."""
-    submission.stress(runs=6).satisfy("all")
+    submission.stress(runs=6).satisfy(*checks(submission))
 
 
 # -- tasks 5 and 6: bonus
@@ -993,10 +1024,10 @@ def far_behind(story, cluster):
         )
 
 
-@case("Replication", task="5", bonus=True, needs=[test_a_leader_rejoins])
+@case("Replication", task="5", bonus=True, needs=[test_commands_are_applied])
 def test_catching_up_is_fast(submission):
     """A follower that is far behind, or has many wrong entries, agrees after a few refusals."""
-    told(submission, far_behind)
+    told(submission, far_behind, rules=False)
 
 
 def snapshots(story, cluster):
@@ -1144,7 +1175,7 @@ def entries_after_a_snapshot(story, cluster):
         return snapshot and state.commit < snapshot[0].message.last_index < state.last
 
     if story.reach(has_more, 0, "a follower has more entries than a snapshot covers"):
-        for _ in range(4):  # it has to keep the timer from ringing, too
+        for _ in range(12):  # it has to keep the timer from ringing, too
             story.repeat(snapshot[:1], "the snapshot")
             story.wait(NO_TIMEOUT)
 
@@ -1155,4 +1186,4 @@ def test_snapshots(submission):
     told(submission, snapshots, servers=(3,), clients=2)
     told(submission, entries_after_a_snapshot, servers=(3,), clients=bounds.LONGEST_LOG + 2)
     told(submission, snapshot_in_a_wrong_log, servers=(3,), clients=bounds.LONGEST_LOG + 4)
-    submission.stress(runs=4, settings={"OPERATIONS": 8}).satisfy("all")
+    submission.stress(runs=4, settings={"OPERATIONS": 8}).satisfy(*checks(submission))
