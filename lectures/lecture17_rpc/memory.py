@@ -81,7 +81,7 @@ class BoundedMemory(Property):
 
     @property
     def _slack(self) -> int:
-        return SLACK * len(self._clients)
+        return SLACK * max(1, len(self._clients))
 
     def end(self, run: RunView) -> None:
         """Report the attribute that has grown most between the last two looks."""

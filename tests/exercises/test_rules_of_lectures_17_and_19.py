@@ -22,7 +22,7 @@ def reasons(tmp_path):
             text = text.replace(before, after)
         (tmp_path / f"exercise{lecture}.py").write_text(text, encoding="utf-8")
         network = scenario and Network.parse(scenario)
-        options |= {"exercises": tmp_path, "network": network, "checks": ("all",), "max_time": 20}
+        options |= {"exercises": tmp_path, "network": network, "checks": ("all",), "max_time": 30}
         result = run(lecture, algorithm, "async", devices, **options)
         return "\n".join(violation.reason for violation in result.violations)
 
@@ -48,6 +48,17 @@ def test_a_timeout_is_measured_by_the_clock_of_its_client(reasons):
 def test_a_client_that_stands_still_misses_no_deadline(reasons):
     scenario = {"pause": [{"device": 1, "from": "0.01s", "to": "5s"}]}
     assert reasons(17, "Retrying", "TIMEOUT = 0.5", "TIMEOUT = 1", scenario) == ""
+
+
+def test_the_result_of_a_get_that_was_executed_again_may_stay_if_done_is_lost(reasons):
+    line = "            self.execute_once(message)\n"
+    again = """\
+            is_latest = self.latest.get(message.source) == message.number
+            if is_latest and message.source in self.results and message.operation.name == "get":
+                self.results[message.source] = self.execute(message.operation)
+"""
+    scenario = {"loss": 0.3, "duplicate": 0.5, "latency": "0.05s:1s"}
+    assert reasons(17, "Forgetful", line, again + line, scenario, 8, seed=15) == ""
 
 
 def test_a_replica_may_ping_more_often(reasons):

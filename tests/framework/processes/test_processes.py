@@ -12,6 +12,7 @@ from emulators.processes import child_process, supervisor
 from tests.framework.commands import FAILURES, refusal, write_exercise
 from tests.framework.processes.real import TALKERS, real, started
 from tests.framework.test_student_failures import line_of
+from tests.running import EXERCISES
 
 both = pytest.mark.parametrize("kind", ["process", "zeromq"])
 slow = pytest.mark.slow
@@ -216,3 +217,15 @@ def test_no_process_outlives_a_supervisor_that_is_killed(tmp_path, monkeypatch):
         run.process.kill()
         run.rest()  # returns when no process holds the streams any more
     assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.slow
+def test_a_property_knows_that_its_run_was_in_real_time(tmp_path):
+    (tmp_path / "pace.py").write_text(
+        "from emulators.api.lectures import Property\n"
+        "class Pace(Property):\n"
+        "    def end(self, run):\n"
+        "        self.violated(f'in real time: {self.in_real_time}')\n"
+    )
+    answer = real("PingPong", "--check", f"{tmp_path / 'pace.py'}:Pace", folder=EXERCISES)
+    assert "in real time: True" in answer.out
