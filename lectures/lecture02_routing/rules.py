@@ -67,21 +67,23 @@ class OfferRule(Property):
 
     def _judge(self, event: Event, to: int, hop: int, distance: int) -> None:
         offer = self.offers[event.device].get((hop, to))
-        if offer is None or distance <= offer:
+        if offer == distance + 1:  # the link costs -1, as in task 7
+            self.is_as_given = False
+        elif offer is None or distance <= offer:
             offered = "has made no such offer" if offer is None else f"has offered {offer} at best"
             self.violated(
                 f"device {event.device} has device {to} at distance {distance} by way of device "
                 f"{hop}, which {offered}",
                 event,
-                hint="the rule: the next hop is the neighbor that made the offer, and the "
-                "destination is one link further away from here than from there",
+                hint="the next hop is the neighbor that made the offer, and the destination is "
+                "one link further away from here than from there",
                 about=about.value(event.device, "routing_table", to),
             )
 
     def not_judged(self) -> str:
         """Return why no table was judged."""
         if self.is_as_given is False:
-            return "the program has tables or messages of its own"
+            return "the program has tables, messages or link costs of its own"
         return "" if self._tables else "no table was sent after an offer"
 
     def looked_at(self) -> str:

@@ -38,7 +38,8 @@ class RisingProposals(Property):
         """Note the id of a content, or judge a proposal."""
         fields, device = event.envelope.fields, event.device
         if _is_pair(carried := fields.get("_content")):
-            name, content = map(frozen, carried)
+            name: Hashable = frozen(carried[0])
+            content = frozen(carried[1])
             if self.ids.setdefault(content, name) != name:
                 self.ids[content] = None
         elif _is_pair(order := fields.get("_order")) and event.envelope.is_a("Vote"):

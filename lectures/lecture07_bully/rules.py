@@ -13,13 +13,12 @@ if TYPE_CHECKING:
 SOON = 10 * ROUND
 """Time that a device may take for what it has to do without waiting for anybody."""
 
-_ANSWER, _ELECTION, _LEAD, _ANNOUNCEMENT = "answer", "election", "lead", "announcement"
-_OF_ASKED = _ANSWER, _ELECTION, _LEAD
+_ANSWER, _ELECTION, _ANNOUNCEMENT = "answer", "election", "announcement"
+_OF_ASKED = _ANSWER, _ELECTION
 _MISSED = {
     _ANSWER: "does not answer device {} (rule 2: who is asked by a smaller device answers)",
     _ELECTION: "is asked by device {}, and asks no larger device "
     "(rule 2: who is asked starts an election of its own)",
-    _LEAD: "is asked by device {}, and waits (rule 1: the largest announces itself at once)",
     _ANNOUNCEMENT: "leads, and does not tell device {} (rule 4: the leader tells all smaller ones)",
 }
 
@@ -27,7 +26,7 @@ _MISSED = {
 class ElectionRules(Property):
     """Property that a device asks, answers and announces itself as the rules say.
 
-    One that knows a leader is done, and owes nobody anything. Messages of another class than
+    A device that knows its leader has no more duties. Messages of another class than
     `Vote` may mean anything: from the first of them on, nothing is judged.
     """
 
@@ -66,7 +65,7 @@ class ElectionRules(Property):
     def on_receive(self, event: Event) -> None:
         """Note what a vote obliges its receiver to do."""
         device, other = event.device, event.envelope.sender
-        if not self._is_judged(event) or device in self._done:
+        if not self._is_judged(event) or device in self._done or device in self._failed:
             return
         if event.envelope.field("decided"):
             self._done.add(device)
@@ -75,9 +74,7 @@ class ElectionRules(Property):
             self._answers.setdefault(device, {})[other] = event
         elif other < device:
             self._due.setdefault((device, _ANSWER, other), event)
-            if device == self.number_of_devices - 1:
-                self._due.setdefault((device, _LEAD, other), event)
-            elif device not in self._asked and self._larger(device):
+            if device not in self._asked and self._larger(device):
                 self._due.setdefault((device, _ELECTION, other), event)
 
     def on_crash(self, event: Event) -> None:

@@ -18,6 +18,8 @@ _FIELDS = frozenset({"_source", "_destination", "timestamp", "number"})
 _OF_OWN_DESIGN = "the program has messages, fields or numbers of its own"
 _LATEST_ANSWER = 20 * ROUND
 """Time for which a receiver may collect copies, to answer them together."""
+_LATEST_COPY = 2 * ROUND
+"""Time after its answer in which a copy may still leave, from a queue of the sender."""
 
 
 class _Rules(Property):
@@ -199,7 +201,7 @@ class ChannelRules(_Rules):
                     event,
                     about=about.message(event, "number"),
                 )
-        elif answer.time < event.time and not self.has_own_clocks:
+        elif event.time - answer.time > _LATEST_COPY and not self.has_own_clocks:
             self.violated(
                 f"device {device} sends number {number} to device {other} again, "
                 "although it is answered (rule 2: until it is answered, and no longer)",

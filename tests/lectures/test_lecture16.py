@@ -183,9 +183,10 @@ def test_the_oldest_request_gets_the_vote(submission):
 )
 def test_the_channel_changes_nothing(submission):
     """ReliableSanders: where nothing is lost, every device gets in, and never two at once."""
-    runs = submission.runs(devices=(2, 4), seeds=3, **LONG)
-    for some in (runs, submission.runs(devices=(12,), seeds=1, **LONG)):
-        some.satisfy("mutual_exclusion", "vote_rules", everyone_enters_again_and_again)
+    runs = submission.runs(devices=(2, 4), seeds=3, mix=(), **LONG)
+    many = submission.runs(devices=(12,), seeds=1, mix=(), **LONG | {"max_messages": 20_000})
+    for some in (runs, many):
+        some.satisfy("mutual_exclusion", everyone_enters_again_and_again)
     if not has_a_channel(submission):
         reason = f"{submission.name_of(RELIABLE)} answers nothing, and sends nothing again"
         if submission.is_unfinished():

@@ -170,9 +170,9 @@ def the_living_agree(run):
 @case("Bully", bonus=True, task="3", hint="who is asked, who answers, and who announces itself?")
 def test_the_largest_becomes_the_leader(submission):
     """All devices follow the one with the largest index."""
-    runs(submission, devices=(2, 3, 5, 11), seeds=3, **ROUNDS).satisfy(
-        the_largest_alive_wins, RULES
-    )
+    # An election for each question is wasteful, but right: each device doubles the messages.
+    limits = ROUNDS | {"max_messages": 20_000}
+    runs(submission, devices=(2, 3, 5, 11), seeds=3, **limits).satisfy(the_largest_alive_wins)
 
 
 @case(

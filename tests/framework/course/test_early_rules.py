@@ -4,6 +4,7 @@ import pytest
 
 from exercises import exercise2, exercise4, exercise5, exercise7, exercise16
 from lectures.lecture03_time.time_service import Answer, Request
+from lectures.lecture07_bully.rules import ElectionRules
 from tests.framework.check.histories import Letter, asked, reason
 
 LATER = [("log", 0, "")] * 25
@@ -35,6 +36,7 @@ def assert_reason(judge, steps, why):
         ((2, 1), (1, 2), "has made no such offer"),
         ((2, 1), (2, 2), ""),
         ((2, 1), (1, 16), ""),
+        ((2, 1), (2, 0), ""),  # a link that costs -1
         ((1, 2), (2, 1), ""),  # the distance comes first
     ],
 )
@@ -101,7 +103,7 @@ def vote(sender, receiver, decided=False):
         (vote(0, 1) + vote(2, 1, True) + vote(2, 0, True), ""),
         ([*vote(0, 1), ("crash", 1)], ""),
         (vote(0, 1) + sent(1, 0, Letter), ""),
-        (vote(0, 2) + vote(2, 0), "announces itself at once"),
+        (vote(0, 2) + vote(2, 0), ""),  # the largest may wait for its timeout
         (vote(1, 0, True), "has not asked device 2"),
         (vote(2, 1) + vote(1, 0, True), "although device 2 has answered"),
         ([*vote(2, 1), ("crash", 2), *vote(1, 2), *vote(1, 0, True)], ""),
@@ -110,6 +112,10 @@ def vote(sender, receiver, decided=False):
 )
 def test_each_duty_of_an_election_is_judged(steps, why):
     assert_reason(asked("election_rules", 7), [*steps, *LATER, ("round", None, 30)], why)
+
+
+def test_the_failed_device_of_an_election_need_not_answer():
+    assert_reason(ElectionRules(failed=[1]), [*vote(0, 1), *LATER, ("round", None, 30)], "")
 
 
 def numbered(kind, sender, receiver, number, way=passed, **fields):
@@ -124,7 +130,8 @@ COPY = numbered("Request", 1, 0, 1, received)
     ("steps", "why"),
     [
         (REQUEST + ANSWER + numbered("Release", 1, 0, 1), "rule 1"),
-        (REQUEST + ANSWER + REQUEST, "rule 2"),
+        (REQUEST + ANSWER + SOON + REQUEST, "rule 2"),
+        (REQUEST + ANSWER + REQUEST, ""),  # this copy was in an outbox
         (REQUEST + ANSWER + COPY * 3 + LATER + COPY, "rule 3"),
         (REQUEST + ANSWER + COPY * 3 + ANSWER + LATER + COPY, ""),
         (REQUEST + numbered("Received", 0, 1, 2) + numbered("Release", 1, 0, 2), ""),  # "next: 2"
