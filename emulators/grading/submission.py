@@ -321,14 +321,19 @@ class Submission:
         runs: int = 40,
         settings: Mapping[str, Any] | None = None,
         network: Mapping[str, Any] | None = None,
+        smaller: Sequence[Mapping[str, Any]] = (),
         **bounds: Any,
     ) -> Stress:
         """Return so many runs against the adversary of `stress`, the same ones each time.
 
         `bounds` replace what the lecture declares: `faults`, `victims`, `devices`, `types`, and
-        the fields of `Assumptions`. Raises `NotYetImplemented` and `CouldNotRun` as `runs` does.
+        the fields of `Assumptions`. Each item of `smaller` has arguments of `runs`, as there.
+        Raises `NotYetImplemented` and `CouldNotRun` as `runs` does.
         """
-        plain = self.runs(algorithm, devices=(2,), seeds=1, settings=dict(settings or {}), mix=())
+        settings = dict(settings or {})
+        plain = self.runs(
+            algorithm, devices=(2,), seeds=1, settings=settings, mix=(), smaller=smaller
+        )
         config = replace(plain.configs[0], network=_network(network, 0, 0))
         try:
             models = models_of(config, **bounds)

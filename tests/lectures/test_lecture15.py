@@ -43,7 +43,9 @@ LOSSY = {"latency": "1r:2r", "loss": 0.3, "delay_self": False, "link": [PROMPT]}
 
 def attacked(submission, **options):
     """Runs against the adversary, which a flood does not keep busy for long."""
-    return submission.stress(limits=LIMITS, **options)
+    few = [{**form, "network": OVERTAKING} for form in FEW_OPERATIONS]
+    smaller = few if submission.algorithm == GAME else []
+    return submission.stress(limits=LIMITS, smaller=smaller, **options)
 
 
 def runs(submission, settings=(), types=("async",), *, network, **options):

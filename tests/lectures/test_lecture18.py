@@ -566,7 +566,9 @@ def unusual_commands(story, cluster):
 def test_commands_are_applied(submission):
     """All servers apply the commands of a leader in one order, within the budget of messages."""
     told(submission, commands_in_a_calm_network, servers=(3,), types=(*ASYNC, *SYNC), rules=False)
-    submission.runs(devices=(4,), seeds=1).satisfy(*checks(submission, rules=False))
+    fewer = {"devices": (3,), "seeds": 3, "types": ASYNC}
+    runs = submission.runs(devices=(4,), seeds=1, smaller=[fewer])
+    runs.satisfy(*checks(submission, rules=False))
 
 
 def minority(story, cluster):

@@ -323,7 +323,8 @@ def device_0_lies(run):
 def test_a_king_without_rounds(submission):
     """AsyncKing: in async all devices decide the same value, also if messages are late."""
     many = {"NUMBER_OF_VALUES": (10,)}  # of votes that are tied, each device may take another
-    late = attacked(submission, runs=30, devices=(4, 5, 9), constants=many)
+    few = {"devices": (3, 4), "seeds": 10, **LATE}
+    late = attacked(submission, runs=30, devices=(4, 5, 9), constants=many, smaller=[few])
     late.satisfy(*AGREE, consensus.Validity)
 
 

@@ -273,7 +273,11 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
             found.extend([] if done else [f"{runs.case.name}: a smaller run cannot be done"])
 
     monkeypatch.setattr(Runs, "satisfy", satisfy)
-    monkeypatch.setattr(Stress, "satisfy", lambda *arguments, **options: None)
+    monkeypatch.setattr(
+        Stress,
+        "satisfy",
+        lambda stress, *asked, each=False: satisfy(stress.plain, *asked or ["all"]),
+    )
     for one in suite(lecture):
         judged(one, Submission(lecture, folder, evidence=False))
     return found
