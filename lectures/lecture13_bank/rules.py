@@ -173,6 +173,7 @@ class Recording(Rules):
         self.tokens: dict[Key, set[int]] = {}  # the nodes whose tokens have come
         self.busy: set[int] = set()  # nodes whose present step is to be judged
         self._steps: dict[int, Event] = {}
+        self._receipts: dict[tuple[Key, int], tuple[Event, ...]] = {}  # of what is `caught`
 
     def judge(self, step: Event, balance: Any, records: dict[int, Written]) -> None:
         """Judge what a node holds after the step that an event has begun."""
@@ -226,6 +227,8 @@ class Recording(Rules):
             for key, channels in self.caught.items():
                 if key[1] == node and sent.sender in self.awaited(key):
                     channels[sent.sender] += (amount,)
+                    before = self._receipts.get((key, sent.sender), ())
+                    self._receipts[key, sent.sender] = (*before, event)
         elif sent.is_a("SnapshotToken") and (snapshot := _snapshot_of(event)) is not None:
             self.tokens.setdefault((snapshot, node), set()).add(sent.sender)
         else:
@@ -316,7 +319,7 @@ class MoneyRules(Recording):
             found, due = record.channels.get(source, []), [*self.caught[key][source]]
             if found != due and Counter(map(str, found)) != Counter(map(str, due)):
                 self.report(
-                    step,
+                    self._first_missing(key, source, found) or step,
                     f"snapshot {snapshot}: the state of channel {self.numbers[source]} -> "
                     f"{self.numbers[node]} is {in_words(found)}, "
                     f"but {in_words(due)} was on its way",
@@ -324,6 +327,15 @@ class MoneyRules(Recording):
                     "and before the token",
                     *("records", snapshot, "channels", source),
                 )
+
+    def _first_missing(self, key: Key, source: int, found: list[Any]) -> Event | None:
+        """Return the receipt of the first amount that the record of a channel lacks, if any."""
+        rest = [*found]
+        for receipt in self._receipts.get((key, source), ()):
+            if (amount := receipt.envelope.required("amount")) not in rest:
+                return receipt
+            rest.remove(amount)
+        return None
 
     def not_judged(self) -> str:
         """Return why no amount was judged."""

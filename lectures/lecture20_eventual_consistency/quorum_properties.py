@@ -86,7 +86,7 @@ class Puts(Observed):
 
     def looked_at(self) -> str:
         """Return how many puts there were."""
-        return f"{len(self.replaced)} puts"
+        return f"{len(self.replaced)} put{'s' * (len(self.replaced) != 1)}"
 
 
 class OnlySiblings(Puts):

@@ -196,7 +196,8 @@ class SloppyRule(Property):
     def _judge_wait(self, event: Event) -> None:
         if self._seconds(event, self._calls[event.device].time) >= _SHORTEST_WAIT:
             self._has_waited.add(event.device)
-        if (wait := self._seconds(event, self._idle[event.device])) > _LONGEST_WAIT:
+        wait = self._seconds(event, self._idle[event.device])
+        if wait > _LONGEST_WAIT and not self.in_real_time:
             self._report(event, f"waits for {wait:.1f} seconds without asking again")
 
     def _report(self, event: Event, does: str) -> None:
