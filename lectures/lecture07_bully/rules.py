@@ -16,9 +16,9 @@ SOON = 10 * ROUND
 _ANSWER, _ELECTION, _ANNOUNCEMENT = "answer", "election", "announcement"
 _OF_ASKED = _ANSWER, _ELECTION
 _MISSED = {
-    _ANSWER: "does not answer device {} (rule 2: who is asked by a smaller device answers)",
+    _ANSWER: "does not answer device {} (rule 2: a device that is asked answers)",
     _ELECTION: "is asked by device {}, and asks no larger device "
-    "(rule 2: who is asked starts an election of its own)",
+    "(rule 2: a device that is asked starts an election of its own)",
     _ANNOUNCEMENT: "leads, and does not tell device {} (rule 4: the leader tells all smaller ones)",
 }
 
@@ -31,7 +31,7 @@ class ElectionRules(Property):
     """
 
     name = "election_rules"
-    sentence = "Who is asked answers and asks on; only who has asked in vain leads, and says so."
+    sentence = "A device answers smaller ones, and leads only if no larger one answers."
     needs_clock = True
     events_only = True
 
