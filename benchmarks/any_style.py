@@ -47,6 +47,8 @@ def planted(lecture: int, solution: Path, options: argparse.Namespace) -> Iterat
     """Return a solution with each of its planted mistakes. Raises `UsageError`."""
     for file in sorted(solution.with_name(f"lecture{lecture}").glob("*.toml")):
         mistake, text = read_toml(file, "mistake"), read_text(solution, "solution")
+        if missing := {"task", "old", "new"} - mistake.keys():
+            raise UsageError(f"{file} has no {min(missing)}")
         for old, new in zip(several(mistake["old"]), several(mistake["new"]), strict=True):
             if text.count(old) != 1:
                 raise UsageError(f"{file}: {old!r} is found {text.count(old)} times")
