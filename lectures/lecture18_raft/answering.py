@@ -18,6 +18,7 @@ from lectures.lecture18_raft.messages import (
     RequestVote,
     Vote,
 )
+from lectures.lecture18_raft.tasks import ELECTION, task_of_request
 
 
 class Received(NamedTuple):
@@ -31,6 +32,11 @@ class Received(NamedTuple):
     def is_stale(self) -> bool:
         """Whether the server was in a later term already."""
         return bool(self.message.term < self.server.term)
+
+    @property
+    def task(self) -> int:
+        """The first task in which a server gets such a message. A stale one is just refused."""
+        return ELECTION if self.is_stale else task_of_request(self.server, self.message)
 
 
 def end_of(request: AppendEntries | InstallSnapshot) -> tuple[int, int]:

@@ -20,7 +20,7 @@ from lectures.lecture18_raft.messages import (
     Submit,
     Vote,
 )
-from lectures.lecture18_raft.tasks import task_of_rule, task_of_situation
+from lectures.lecture18_raft.tasks import ELECTION, SNAPSHOTS, is_about_snapshots, task_of_rule
 
 Evidence = tuple[Event | None, str]
 """A guilty event, if there is one, with a few words for the picture."""
@@ -134,20 +134,21 @@ class ServerProperty(SharingProperty):
         reason: str,
         *evidence: Evidence,
         rule: int | None = None,
-        task: int | None = None,
+        task: int = ELECTION,
         hint: str = "",
         at: int | None = None,
         about: Iterable[about.Subject] = (),
     ) -> None:
         """Report a violation, perhaps of a `rule`, with the part of the logs around an index.
 
-        `task` is the first in which it can count, if that is not the task of the rule.
+        `task` is the first in which it can count, if that comes after the task of the rule.
         """
         shown = {id(event): (event, note) for event, note in evidence if event is not None}
         events = sorted(shown.values(), key=lambda pair: pair[0].time)
         if self.task:
-            situation = task_of_situation(self.servers, [event for event, _ in events], at)
-            task = max(task or task_of_rule(rule), situation)
+            if is_about_snapshots(self.servers.values(), (event for event, _ in events), at):
+                task = SNAPSHOTS
+            task = max(task, task_of_rule(rule))
             self._has_counted |= task < self.task
             if self._has_counted or task != self.task:
                 return

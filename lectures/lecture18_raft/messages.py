@@ -18,7 +18,7 @@ class Entry(NamedTuple):
     command: Any
 
     def __str__(self) -> str:
-        return "no-op" if self.command is None else str(self.command)
+        return "no-op" if self.command is None else str(self.command) or "''"
 
 
 class Operation(NamedTuple):

@@ -241,6 +241,7 @@ class Reactions(ClockedProperty):
             f"{'' if rule else 'task 4: '}device {device} {problem}",
             (received.event, "no reaction follows"),
             rule=rule,
+            task=received.task,
             about=[about.ignored(received.event), *([about.value(device, name)] if name else [])],
         )
 

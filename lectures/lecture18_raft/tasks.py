@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable
 
 from emulators.api.lectures import Event
 from lectures.lecture18_raft.logs import ServerState
@@ -17,24 +17,25 @@ def task_of_rule(rule: int | None) -> int:
     return next((task for task, last in _LAST_RULES.items() if rule and rule <= last), STORE)
 
 
-def task_of_situation(
-    servers: Mapping[int, ServerState], events: Sequence[Event], index: int | None
-) -> int:
-    """Return the first task in which some events can happen, perhaps at an index of the logs."""
-    edge = max(server.start for server in servers.values())
-    if edge and index is not None and index <= edge + 1:
-        return SNAPSHOTS
-    messages = (event.message for event in events if event.envelope)
-    return max((_task_of_message(servers, message) for message in messages), default=ELECTION)
-
-
-def _task_of_message(servers: Mapping[int, ServerState], message: object) -> int:
-    if isinstance(message, InstallSnapshot):
-        return SNAPSHOTS
-    if isinstance(message, RequestVote) and (voter := servers.get(message.destination)):
-        logs_differ = (message.last_log_term, message.last_log_index) != voter.end
-    elif isinstance(message, AppendEntries) and (follower := servers.get(message.destination)):
-        logs_differ = not follower.holds(message.prev_log_index, message.prev_log_term)
+def task_of_request(receiver: ServerState, request: object) -> int:
+    """Return the first task with such a request. In the first of all, no logs differ."""
+    if isinstance(request, RequestVote):
+        named = request.last_log_term, request.last_log_index
+        differ = named != receiver.end and max(request.last_log_index, receiver.last) > 0
     else:
-        return ELECTION
-    return REPLICATION if logs_differ and any(one.last for one in servers.values()) else ELECTION
+        differ = isinstance(request, AppendEntries) and not receiver.holds(
+            request.prev_log_index, request.prev_log_term
+        )
+    return REPLICATION if differ else ELECTION
+
+
+def is_about_snapshots(
+    servers: Iterable[ServerState], events: Iterable[Event], index: int | None
+) -> bool:
+    """Return whether a snapshot is among some events, or an index borders on one or is in one."""
+    covered = max(server.start for server in servers)
+    if covered and index is not None and index <= covered + 1:
+        return True
+    return any(
+        event.envelope and issubclass(event.envelope.cls, InstallSnapshot) for event in events
+    )

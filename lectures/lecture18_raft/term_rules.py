@@ -198,6 +198,7 @@ class TermRules(AnswerProperty):
             (last.event, "is asked"),
             (event, "answers"),
             rule=rule,
+            task=last.task,
             hint=hint,
             about=[about.message(event, field), about.ignored(last.event)],
         )

@@ -16,6 +16,7 @@ from lectures.lecture18_raft.clocked import ClockedProperty
 from lectures.lecture18_raft.following import effects_of
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import RequestVote, Vote
+from lectures.lecture18_raft.tasks import task_of_request
 
 _SHORTEST, _LONGEST = ELECTION_TIMEOUT_RANGE
 _AFTER_RING = ticks(_SHORTEST - 0.05), ticks(_LONGEST + 0.4)
@@ -164,6 +165,7 @@ class TimerRules(ClockedProperty):
                 (start.event, "the timer starts"),
                 (event, "stands"),
                 rule=4,
+                task=task_of_request(server, start.event and start.event.message),
                 hint=f"that starts the timer anew, with at least {_SHORTEST} s",
                 about=[*_subjects(start.event), about.message(event)],
             )
@@ -235,7 +237,7 @@ class TimerRules(ClockedProperty):
         )
         kind, rule, cause = "RequestVote", 5, None
         if receiver is None:
-            problem, rule = _STOOD, 4
+            problem, rule = "stood again" if deadline.deed == _STOOD else _STOOD, 4
             hint = (
                 f"a timeout is at most {_LONGEST} s, and only what the rule names "
                 "starts the timer anew"

@@ -100,6 +100,7 @@ class VoteRules(AnswerProperty):
                 (requests[-1].event, "is asked"),
                 (event, "refuses"),
                 rule=6,
+                task=min(asked.task for asked in requests),
                 hint="the terms of the last entries decide, and in a tie an equal length is enough",
                 about=[about.message(event, "granted")],
             )

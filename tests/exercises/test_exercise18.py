@@ -5,9 +5,12 @@ import io
 import pytest
 
 from emulators.course.catalog import LECTURES
+from emulators.grading.graded_run import graded_run
+from emulators.grading.mutants import Mutant, mutants
 from emulators.network.scenario import Network
 from emulators.page.captioned_run import captioned_run
 from emulators.picture.sentences import plain
+from emulators.runs.run import RunConfig
 from lectures.lecture18_raft.logs import ServerState, logs_of, side_by_side
 from lectures.lecture18_raft.messages import Entry
 from tests.framework.commands import command
@@ -51,6 +54,41 @@ def test_timers_are_not_judged_by_the_true_time_where_a_clock_is_slow():
     network = Network.parse({"clock": [{"device": device, "drift": -0.5} for device in range(3)]})
     result = run(18, "Election", "async", solution=True, network=network, checks=("timer_rules",))
     assert not result.violations
+
+
+def changed(folder, *edits):
+    """Write the reference with pairs of an old and a new text; return the folder."""
+    return Mutant(18, "changed", "", "solution", edits, (), "").write(folder)
+
+
+def broken(folder, algorithm, *checks, devices=4):
+    config = RunConfig(18, algorithm, "async", devices, 1, folder, checks=checks)
+    return [violation.property for violation in graded_run(config, checks).violations]
+
+
+def test_a_broken_rule_counts_only_in_its_own_task(tmp_path):
+    (mutant,) = (known for known in mutants(18) if known.name == "heartbeat_clears_the_vote")
+    folder = mutant.write(tmp_path)
+    found = [broken(folder, "Replication", f"term_rules{task}") for task in ("", "=1", "=2")]
+    assert found == [["term_rules"], ["term_rules"], []]
+
+
+def test_a_wrong_end_of_the_log_counts_where_logs_do(tmp_path):
+    folder = changed(tmp_path, ("last, self.term_at(last)))", "last, self.term))"))
+    found = [broken(folder, "Replication", f"vote_rules={task}") for task in (1, 2)]
+    assert found == [[], ["vote_rules"]]
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        ("self.commit_by_majority()", "self.medium.timer(self.commit_by_majority).start(2)"),
+        ("0)\n        self.send_to_all()", "0)\n        self.heartbeat_timer.start(HEARTBEAT)"),
+    ],
+    ids=["late commit", "first heartbeat at the next poll"],
+)
+def test_what_the_bounds_leave_free_breaks_no_promise(edit, tmp_path):
+    assert broken(changed(tmp_path, edit), "Replication", "all") == []
 
 
 def test_the_table_marks_commits_snapshots_and_crashes():

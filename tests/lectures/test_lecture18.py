@@ -506,7 +506,7 @@ def rivals(story, cluster):
     for event in asked[-1:]:
         winner = event.device
         story.repeat(
-            (event for event in asked if event.device == winner), f"server {winner}'s requests"
+            2 * [event for event in asked if event.device == winner], f"server {winner}'s requests"
         )
         story.wait(ROUND_TRIP)
         story.repeat((event for event in asked if event.device != winner), "its rival's requests")
@@ -1182,10 +1182,71 @@ def entries_after_a_snapshot(story, cluster):
             story.wait(NO_TIMEOUT)
 
 
+def snapshot_of_committed_entries(story, cluster):
+    """A follower gets a snapshot late, when it has committed more, but its own one covers less.
+
+    For that it has to take its snapshots at other indices than its leader.
+    """
+    leader, (client,) = cluster.elect(), cluster.clients
+    follower = cluster.without(leader)[0]
+
+    def covered(server=leader):
+        return story.device(server).snapshot_index
+
+    def lose(kind, what, which=lambda sent: True):
+        return story.lose(
+            lambda sent: (
+                isinstance(sent, kind)
+                and follower in (sent.source, sent.destination)
+                and which(sent)
+            ),
+            f"{what} of and for server {follower}",
+        )
+
+    def work(until):
+        for _ in range(bounds.LONGEST_LOG + 2):
+            if until() or not cluster.state(leader).leads:
+                return
+            cluster.do(client, "append", "x", "a")
+
+    with story.told_as(f"server {follower} takes a snapshot two entries later than its leader"):
+        lose(RequestVote, "the requests for votes")
+        sent_snapshots = lose(InstallSnapshot, "the snapshots")
+        news = lose(
+            AppendEntries,
+            "some AppendEntries",
+            lambda sent: 0 < covered() <= sent.leader_commit < covered() + 2,
+        )
+        work(covered)
+        if (first := covered()) < 3:
+            return  # so frequent snapshots leave no index between them
+        work(lambda: cluster.state(leader).commit >= first + 2)
+        news.end()
+        story.wait(ROUND_TRIP, lambda devices: covered(follower) > 0)
+    with story.told_as(f"the leader's next snapshot is lost, and server {follower} commits more"):
+        acks = lose(AppendReply, "the successes", is_ack)
+        work(lambda: covered() > first)
+        story.wait(NO_TIMEOUT)
+        acks.end()
+        story.repeat(acks.events[-2:], "the last answers")
+        last = cluster.state(leader).commit
+        work(lambda: cluster.state(leader).commit > last)
+
+    def is_between(devices):
+        state, events = cluster.state(follower), sent_snapshots.events
+        return [event for event in events if state.start < event.message.last_index < state.commit]
+
+    situation = "a snapshot ends between a follower's own one and its commit index"
+    if late := story.reach(is_between, 2 * ROUND_TRIP, situation):
+        story.repeat(late[:1], "the lost snapshot")
+        story.wait(ROUND_TRIP)
+
+
 @case("CompactStore", points=2, task="6", bonus=True, needs=[test_the_store_survives_an_adversary])
 def test_snapshots(submission):
     """Logs stay short, and a snapshot brings store and answers to a follower and over a restart."""
     told(submission, snapshots, servers=(3,), clients=2)
     told(submission, entries_after_a_snapshot, servers=(3,), clients=bounds.LONGEST_LOG + 2)
+    told(submission, snapshot_of_committed_entries, servers=(3,), clients=1)
     told(submission, snapshot_in_a_wrong_log, servers=(3,), clients=bounds.LONGEST_LOG + 4)
     submission.stress(runs=4, settings={"OPERATIONS": 8}).satisfy(*checks(submission))
