@@ -94,6 +94,11 @@ class Property(PropertyInterface):
         """
         return hasattr(self, f"on_{kind}") or hasattr(self, "on_event")
 
+    def holds_at_rest(self) -> bool:
+        """Return whether it waits for nothing: neither the end, nor a time, nor a quiet network."""
+        waits = self.needs_clock or self.needs_pace or hasattr(self, "on_quiet") or not self.final
+        return not waits and (type(self).end is PropertyInterface.end or self.prefix_closed)
+
     def on_round(self, event: AnyEvent) -> None:
         """Store the number of the round, to name it in a report."""
         self._round = event[3]

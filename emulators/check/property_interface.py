@@ -87,8 +87,7 @@ class PropertyInterface(Observer):
 
         If all properties say so, `stress` may end its faults, or a run that has come to rest.
         """
-        waits = self.needs_clock or self.needs_pace or hasattr(self, "on_quiet") or not self.final
-        return not waits and (type(self).end is PropertyInterface.end or self.prefix_closed)
+        return False
 
     def not_judged(self) -> str:
         """Return why there was nothing to judge, as in ``nothing was delivered``, or an empty
