@@ -52,6 +52,8 @@ class Reactions(ClockedProperty):
         """What the last `AppendEntries` has let each server commit."""
         self._numbers: dict[int, int] = defaultdict(int)
         """The number of each client's latest operation."""
+        self._trials: dict[int, int] = {}
+        """The last term in which each server may have held a trial vote."""
         self._earlier: dict[int, ServerState] = {}
         """Each server as it was at least a timeout ago."""
 
@@ -76,6 +78,10 @@ class Reactions(ClockedProperty):
         self._answered[server.device, event.envelope.destination, False] = event.time
 
     sent_reply = sent_append_reply
+
+    def sent_other(self, server: ServerState, event: Event, sent: object) -> None:
+        """Note what may be a trial vote: a candidate then wants the next term, not this one."""
+        self._trials[server.device] = server.term
 
     def got_request_vote(self, server: ServerState, event: Event, got: RequestVote) -> None:
         """Note a request for a vote."""
@@ -166,7 +172,8 @@ class Reactions(ClockedProperty):
 
     def _judge_majority(self, server: ServerState, received: Received) -> None:
         was_candidate = received.server.role == "candidate" and not received.is_stale
-        if was_candidate and server.role == "candidate" and server.term == received.server.term:
+        is_candidate = server.role == "candidate" and self._trials.get(server.device) != server.term
+        if was_candidate and is_candidate and server.term == received.server.term:
             self._report(received, 7, "has the votes of a majority, and does not lead", "role")
 
     def _judge_other_term(self, server: ServerState, received: Received) -> None:
