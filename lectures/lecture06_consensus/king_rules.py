@@ -1,6 +1,6 @@
 """The rules of King, as a property (Berman and Garay 1989).
 
-Who breaks one is often lucky: only a few sets of lies make the honest devices disagree.
+A device that breaks one is often lucky: only a few sets of lies make the honest devices disagree.
 """
 
 from __future__ import annotations
@@ -167,7 +167,7 @@ class KingRules(Property):
                 return False
             if events and sender in self.faulty:
                 model = self._said.get((sender if past % 2 else device, past))
-                is_usual = _rest(events[0]) == (_rest(model) if model else frozen({}))
+                is_usual = model is not None and _form(events[0]) == _form(model)
                 if not is_usual or _value(events[0]) not in self._values:
                     return False
         return True
@@ -186,7 +186,8 @@ def _value(event: Event) -> int:
     return value
 
 
-def _rest(event: Event) -> Hashable:
-    """Return what a vote says besides its value, such as the round that it belongs to."""
+def _form(event: Event) -> Hashable:
+    """Return the class of a vote, and what it says besides its value, such as its round."""
     fields = event.envelope.fields
-    return frozen({name: part for name, part in fields.items() if name not in _USUAL})
+    rest = {name: part for name, part in fields.items() if name not in _USUAL}
+    return event.envelope.cls.__name__, frozen(rest)

@@ -15,7 +15,7 @@ from io import StringIO
 from typing import TYPE_CHECKING
 
 from emulators.api.lectures import Event, Property, about, consensus, frozen, index_of
-from lectures.lecture06_consensus import king_rules, properties
+from lectures.lecture06_consensus import king_rules, paxos_rules, properties
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -214,7 +214,22 @@ class KingRules(Property):
         return "the original course lets a device lie"
 
 
-OF_ALL = (Agreement, ByzantineIntegrity, Validity, Decision, OwnVote, KingRules)
+class ProposerRules(paxos_rules.ProposerRules):
+    """The rules of a proposer whose numbers need not grow: the original course does not ask it."""
+
+    events_only, is_strict = True, False
+
+
+class AcceptorRules(paxos_rules.AcceptorRules):
+    """The rules of an acceptor that may promise any number: the student has not written it."""
+
+    events_only, is_strict = True, False
+
+
+OF_ALL = (
+    *(Agreement, ByzantineIntegrity, Validity, Decision),
+    *(OwnVote, KingRules, ProposerRules, AcceptorRules),
+)
 
 
 def seen_to_lie(run: GradedRun) -> set[int]:

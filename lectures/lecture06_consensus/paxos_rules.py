@@ -1,6 +1,6 @@
 """The rules of proposers and acceptors, as properties (Lamport, "Paxos made simple", section 2.2).
 
-Who breaks one is often lucky: only in rare runs are two values chosen because of it.
+A device that breaks one is often lucky: only in rare runs are two values chosen because of it.
 """
 
 from __future__ import annotations
@@ -48,6 +48,8 @@ class ProposerRules(Property):
     sentence = "A proposer asks to accept one value: the newest that a majority has told it of."
     vacuous = ("proposed", "nobody has asked to accept a value")
     events_only = True
+    is_strict = True
+    """Whether its requests for promises are judged, too."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -69,7 +71,7 @@ class ProposerRules(Property):
 
     def on_send(self, event: Event) -> None:
         """Judge a request to promise a number, or to accept a value."""
-        if event.envelope.is_a("PrepareMessage"):
+        if self.is_strict and event.envelope.is_a("PrepareMessage"):
             self._judge_number(event)
         if not event.envelope.is_a("RequestAcceptMessage"):
             return
@@ -143,6 +145,8 @@ class AcceptorRules(Property):
     sentence = "An acceptor keeps its promises, and tells with each what it has accepted."
     vacuous = ("largest", "nobody has promised or accepted anything")
     events_only = True
+    is_strict = True
+    """Whether the numbers in a promise are judged, too."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -170,14 +174,14 @@ class AcceptorRules(Property):
         before = self._largest.get(device)
         if before is None or uid > _uid(before):
             self.largest[device], self._largest[device] = frozen(uid), event
-        elif uid < _uid(before):
+        elif uid < _uid(before) and (self.is_strict or deed == "accepts"):
             done = "accepted" if before.envelope.is_a("AcceptMessage") else "promised"
             self.violated(
                 f"device {device} {deed} number {uid} after it has {done} number {_uid(before)}",
                 before,
                 event,
-                hint=f"rule {rule} of the acceptor: who promises or accepts a number ignores all "
-                "below it from then on",
+                hint=f"rule {rule} of the acceptor: once it has promised or accepted a number, "
+                "it ignores all smaller ones",
                 about=[about.message(event), about.message(before)],
                 notes=[f"has {done} {_uid(before)}", f"{deed} {uid}"],
             )
@@ -195,7 +199,7 @@ class AcceptorRules(Property):
 
     def _judge_promise(self, event: Event) -> None:
         device, told, last = event.device, _told(event), self._accepted.get(event.device)
-        if last is None or frozen(told) == self.accepted[device]:
+        if last is None or frozen(told) == self.accepted[device] or (told and not self.is_strict):
             return
         uid, value = _proposal(last)
         self.violated(

@@ -95,6 +95,8 @@ LECTURE = Lecture(
     reads=(
         *("ClientReadRequest", "ClientWriteRequest", "LeaderMessage"),
         *("level", "ROUTING", "NUMBER_OF_CLIENTS"),
+        *("OPERATIONS_PER_CLIENT", "SHARE_OF_READS", "LONGEST_BREAK"),
+        *("next_node", "read", "write", "last"),
     ),
     picture=PICTURE,
     workload=_workload,

@@ -51,13 +51,13 @@ def numbers_in(message: Envelope) -> set[float] | None:
 def all_but(message: Envelope, value: int) -> Hashable:
     """Return all that a message says but for one value. It has to be one that can be read."""
     parts = _own_fields(message)
-    rest: list[Hashable] = [message.cls]
+    rest: list[Hashable] = [message.cls.__name__]  # each real process has its own classes
     for part in parts:  # it grows meanwhile
         if part is None or isinstance(part, (int, float, str, Enum)):
             rest.append(... if part == value else part)
         else:
             parts += parts_of(part) or ()
-            rest.append((type(part), len(parts)))
+            rest.append((type(part).__name__, len(parts)))
     return tuple(rest)
 
 

@@ -195,7 +195,7 @@ class Majorities(Answers):
     """Property that each operation hears from a majority, and that a write reaches one."""
 
     name = "majorities"
-    sentence = "A node answers only when it has heard from a majority, and that has what it writes."
+    sentence = "A node hears from a majority before it answers, and each write reaches a majority."
     events_only = True
     storing = "task 3: a write waits until a majority has confirmed it, or it has no answer"
     asking: tuple[str, ...] = ("read", "write")

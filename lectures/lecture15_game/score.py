@@ -1,4 +1,8 @@
-"""Score of the replication game (lecture 15): consistency, availability, speed and cost."""
+"""Score of the replication game (lecture 15): consistency, availability, speed and cost.
+
+To choose the operations of a game, the grader reads next_node, read, write and last of the given
+devices, and the grader reads or sets OPERATIONS_PER_CLIENT, SHARE_OF_READS and LONGEST_BREAK.
+"""
 
 from __future__ import annotations
 

@@ -39,7 +39,7 @@ class OwnStamps(NodeRule):
         self.asked: dict[tuple[int, int, int], tuple[Stamped | None, tuple[Tie, ...]]] = {}
         self.confirmed: dict[tuple[int, Hashable], set[int]] = {}
         self.ties: dict[int, tuple[Tie, ...]] = {}
-        self.kept: set[tuple[Hashable, int, int]] = set()
+        self.keepers: dict[tuple[Hashable, int, int], set[int]] = {}
         self._answers: dict[tuple[Hashable, int, int], Event] = {}
         self._origins: dict[tuple[frozenset[float], int], Event] = {}
 
@@ -85,11 +85,12 @@ class OwnStamps(NodeRule):
         if answer.value not in (first, second) or not stamp <= answer.numbers:
             return
         kept, dropped = (first, second) if answer.value == first else (second, first)
-        self.kept.add((answer.rest, kept, dropped))
-        self._answers.setdefault((answer.rest, kept, dropped), event)
-        if (answer.rest, dropped, kept) not in self.kept:
+        self.keepers.setdefault((answer.rest, kept, dropped), set()).add(event.device)
+        self._answers.setdefault((answer.rest, kept, event.device), event)
+        others = self.keepers.get((answer.rest, dropped, kept), set()) - {event.device}
+        if not others:
             return
-        other = self._answers[answer.rest, dropped, kept]
+        other = self._answers[answer.rest, dropped, min(others)]
         origins = [self._origins[stamp, value] for value in (first, second)]
         self.violated(
             f"{first} and {second} have the same stamp: after both, node {other.device} "

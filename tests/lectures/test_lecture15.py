@@ -88,10 +88,10 @@ def with_a_crash(submission, *judgements, settings=()):
 # -- stories, in which the clients do only what they are asked to
 
 
-def tell(submission, story, *judgements, devices=(7,), seeds=1, settings=()):
+def tell(submission, story, *judgements, devices=(7,), seeds=1, settings=(), **options):
     """Judge the runs of a story, unless the given clients have been changed too much for that."""
     if submission.has_constant("LONGEST_BREAK"):
-        options = {"devices": devices, "seeds": seeds, "network": OVERTAKING}
+        options |= {"devices": devices, "seeds": seeds, "network": OVERTAKING}
         options["smaller"] = [] if settings else FEW_OPERATIONS
         with suppress(CouldNotRun):
             runs(submission, IDLE | dict(settings), story=story, **options).satisfy(*judgements)
@@ -119,7 +119,7 @@ class Clients:
     def idle(self, devices):
         """The clients that wait for no answer."""
         clients = range(GATEWAY + 1, FIRST)
-        return [index for index in clients if not self.story.device(index).last.endswith("…")]
+        return [index for index in clients if not str(self.story.device(index).last).endswith("…")]
 
     def begin(self, operation, node):
         """Let a client begin to read or write at a node, or at the leader; return the client."""
@@ -129,6 +129,8 @@ class Clients:
         with story.told_as(f"{story.name(clients[0])} begins to {operation}"):
             any(story.cue(GATEWAY, "next_node") == before for _ in self.nodes)
             story.cue(clients[0], operation)
+            if clients[0] in self.idle(story.devices):
+                story.nothing_to_judge("the clients do not show that they wait")
             story.wait(0.15)  # the gateway hands it on
         return clients[0]
 
@@ -238,6 +240,47 @@ def a_write_reaches_few(story, fate=Stage.hold):
     clients.finish()
     story.heal()
     clients.read_everywhere()
+
+
+def writes_arrive_during_a_read(story, step):
+    """Two writes reach only one node, which serves a read: one each time that it waits for answers.
+
+    With a `step` of 1 that of the smaller node comes first, with -1 that of the larger one.
+    """
+    clients, new = Clients(story), values_but()
+    reader, *writers = story.random.sample(clients.nodes, 3)
+    name = story.name(reader)
+
+    def is_news(message, among=writers):
+        return between_nodes(message) and message.source in among and new & numbers_of(message)
+
+    def hold_values(writer):
+        which = f"the values of {story.name(writer)} for {name}"
+        return story.hold(lambda one: one.destination == reader and is_news(one, [writer]), which)
+
+    story.hold(
+        lambda one: one.destination != reader and is_news(one),
+        f"the values of {story.name(*sorted(writers))} for nodes other than {name}",
+    )
+    values = [hold_values(writer) for writer in sorted(writers)[::step]]
+    for writer in writers:
+        clients.begin("write", writer)
+    story.wait(1.1)
+    for value in values:
+        answers = story.hold(
+            lambda one: between_nodes(one) and one.destination == reader and not is_news(one),
+            f"the other messages of nodes for {name}",
+        )
+        if value is values[0]:
+            clients.begin("read", reader)
+        story.wait(1)
+        value.end()
+        story.wait(0.1)
+        answers.end()
+    story.wait(0.2)
+    story.heal()
+    clients.finish()
+    clients.do("read", reader)
 
 
 def values_but(*written):
@@ -588,6 +631,9 @@ def test_the_register_is_linearizable(submission):
     """All operations fit one order, also while writes are slow: linearizable."""
     tell(submission, a_write_reaches_few, "all", devices=(7, 9), seeds=2)
     tell(submission, operations_are_overtaken, "all", devices=(7, 9))
+    for step in (1, -1):
+        story = partial(writes_arrive_during_a_read, step=step)
+        tell(submission, story, "all", devices=(9,), mix=())
     short(submission, OFTEN_LATE, (8, 9), operations=12, seeds=2).satisfy("all")
     attacked(submission, runs=8, faults=("delay",)).satisfy()
 

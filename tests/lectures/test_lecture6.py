@@ -248,7 +248,8 @@ def test_king_agrees_though_a_device_lies(submission):
     # The rules show a mistake in a few runs. A program that they cannot follow has to disagree.
     seeds = 10 if "king_rules" in trial(submission, 5, 1, "king_rules").judged else 40
     judged = [though(king, devices=(5, 6, 7), seeds=seeds) for king in (0, 1, 3)]
-    judged += [though(*kings, devices=(9, 10), seeds=seeds // 3) for kings in ((0, 1), (2, 5))]
+    for kings in () if submission.is_original else ((0, 1), (2, 5)):  # there f may be fixed at 1
+        though(*kings, devices=(9, 10), seeds=seeds // 3)
     if not any(judged):
         raise NotAsked(HAS_A_LIAR)
 

@@ -232,9 +232,15 @@ class IsolatedDevice(EmulatorStub):
 
         Afterwards `outputs` are those of this step, and `before_receive` precede its message.
         """
+        before = set_active_emulator(self)
+        try:
+            self._advance(step, response)
+        finally:
+            set_active_emulator(before)
+
+    def _advance(self, step: Step, response: Any) -> None:
         self.outputs, self.before_receive = [], []
         scheduler = self.scheduler
-        set_active_emulator(self)
         before = set_active_scheduler(scheduler)
         try:
             if step.kind == "alarm":
@@ -372,8 +378,12 @@ class IsolatedDevice(EmulatorStub):
     def stop(self) -> None:
         """Stop the device; its ``finally`` blocks run, but their outputs are lost."""
         self.dead = 1
-        with active(self.scheduler):
-            self.scheduler.kill_all()
+        before = set_active_emulator(self)
+        try:
+            with active(self.scheduler):
+                self.scheduler.kill_all()
+        finally:
+            set_active_emulator(before)
 
     # -- calls of the device
 

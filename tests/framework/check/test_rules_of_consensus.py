@@ -2,8 +2,9 @@
 
 import pytest
 
-from emulators.network.byzantine import DoubleVoter, TwoFaced
+from emulators.network.byzantine import DoubleVoter, Liar, TwoFaced
 from emulators.network.scenario import Network
+from lectures.lecture06_consensus import original_properties as original
 from tests.running import SOLUTIONS, run
 
 HEARD = "heard = {message.source: message.value for message in self.medium.receive_all()}"
@@ -55,6 +56,24 @@ def test_any_of_several_messages_of_a_liar_may_count(tmp_path, heard):
     assert not of_king(tmp_path, (HEARD, heard), liar=DoubleVoter)
 
 
+class VotesAsKing(Liar):
+    def sends(self, message):
+        if type(message).__name__ == "Word" and message.destination != self.index:
+            return [type(message).__base__(self.index, message.destination, 1)]
+        return [message]
+
+
+def test_a_message_of_the_wrong_class_for_its_round_need_not_count(tmp_path):
+    edits = [
+        ("class King(", "class Word(VoteMessage): ...\nclass King("),
+        ("VoteMessage(self.index, None, majority)", "Word(self.index, None, majority)"),
+        ("self.one_round().get(", "self.one_round(Word).get("),
+        ("def one_round(self)", "def one_round(self, kind=VoteMessage)"),
+        ("receive_all()}", "receive_all() if type(message) is kind}"),
+    ]
+    assert not of_king(tmp_path, *edits, liar=VotesAsKing)
+
+
 def test_a_tie_may_be_broken_in_any_way(tmp_path):
     votes = "most_common(self.one_round().values())"
     assert not of_king(tmp_path, (votes, "most_common(sorted(self.one_round().values())[::-1])"))
@@ -81,3 +100,23 @@ def test_an_acceptor_is_judged_by_each_answer(tmp_path, old, new, reason):
 def test_the_numbers_of_a_proposer_grow(tmp_path):
     edit = ("self._proposed_id = self._tries *", "self._proposed_id = self._tries % 2 *")
     assert "after number" in of_paxos(tmp_path, "proposer_rules", edit)
+
+
+@pytest.mark.parametrize(
+    ("check", "old", "new"),
+    [
+        (
+            original.ProposerRules,
+            "_proposed_id = self._tries *",
+            "_proposed_id = (99 - self._tries) *",
+        ),
+        (
+            original.AcceptorRules,
+            "msg.uid, self._accepted_id,",
+            "msg.uid, min(0, self._accepted_id),",
+        ),
+    ],
+)
+def test_the_original_course_asks_less_of_the_numbers(tmp_path, check, old, new):
+    assert of_paxos(tmp_path, check.name, (old, new))
+    assert not of_paxos(tmp_path, f"{original.__file__}:{check.__name__}", (old, new))

@@ -6,6 +6,7 @@ import shlex
 
 import pytest
 
+from emulators.EmulatorStub import active_emulator
 from emulators.explore import answer as verdicts
 from emulators.explore.answer import HOLDS
 from emulators.explore.device import suspended_frame as stack
@@ -478,3 +479,8 @@ def test_the_budget_ends_a_search_with_more_draws_than_it_can_try(tmp_path, old,
     source = DRAWS_IN_A_CONSTRUCTOR.replace(old, new)
     answer = ask_about(tmp_path, source, devices=devices, strategy="bfs", seconds=0.2)
     assert (answer.verdict, answer.ended) == (verdicts.UNKNOWN, "time")
+
+
+def test_no_device_stays_active_after_a_search(tmp_path):
+    ask_about(tmp_path, "self.medium.wait_for_message()")
+    assert active_emulator() is None
