@@ -83,6 +83,12 @@ def release(waiters: Waiters) -> bool:
     return False
 
 
+TAKES_LOCK, TAKES_SEMAPHORE = "takes a lock", "takes a semaphore"
+HAS_STARTED = "goes on after starting a thread"
+EXPLORED = frozenset({TAKES_LOCK, TAKES_SEMAPHORE, HAS_STARTED})
+"""The deeds before which a search switches. They suffice where locks guard all shared data."""
+
+
 def switch_point(deed: str) -> None:
     """Let other threads run before this one does a `deed`, in a run in which threads switch."""
     scheduler = active_scheduler()
@@ -113,7 +119,7 @@ class Lock:
         if timeout != -1 and (timeout < 0 or not blocking):
             raise ValueError(_NO_TIMEOUT if timeout >= 0 else "timeout value must be positive")
         if self._has_switch_points and not self._locked:
-            switch_point("takes a lock")
+            switch_point(TAKES_LOCK)
         if not self._locked:
             self._locked = True
             return True
@@ -213,7 +219,7 @@ class Semaphore:
         if not blocking and timeout is not None:
             raise ValueError(_NO_TIMEOUT)
         if self._value > 0:
-            switch_point("takes a semaphore")
+            switch_point(TAKES_SEMAPHORE)
         if self._value > 0:
             self._value -= 1
             return True

@@ -13,6 +13,7 @@ from typing import Any
 from emulators.base.blame import calls_program
 from emulators.kernel.scheduler import Scheduler, Task, active_scheduler
 from emulators.stdlib.synchronization import (
+    HAS_STARTED,
     Barrier,
     BoundedSemaphore,
     Condition,
@@ -110,7 +111,7 @@ class Thread(Numbered):
         self.__main = main_thread()
         self.__task = scheduler.spawn(self.__begin, self.name, _owner(scheduler))
         _by_task[self.__task] = self
-        switch_point("goes on after starting a thread")
+        switch_point(HAS_STARTED)
         self.__is_left_alone = True
 
     @calls_program

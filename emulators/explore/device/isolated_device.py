@@ -45,7 +45,7 @@ from emulators.simulation.timing.untimed import (
     FaultScope,
     representative,
 )
-from emulators.stdlib.threads import BEGINS
+from emulators.stdlib.synchronization import EXPLORED
 from emulators.trace.console_and_log_files import log_line
 from emulators.trace.copies import all_immutable, copy_message_fields
 from emulators.trace.events import CALL, RawEnvelope, open_envelope
@@ -336,7 +336,7 @@ class IsolatedDevice(EmulatorStub):
     def _offer_switch(self, task: Task, deed: str) -> None:
         """Let the search decide which thread goes on, if the constructed device has several."""
         is_running = self._has_begun and self.main in self.requests
-        if is_running and len(self.scheduler.tasks) > 1 and deed != BEGINS:
+        if is_running and len(self.scheduler.tasks) > 1 and deed in EXPLORED:
             self.query(SWITCH)
 
     def query_for(self, duration: int, request: Request) -> Any:

@@ -23,7 +23,7 @@ from emulators.simulation.faults.thread_switches import ThreadNames
 from emulators.simulation.port import Port
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.event_timing import EventTiming
-from emulators.stdlib.threads import BEGINS
+from emulators.stdlib.synchronization import EXPLORED
 from emulators.trace.events import RawEnvelope
 
 OF_WORK, OF_LENGTH = 2, 4
@@ -180,7 +180,7 @@ class UntimedScheduler(Scheduler):
 
     def offer_switch(self, task: Task, deed: str) -> None:
         """Suspend a task at a switch point until it is chosen, if its device has another one."""
-        if deed != BEGINS and sum(other.alive for other in self.tasks_of.get(task.owner, ())) > 1:
+        if deed in EXPLORED and sum(other.alive for other in self.tasks_of.get(task.owner, ())) > 1:
             self.switched.append(task.owner)
             self.offers[task.owner] = task, deed
             try:

@@ -181,7 +181,7 @@ def test_the_step_of_a_failure_does_not_repeat_it_with_what_its_device_logs(tmp_
     hasty = solution.replace("len(self.yes_votes) < len(self.participants)", "not self.yes_votes")
     (tmp_path / "exercise19.py").write_text(hasty, "utf-8")
     options = "--lecture 19 --algorithm TwoPhaseCommit --type async --devices 4 --seed 1"
-    told = data_of(do(f"--exercises '{tmp_path}' {options}"))["story"]
+    told = data_of(do(f"--exercises '{tmp_path}' {options} --check validity"))["story"]
     headed = unpacked(told, [Story, Step, Part]).headed
     assert "commits, but" in plain(headed.sentence)
     assert "gets Decision" in plain(headed.above)

@@ -78,7 +78,7 @@ MISTAKES = {
     "equal values": "message.amount == 1",
     "empty values": "not message.amount",
     "one node": "message.source % 2 != self.index",
-    "two digit indices": "str(message.source) < '2'",
+    "11 devices": "str(message.source) < '2'",
 }
 
 

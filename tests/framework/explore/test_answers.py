@@ -272,7 +272,7 @@ RACE -> VIOLATED
     an update was lost$
 RACE --edit 'seen = self' 'self.lock.acquire(); seen = self' \
     --edit '+ 1' '+ 1; self.lock.release()' --strategy bfs -> HOLDS
-    join called by join
+    devices 0 and 1 cannot be looked into
 TIMERS --check 'device[0].rang in ([], [1], [1, 2], [1, 2, 3])' --strategy bfs -> HOLDS
 RACE --type sync -> VIOLATED
 RACE --type sync --strategy bfs -> UNKNOWN

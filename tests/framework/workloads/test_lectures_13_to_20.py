@@ -152,7 +152,7 @@ def test_a_live_bank_drops_its_script():
             COMMIT,
             "a_no_counts_as_a_vote",
             "request 2 close; request 0 begin",
-            "device 1 commits, but",
+            "sends COMMIT, but device 2 has voted no",
         ),
         (
             SET,
