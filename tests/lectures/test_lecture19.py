@@ -60,12 +60,12 @@ def receiver_crashes(outage, after=0.15):
     )
 
 
-def banks_crash(outage, *banks):
-    """Some banks crash when the message has arrived."""
+def banks_crash(outage, *banks, after=0.15):
+    """Some banks crash, by default when the message has arrived."""
 
     def fault(adversary, send):
         for bank in banks:
-            adversary.after(0.15, partial(adversary.crash, bank, outage))
+            adversary.after(after, partial(adversary.crash, bank, outage))
 
     return fault
 
@@ -356,7 +356,8 @@ def test_a_device_that_stays_down(submission):
         runs(submission, network={"crash": [{"device": bank, "at": "0s"}]}).satisfy("all")
     at_each_message(submission, [crash(None)], devices=(4,))
     at_each_message(submission, [together(twice(SHORT), crash(None))])
-    at_each_message(submission, [together(lose, banks_crash(None, 1))])
+    at_once = [banks_crash(None, bank, after=0) for bank in (1, 2)]
+    at_each_message(submission, [together(lose, stop) for stop in (banks_crash(None, 1), *at_once)])
 
 
 # -- task 4

@@ -11,6 +11,7 @@ from lectures.lecture20_eventual_consistency.given import (
     LOOK_EVERY,
     MOST_UPDATES,
     STAND_INS,
+    TwoPhaseSet,
     snapshot,
 )
 from lectures.lecture20_eventual_consistency.properties import CATCH_UP
@@ -237,6 +238,11 @@ def cut_off(story, seconds, writers):
         all_show(story, elements, within=CATCH_UP)
 
 
+def has_seen_the_remove(data, element):
+    """Only the given type can tell: what another one keeps is the program's choice."""
+    return not isinstance(data, TwoPhaseSet) or element in data.removed
+
+
 def add_and_remove(story):
     """The value shrinks, and comes back to what it was: only the data tells what is new."""
     begin(story)
@@ -247,6 +253,19 @@ def add_and_remove(story):
     story.wait(1)
     story.heal()
     all_show(story, [], within=CATCH_UP)
+    story.cut([1])
+    for method in ("add", "remove"):
+        story.cue(0, "do_update", method, "B")
+    story.wait(1)
+    story.heal()
+    story.until(
+        lambda _: has_seen_the_remove(story.device(1).data, "B"),
+        within=CATCH_UP,
+        expected="replica 1 merges a state in which B is removed",
+        otherwise="replica 1 has not merged the remove of B",
+        hint="rule 5, for every data type: states with the same value can hold different updates",
+        about=lambda _: [*about_value(story, 1), about.missing(0, "State")],
+    )
 
 
 def an_update_overtakes_the_answers(story):
@@ -450,6 +469,19 @@ def a_put_overtakes_a_confirmation(story):
     only_at_home(story, ["a2"], *map(about.ignored, late.events[:1]))
 
 
+def one_home_node_gets_the_handoff(story):
+    """The other home nodes can learn of the put only by anti-entropy."""
+    (client,) = go_shopping(story)
+    story.cut(story.random.sample(HOME, k=len(HOME) - 1))
+    story.cut([client], HOME)
+    finish(story, client, "user_puts", "a1")
+    story.reach(
+        lambda _: not any(held_by(story, STAND_INS)), CATCH_UP, "the stand-ins have handed off"
+    )
+    story.heal()
+    only_at_home(story, ["a1"])
+
+
 def a_get_finds_less_than_the_one_before(story):
     client, other = go_shopping(story)
     finish(story, client, "user_puts", "a1")
@@ -531,6 +563,7 @@ def test_stand_ins_hand_off(submission):
     submission.runs(devices=(7,), seeds=2, network=apart, **ASYNC).satisfy("all")
     for story, devices in (
         (a_put_overtakes_a_confirmation, 6),
+        (one_home_node_gets_the_handoff, 6),
         (a_get_finds_less_than_the_one_before, 7),
         (long_outages, 7),
     ):
