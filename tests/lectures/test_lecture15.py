@@ -283,6 +283,58 @@ def writes_arrive_during_a_read(story, step):
     clients.do("read", reader)
 
 
+def one_write_overtakes(clients, step):
+    """Two nodes serve a write at once, and only the value of one gets out.
+
+    With a `step` of 1 it is that of the smaller node, with -1 that of the larger one. Return the
+    other writer, the rule that holds its value, and a third node.
+    """
+    story, new = clients.story, values_but()
+    third, *writers = story.random.sample(clients.nodes, 3)
+    fast, slow = sorted(writers)[::step]
+
+    def hold_values(writer):
+        return story.hold(
+            lambda one: between_nodes(one) and one.source == writer and new & numbers_of(one),
+            f"the values that {story.name(writer)} sends to other nodes",
+        )
+
+    early, held = hold_values(fast), hold_values(slow)
+    client = clients.begin("write", fast)
+    clients.begin("write", slow)
+    story.wait(2)
+    early.end()
+    story.wait(1, lambda devices: client in clients.idle(devices))
+    story.wait(0.4)
+    return slow, held, third
+
+
+def an_overtaken_write_arrives(story, step):
+    """The slower of two writes arrives last. Another node is read, and then the slow one."""
+    clients = Clients(story)
+    slow, held, third = one_write_overtakes(clients, step)
+    held.end()
+    clients.finish()
+    story.wait(0.4)
+    held = story.hold(
+        lambda one: between_nodes(one) and one.source == slow,
+        f"the messages of {story.name(slow)} for other nodes",
+    )
+    clients.do("read", third, within=2)
+    held.end()
+    clients.do("read", slow)
+
+
+def an_overtaken_write_is_read(story, step):
+    """The slower of two writes is only at its own node. That is read, and then another one."""
+    clients = Clients(story)
+    slow, held, third = one_write_overtakes(clients, step)
+    clients.do("read", slow, within=2)
+    clients.do("read", third, within=2)
+    held.end()
+    clients.finish()
+
+
 def values_but(*written):
     """The values of the first writes of the given clients, without some."""
     return {100 * client + count for client in range(1, FIRST) for count in (1, 2, 3)} - {*written}
@@ -600,6 +652,8 @@ def test_what_is_written_can_be_read_everywhere(submission):
     """Without faults, a read finds what was written before, whatever node is asked."""
     tell(submission, a_node_is_behind, *COPIES, devices=(7, 8))
     tell(submission, writes_meet, *COPIES, devices=(7, 8), seeds=2)
+    for step in (1, -1):
+        tell(submission, partial(an_overtaken_write_arrives, step=step), *COPIES, mix=())
     short(submission, LEVEL_1, (7,), operations=20, types=("sync",)).satisfy(*COPIES)
     short(submission, OVERTAKING, (8, 11), operations=10, mix=()).satisfy(*COPIES)
 
@@ -634,6 +688,7 @@ def test_the_register_is_linearizable(submission):
     for step in (1, -1):
         story = partial(writes_arrive_during_a_read, step=step)
         tell(submission, story, "all", devices=(9,), mix=())
+        tell(submission, partial(an_overtaken_write_is_read, step=step), "all", mix=())
     short(submission, OFTEN_LATE, (8, 9), operations=12, seeds=2).satisfy("all")
     attacked(submission, runs=8, faults=("delay",)).satisfy()
 

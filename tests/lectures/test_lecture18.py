@@ -1182,34 +1182,59 @@ def entries_after_a_snapshot(story, cluster):
             story.wait(NO_TIMEOUT)
 
 
+def lose_at(story, server, kind, what, which=lambda sent: True):
+    """Lose some messages of a kind that a server sends or is sent; return the rule."""
+    return story.lose(
+        lambda sent: (
+            isinstance(sent, kind) and server in (sent.source, sent.destination) and which(sent)
+        ),
+        f"{what} of and for server {server}",
+    )
+
+
+def keep_busy(cluster, leader, until):
+    """Let the client do operations until something holds, or a log has to be too long."""
+    for _ in range(bounds.LONGEST_LOG + 2):
+        if until() or not cluster.state(leader).leads:
+            return
+        cluster.do(cluster.clients[0], "append", "x", "a")
+
+
+def miss_a_snapshot_of_an_idle_leader(story, cluster, leader, follower, sent_snapshots):
+    """A follower learns that a long log is committed only together with one more entry."""
+    story.wait(1 + ROUND_TRIP)
+    heartbeat = story.sent(
+        lambda sent: isinstance(sent, AppendEntries) and sent.destination == follower
+    )[-1:]
+    lose = partial(lose_at, story, follower)
+    last = cluster.state(leader).commit + bounds.LONGEST_LOG + 1
+    lose(AppendEntries, "some AppendEntries", lambda sent: sent.leader_commit == last)
+    acks = lose(AppendReply, "some successes", lambda one: is_ack(one) and one.match_index >= last)
+    keep_busy(cluster, leader, lambda: cluster.state(leader).commit >= last)
+    for _ in range(5):
+        story.repeat(heartbeat, "an old heartbeat")
+        if story.wait(NO_TIMEOUT, lambda devices: sent_snapshots.events):
+            break
+    acks.end()
+    story.repeat([*heartbeat, *acks.events[-1:]], "an old heartbeat and the last answer")
+    story.cue(cluster.clients[0], "do", "append", "x", "a")
+    story.wait(NO_TIMEOUT)
+    story.repeat(heartbeat, "an old heartbeat")
+
+
 def snapshot_of_committed_entries(story, cluster):
     """A follower gets a snapshot late, when it has committed more, but its own one covers less.
 
-    For that it has to take its snapshots at other indices than its leader.
+    For that it has to take its snapshots at other indices than its leader, or only when it is idle.
     """
-    leader, (client,) = cluster.elect(), cluster.clients
+    leader = cluster.elect()
     follower = cluster.without(leader)[0]
+    lose, work = partial(lose_at, story, follower), partial(keep_busy, cluster, leader)
 
     def covered(server=leader):
         return story.device(server).snapshot_index
 
-    def lose(kind, what, which=lambda sent: True):
-        return story.lose(
-            lambda sent: (
-                isinstance(sent, kind)
-                and follower in (sent.source, sent.destination)
-                and which(sent)
-            ),
-            f"{what} of and for server {follower}",
-        )
-
-    def work(until):
-        for _ in range(bounds.LONGEST_LOG + 2):
-            if until() or not cluster.state(leader).leads:
-                return
-            cluster.do(client, "append", "x", "a")
-
-    with story.told_as(f"server {follower} takes a snapshot two entries later than its leader"):
+    with story.told_as(f"the leader commits operations, and server {follower} hears of some late"):
         lose(RequestVote, "the requests for votes")
         sent_snapshots = lose(InstallSnapshot, "the snapshots")
         news = lose(
@@ -1218,19 +1243,22 @@ def snapshot_of_committed_entries(story, cluster):
             lambda sent: 0 < covered() <= sent.leader_commit < covered() + 2,
         )
         work(covered)
-        if (first := covered()) < 3:
+        if 0 < (first := covered()) < 3:
             return  # so frequent snapshots leave no index between them
         work(lambda: cluster.state(leader).commit >= first + 2)
         news.end()
         story.wait(ROUND_TRIP, lambda devices: covered(follower) > 0)
     with story.told_as(f"the leader's next snapshot is lost, and server {follower} commits more"):
-        acks = lose(AppendReply, "the successes", is_ack)
-        work(lambda: covered() > first)
-        story.wait(NO_TIMEOUT)
-        acks.end()
-        story.repeat(acks.events[-2:], "the last answers")
-        last = cluster.state(leader).commit
-        work(lambda: cluster.state(leader).commit > last)
+        if first:
+            acks = lose(AppendReply, "the successes", is_ack)
+            work(lambda: covered() > first)
+            story.wait(NO_TIMEOUT)
+            acks.end()
+            story.repeat(acks.events[-2:], "the last answers")
+            last = cluster.state(leader).commit
+            work(lambda: cluster.state(leader).commit > last)
+        else:
+            miss_a_snapshot_of_an_idle_leader(story, cluster, leader, follower, sent_snapshots)
 
     def is_between(devices):
         state, events = cluster.state(follower), sent_snapshots.events
