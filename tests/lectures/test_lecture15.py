@@ -630,8 +630,9 @@ def test_the_gateway_hands_on_requests(submission):
 
 GAME = "ReplicationNetwork"
 
-COPIES = ("own_stamps", nothing_stale_is_read, settled_reads_agree)
-MAJORITIES = ("majorities", *COPIES)
+READS = (nothing_stale_is_read, settled_reads_agree)
+COPIES = ("own_stamps", *READS)
+MAJORITIES = ("majorities", *READS)
 
 
 @case(GAME, task="1", hint="what does an endpoint return, and when?")
@@ -663,6 +664,7 @@ def test_what_is_written_can_be_read_everywhere(submission):
     points=3,
     task="3",
     needs=[test_what_is_written_can_be_read_everywhere],
+    anyway=True,
     hint="which nodes have the last value, and does every read ask one of them?",
 )
 def test_no_read_misses_a_finished_write(submission):
@@ -698,6 +700,7 @@ def test_the_register_is_linearizable(submission):
     points=2,
     task="3",
     needs=[test_what_is_written_can_be_read_everywhere],
+    anyway=True,
     hint="how many answers do you wait for, and how many can there be after a crash?",
 )
 def test_a_node_may_crash(submission):
