@@ -355,7 +355,7 @@ class Shopper(Device):
     def run(self) -> None:
         """Read and write, with pauses."""
         nodes = len(HOME + STAND_INS)
-        most = max(2, _MOST_PUTS // (self.number_of_devices - nodes))
+        most = max(2, _MOST_PUTS // max(1, self.number_of_devices - nodes))
         siblings = Elements()
         for number in range(1, mix.count(random.randint(1, MOST_UPDATES), long=most) + 1):
             self._pause()
