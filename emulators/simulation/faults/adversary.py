@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
+from emulators.inspection.legacy_syntax import PLAIN_TYPES
 from emulators.kernel.time_units import ticks
 from emulators.network.actions import Word, is_plain, sides_of
 from emulators.network.attack import Cue, Fault, MessageName, Path
@@ -95,6 +96,7 @@ class Adversary(Observer):
         if cued_method(called, method) is None:
             getattr(called, method)  # says that there is none
             raise ValueError(f"cue takes a public method that a class adds to Device, not {method}")
+        arguments = tuple(map(_without_calls, arguments))
         if not all(map(is_plain, arguments)):
             raise TypeError(f"cue takes numbers, texts, None and tuples of them, not {arguments!r}")
         self._injector.plan_cue(Cue(self._soon, int(device), method, arguments), on_return)
@@ -167,3 +169,10 @@ def duration_in_ticks(seconds: float) -> int:
     if seconds < 0:
         raise ValueError(f"a duration cannot be negative, as {seconds} is")
     return ticks(seconds)
+
+
+def _without_calls(value: Any) -> Any:
+    """Return a value with plain numbers for those that can be called, as in ``self.index()``."""
+    if type(value) is tuple:
+        return tuple(map(_without_calls, value))
+    return PLAIN_TYPES[type(value)](value) if type(value) in PLAIN_TYPES else value
