@@ -86,7 +86,7 @@ LECTURE = Lecture(
     ),
     limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
     properties=_properties,
-    reads=("Transfer", "balance", "records", "SNAPSHOTS", "SCRIPT", "FIFO"),
+    reads=("Transfer", "balance", "records", "SNAPSHOTS", "TRANSFERS", "SCRIPT", "FIFO"),
     picture=PICTURE,
     workload=_workload,
     network=_channels,

@@ -1,6 +1,7 @@
 """Master of the bank in lecture 13, and the parser for its script of commands.
 
 ``#`` begins a comment; blank lines are skipped.
+Without a script, the grader reads or sets TRANSFERS to choose how often each node sends money.
 """
 
 from __future__ import annotations

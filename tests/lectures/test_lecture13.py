@@ -258,6 +258,7 @@ def test_two_snapshots_of_one_script_differ(submission):
         prints("Node 1 = 700", "Node 2 = 400", "channel(1->2) = 300", "channel(2->1) = 100")
     )
     story = without_channels_to_the_newcomer
-    submission.runs(story=story, types=("async",), **script(NEWCOMER)).satisfy(
+    beyond_the_story = {"max_rounds": 2 * LONG["max_rounds"], "max_time": 2 * LONG["max_time"]}
+    submission.runs(story=story, types=("async",), **script(NEWCOMER) | beyond_the_story).satisfy(
         "all", prints("Node 2 = 500", "channel(1->10) = 1000", "channel(10->3) = 40")
     )
