@@ -72,7 +72,8 @@ class Conspiracy:
         self._stories: dict[Hashable, list[Word]] = {}
         self._occasions: set[Hashable] = set()
         self._is_chosen: dict[str, bool] = {}
-        is_eager = not model.liars_keep_turn and luck.random() < 0.5
+        eagerness = 0.5 if model.is_asynchronous else 0.8  # in rounds, no delays help the liars
+        is_eager = not model.liars_keep_turn and luck.random() < eagerness
         self.at_first = is_eager and luck.random() < 0.5
         self.after = luck.choice((0, 0, 0, luck.random())) if is_eager else None
         self._share = luck.choice((0.5, 1, 1))
