@@ -53,6 +53,7 @@ if TYPE_CHECKING:  # what a run without properties does not need is imported whe
 _HANDLERS = {
     kind: ("on_event", f"on_{kind}") if kind in KINDS else (f"on_{kind}",)
     for kind in (*KINDS, CALL, CHANGE, QUIET)
+    if kind != "switch"  # it only describes the schedule, and a search has no such event
 }
 _EVENTS_ONLY = ("events_only", "raw_events")
 Listener = Callable[[Any], object]

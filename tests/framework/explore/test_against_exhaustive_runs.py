@@ -151,7 +151,7 @@ def test_threads_and_timers_end_with_a_restart(plan, tmp_path):
     compared(tmp_path, planned([plan, []], WEAVER), 2, Faults(restarts=1))
 
 
-@pytest.mark.parametrize("seeds", [(1, 7, 11, 15, 17, 23, 25), (4, 6, 12, 14, 16, 18, 22)])
+@pytest.mark.parametrize("seeds", [(1, 7, 11, 15, 23, 25, 85, 93), (4, 6, 12, 16, 18, 22, 44, 108)])
 def test_threads_and_timers_come_out_as_in_every_single_run(seeds, tmp_path):
     steps = (*STEPS, "thread", "thread", "timer", "timer", "join", "locked")
     for seed in seeds:  # of programs that have few schedules
