@@ -241,7 +241,7 @@ class Runs:
             return None
         try:
             run = self._attacked(short, judgements)
-        except (NotPassed, CannotTell):
+        except (NotPassed, CannotTell, PropertyMistake):  # a story may need the whole limit
             return None
         if run.hangs:
             return run

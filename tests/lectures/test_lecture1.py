@@ -238,7 +238,8 @@ def tasks_done(submission):
 )
 def test_everybody_knows_everything(submission):
     """Every device learns every secret."""
-    runs(submission, devices=(2, 3, 5, 11), seeds=4).satisfy(everybody_learns_everything)
+    runs(submission, devices=(2, 3), seeds=10).satisfy(everybody_learns_everything)
+    runs(submission, devices=(5, 11), seeds=4).satisfy(everybody_learns_everything)
     attacked(submission, (3, 7), latency=(0, 1.0)).satisfy(everybody_learns_everything)
 
 

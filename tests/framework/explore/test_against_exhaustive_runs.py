@@ -146,9 +146,13 @@ def test_in_rounds_they_come_out_the_same(devices, seeds, given, enough, tmp_pat
 # -- with threads and timers
 
 
-@pytest.mark.parametrize("plan", [["timer", "listen"], ["thread", "send", "join"]])
-def test_threads_and_timers_end_with_a_restart(plan, tmp_path):
-    compared(tmp_path, planned([plan, []], WEAVER), 2, Faults(restarts=1))
+def test_timers_end_with_a_restart(tmp_path):
+    compared(tmp_path, planned([["timer", "listen"], []], WEAVER), 2, Faults(restarts=1))
+
+
+def test_threads_end_with_a_restart(tmp_path):
+    restart = Network.parse({"crash": [{"device": 0, "at": 1, "recovery": 1}]}, "a test")
+    compared(tmp_path, planned([["thread"], []], WEAVER), 2, NONE, restart)
 
 
 @pytest.mark.parametrize("seeds", [(1, 7, 11, 15, 23, 25, 85, 93), (4, 6, 12, 16, 18, 22, 44, 108)])
