@@ -123,7 +123,7 @@ def test_stress_says_how_many_runs_had_each_corner(till):
 
 
 def test_a_corner_overrules_nothing_that_was_chosen(till):
-    options = till(f"{MISTAKES['long backlog']} or {MISTAKES['two digit indices']}")
+    options = till(f"{MISTAKES['long backlog']} or {MISTAKES['11 devices']}")
     assert command("stress", *options, *SEARCH, "--devices", 4, "--set", "DEPOSITS=2").status == 0
 
 

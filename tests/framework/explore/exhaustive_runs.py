@@ -76,10 +76,16 @@ def noting(seen: Seen) -> Callable[[list[Any]], bool]:
 
 
 def seen_in_runs(
-    kind: Any, devices: int, faults: Faults, network: Network | None, fifo: bool, most: int
+    kind: Any,
+    devices: int,
+    faults: Faults,
+    network: Network | None,
+    fifo: bool,
+    most: int,
+    victims: tuple[int, ...] = (),
 ) -> Seen:
     """Return all that can be seen where all devices wait, one run for each schedule."""
-    model = fault_model_of(network, faults, devices, 1)
+    model = fault_model_of(network, faults, devices, 1).with_victims(victims)
     channels = replace(model.network or Network(), fifo=True) if fifo else model.network
     seen: Seen = set()
     look = noting(seen)
@@ -151,10 +157,13 @@ def compared(
     faults: Faults = NONE,
     network: Network | None = None,
     fifo: bool = False,
+    victims: tuple[int, ...] = (),
 ) -> None:
     """Assert that every way to search sees what every single run does."""
     kind = loaded(folder, "demo", demo=source).Program
-    runs = seen_in_runs(kind, devices, faults, network, fifo, 200)
+    runs = seen_in_runs(kind, devices, faults, network, fifo, 200, victims)
     for reduced in (False, True):
-        found, answer = searched(folder, source, devices, faults, network, fifo, reduced=reduced)
+        found, answer = searched(
+            folder, source, devices, faults, network, fifo, reduced=reduced, victims=victims
+        )
         assert found == runs, (source, faults, fifo, reduced, answer)

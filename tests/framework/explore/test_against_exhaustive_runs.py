@@ -151,8 +151,7 @@ def test_timers_end_with_a_restart(tmp_path):
 
 
 def test_threads_end_with_a_restart(tmp_path):
-    restart = Network.parse({"crash": [{"device": 0, "at": 1, "recovery": 1}]}, "a test")
-    compared(tmp_path, planned([["thread"], []], WEAVER), 2, NONE, restart)
+    compared(tmp_path, planned([["thread"], []], WEAVER), 2, Faults(restarts=1), victims=(0,))
 
 
 @pytest.mark.parametrize("seeds", [(1, 7, 11, 15, 23, 25, 85, 93), (4, 6, 12, 16, 18, 22, 44, 108)])
