@@ -63,8 +63,8 @@ def _of_task(cases: Sequence[Case], task: str) -> list[str]:
         raise UsageError(f"no case has points for task {task}")
     needed = {*own}
     for case in reversed(cases):
-        if case.name in needed and not case.anyway:
-            needed.update(case.needs)
+        if case.name in needed:
+            needed.update(filter(case.requires, case.needs))
     return [*own, *(case.name for case in cases if case.name in needed - {*own})]
 
 

@@ -108,8 +108,8 @@ def worth_points(cases: Sequence[Case]) -> list[Case]:
     """Return the cases that have points, and those that must pass before them."""
     names = {case.name for case in cases if case.points}
     for case in reversed(cases):  # what a case needs stands above it
-        if case.name in names and not case.anyway:
-            names.update(case.needs)
+        if case.name in names:
+            names.update(filter(case.requires, case.needs))
     return [case for case in cases if case.name in names]
 
 

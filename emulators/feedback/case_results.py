@@ -22,8 +22,12 @@ def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
     if verdict.earns:
         return CaseResult("passed", verdict.points, happened, looked_at=verdict.looked_at)
     if verdict.blocker:
-        happened = f"“{judging.cases[verdict.blocker].sentence}” has to pass first."
-        return CaseResult("blocked", happened=happened, blocker=verdict.blocker)
+        cause = judging.cases[verdict.blocker].sentence
+        if verdict.outcome is Outcome.FAILED:
+            happened = f"This fails too. Fix “{cause}” first."
+        else:
+            happened = f"“{cause}” has to pass first."
+        return CaseResult("blocked", verdict.points, happened, blocker=verdict.blocker)
     place = _place_of(verdict.place)
     if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
         hint = _how_to_go_on(verdict, judging.submission.others)
@@ -31,7 +35,9 @@ def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
     hint = _FAULTS.get(verdict.outcome) or sentences(verdict.hint)
     if verdict.outcome is not Outcome.FAILED:
         return CaseResult("could not run", happened=happened, hint=hint, place=place)
-    result = CaseResult("failed", 0, happened, hint, looked_at=verdict.looked_at, place=place)
+    result = CaseResult(
+        "failed", verdict.points, happened, hint, looked_at=verdict.looked_at, place=place
+    )
     if evidence := verdict.evidence:
         result.runs = _runs_that_fail(*evidence.share) if evidence.share else ""
         result.looked_at = evidence.run or verdict.looked_at

@@ -98,11 +98,13 @@ class Checklist:
         return not self._is_blocked(case) and not self._judging.known.keys() >= {*case.needs}
 
     def _is_blocked(self, case: Case) -> bool:
-        known = self._judging.known
-        return any(
-            not known[name].earns if name in known else self._is_blocked(self.cases[name])
-            for name in case.needs
-        )
+        for name in case.needs:
+            if earlier := self._judging.known.get(name):
+                if earlier.blocks(case):
+                    return True
+            elif case.requires(name) and self._is_blocked(self.cases[name]):
+                return True
+        return False
 
     def _settle(self, case: Case, results: dict[str, CaseResult], tell: Tell) -> None:
         """Add the final result of a case, after those of the cases that it needs; report them."""
@@ -110,7 +112,7 @@ class Checklist:
             return
         for name in case.needs:
             self._settle(self.cases[name], results, tell)
-            if not self._judging.known[name].earns:
+            if self._judging.known[name].blocks(case):
                 break
         if not self._judging.is_tested(case) and not self._is_blocked(case):
             tell(CaseNews(case.name))

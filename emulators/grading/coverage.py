@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Mapping
 
 from emulators.base.errors import devices
 from emulators.grading.graded_run import GradedRun
+from emulators.grading.rules import Rules
 from emulators.grading.stories.situations import Situations
 
 _MOST_REASONS = 3
@@ -15,7 +16,7 @@ _MOST_REASONS = 3
 class Coverage:
     """The runs and searches of one case, with the devices and judgements that were left out.
 
-    `on_run` is told each run that is counted.
+    `on_run` is told each run that is counted. `rules` knows whether a run has broken a rule.
     """
 
     def __init__(self, on_run: Callable[[GradedRun], object] | None = None) -> None:
@@ -28,6 +29,7 @@ class Coverage:
         self._unjudged: dict[str, str] = {}
         self._notes: dict[str, None] = {}
         self._situations = Situations()
+        self.rules = Rules()
 
     def add(self, run: GradedRun) -> None:
         """Count a run."""

@@ -24,7 +24,7 @@ from emulators.grading.error_verdicts import (
     verdict_of_error,
     verdict_of_pytest_call,
 )
-from emulators.grading.outcome import NotAsked, NotPassed, Outcome
+from emulators.grading.outcome import CouldNotRun, Failed, NotAsked, NotPassed, Outcome
 from emulators.grading.pytest_marks import pytest_outcomes
 from emulators.grading.runs import SENTENCES_OF_ANY_RUN
 from emulators.grading.submission import Submission
@@ -74,7 +74,10 @@ class Report:
 
 _BRIEFLY = "unchanged, so tested briefly"
 _UNTESTED = (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
-_NO_MERIT = (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
+_ONLY_A_RULE = (
+    "The guarantees that this case checks held in all its runs, so it keeps three quarters of "
+    "its points."
+)
 
 
 class Judging:
@@ -142,12 +145,14 @@ class Judging:
         cases = [case for case in self.cases.values() if case.algorithm == published]
         cases = [case for case in cases if case.points]
         lost: set[str] = set()
+        earned = 0.0
         for case in cases:
-            if lost.intersection(case.needs) or not self._judge(case, trial).earns:
+            points = 0 if lost.intersection(case.needs) else self._judge(case, trial).points
+            if not points:
                 if case is cases[0]:
                     return 0
                 lost.add(case.name)
-        earned = sum(case.points for case in cases if case.name not in lost)
+            earned += points
         return earned and earned / sum(case.points for case in cases)
 
     def _tried(self, case: Case, fits: Fits, name: str) -> dict[str, int]:
@@ -187,16 +192,17 @@ class Judging:
         for name in case.needs:
             if name not in self.known:
                 return self.first_step(self.cases[name])
-            if not self.known[name].earns:
+            if self.known[name].blocks(case):
                 break
         return case
 
     def verdict(self, case: Case) -> Verdict:
         """Return the verdict on a case, after testing the cases that it depends on."""
         if case.name not in self.known:
-            blocked = self._blocked(case)
+            while (earlier := self.first_step(case)) is not case:
+                self.verdict(earlier)
             began = time.perf_counter()
-            verdict = blocked or self._tested(case)
+            verdict = self._decide(case)
             seconds = time.perf_counter() - began
             self.known[case.name] = replace(verdict, seconds=seconds)
         return self.known[case.name]
@@ -225,20 +231,53 @@ class Judging:
                 return replace(verdict, looked_at=f"{_BRIEFLY}: {verdict.looked_at}".strip(": "))
         return self._judge(case, self.submission)
 
-    def _blocked(self, case: Case) -> Verdict | None:
-        """Return the verdict on a case that needs one which has not passed, or else None."""
+    def _decide(self, case: Case) -> Verdict:
+        """Return the verdict on a case, in the light of the cases that it builds on."""
         for name in case.needs:
-            need = self.verdict(self.cases[name])
-            blocker = need.blocker or name
-            if need.outcome in _UNTESTED and not need.earns:  # the cause, not its consequence
-                return Verdict(case, need.outcome, need.happened, blocker=blocker)
-            if not need.earns:
-                tried = self._tested(case) if case.anyway else None
-                if tried and tried.outcome not in _NO_MERIT:
-                    return tried
-                words = f"“{need.case.sentence}” has to pass first"
-                return Verdict(case, Outcome.COULD_NOT_RUN, words, blocker=blocker)
-        return None
+            earlier = self.known[name]
+            if earlier.blocks(case):
+                return _blocked_by(earlier, case)
+        lost = [earlier for earlier in self.verdicts_before(case) if not earlier.earns]
+        failures = [earlier for earlier in lost if earlier.outcome is Outcome.FAILED]
+        cause = next((failure for failure in failures if not failure.only_rule), None)
+        verdict = self._tested_after_failure(case) if cause else self._tested(case)
+        if verdict.only_rule and failures:
+            cause = cause or failures[0]
+        if verdict.outcome is Outcome.FAILED and cause:
+            return replace(verdict, blocker=cause.blocker or cause.case.name)
+        if verdict.outcome in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED):
+            # A case that was not asked has checked nothing, so it cannot make up for a failure.
+            for earlier in lost:
+                is_direct = earlier.case.name in case.needs
+                if not earlier.only_rule and (
+                    is_direct or verdict.outcome is Outcome.COULD_NOT_RUN
+                ):
+                    return _blocked_by(earlier, case)
+        return verdict
+
+    def verdicts_before(self, case: Case) -> list[Verdict]:
+        """Return the known verdicts on all cases that a case builds on, directly or not."""
+        names = set(case.needs)
+        for earlier in reversed(self.cases.values()):
+            if earlier.name in names:
+                names.update(earlier.needs)
+        return [self.known[name] for name in self.cases if name in names and name in self.known]
+
+    def _tested_after_failure(self, case: Case) -> Verdict:
+        """Test a case whose failure would only be counted, so that it needs no evidence."""
+        ahead = self._ahead.get(case.name)
+        if ahead is not None and ahead.outcome is not Outcome.FAILED:
+            return ahead
+        return self._judge(case, replace(self.submission, evidence=False, until_failure=True))
+
+
+def _blocked_by(earlier: Verdict, case: Case) -> Verdict:
+    """Return the verdict on a case that has nothing to judge because of an earlier one."""
+    blocker = earlier.blocker or earlier.case.name
+    if earlier.outcome in _UNTESTED:  # the cause, not its consequence
+        return Verdict(case, earlier.outcome, earlier.happened, blocker=blocker)
+    reason = f"“{earlier.case.sentence}” has to pass first"
+    return Verdict(case, Outcome.COULD_NOT_RUN, reason, blocker=blocker)
 
 
 def prepare_data(lecture: int) -> None:
@@ -273,18 +312,11 @@ def _verdict(case: Case, submission: Submission) -> Verdict:
         case = _as_asked(case, submission)
         with many_runs():
             case.judge(submission)
-    except NotPassed as verdict:
-        return Verdict(
-            case,
-            verdict.outcome,
-            verdict.happened,
-            verdict.expected or case.sentence,
-            verdict.hint or (case.hint if _fits_hint(verdict) else ""),
-            verdict.evidence,
-            verdict.details,
-            gist=verdict.gist,
-            place=verdict.place,
-        )
+    except NotPassed as ending:
+        broken_rule = submission.coverage.rules.broken
+        if broken_rule is not None and isinstance(ending, (Failed, CouldNotRun)):
+            return _verdict_of_harmful_rule(case, broken_rule, ending)
+        return _verdict_of(case, ending)
     except CannotTell as doubt:
         return could_not_tell(case, doubt)
     except Unresponsive as error:  # a second time, while the first one is reported
@@ -295,7 +327,44 @@ def _verdict(case: Case, submission: Submission) -> Verdict:
         return verdict_of_pytest_call(case, submission, error)
     except Exception as error:
         return verdict_of_error(case, submission, error, partial(_is_sound, case, submission))
+    if broken_rule := submission.coverage.rules.broken:
+        return _verdict_of_harmless_rule(case, broken_rule)
     return Verdict(case, Outcome.PASSED)
+
+
+def _verdict_of(case: Case, ending: NotPassed) -> Verdict:
+    return Verdict(
+        case,
+        ending.outcome,
+        ending.happened,
+        ending.expected or case.sentence,
+        ending.hint or (case.hint if _fits_hint(ending) else ""),
+        ending.evidence,
+        ending.details,
+        gist=ending.gist,
+        place=ending.place,
+    )
+
+
+def _verdict_of_harmless_rule(case: Case, broken_rule: Failed) -> Verdict:
+    verdict = _verdict_of(case, broken_rule)
+    return replace(
+        verdict,
+        happened=f"only a rule of the text is broken: {verdict.happened}",
+        details=(*verdict.details, _ONLY_A_RULE),
+        only_rule=True,
+    )
+
+
+def _verdict_of_harmful_rule(case: Case, broken_rule: Failed, ending: NotPassed) -> Verdict:
+    """Lead with the broken rule, which is nearer to the bug than its consequence is."""
+    verdict = _verdict_of(case, broken_rule)
+    reason = ending.happened.partition("\n")[0]
+    if isinstance(ending, Failed):
+        consequence = f"A guarantee is broken too: {reason}"
+    else:
+        consequence = f"The guarantees could not be checked: {reason}"
+    return replace(verdict, details=(*verdict.details, consequence))
 
 
 def _fits_hint(verdict: NotPassed) -> bool:

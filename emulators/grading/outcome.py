@@ -85,7 +85,8 @@ class NotPassed(Exception):
 
     `happened` says what went wrong, `expected` what should have happened, and `hint` what to look
     at. `details` are additional lines for the report, and `place` is the relevant line of the
-    program. The framework fills in `evidence` and `gist`.
+    program. The framework fills in `evidence`, `gist` and `check`, which is the name of the check
+    that failed.
     """
 
     outcome = Outcome.FAILED
@@ -100,6 +101,7 @@ class NotPassed(Exception):
         *,
         gist: str = "",
         place: SourceLocation | None = None,
+        check: str = "",
     ) -> None:
         super().__init__(happened)
         self.happened = happened
@@ -109,6 +111,7 @@ class NotPassed(Exception):
         self.details = details
         self.gist = gist
         self.place = place
+        self.check = check
 
 
 class Failed(NotPassed):

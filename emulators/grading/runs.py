@@ -90,7 +90,9 @@ class Runs:
     def __len__(self) -> int:
         return len(self.configs)
 
-    def satisfy(self, *judgements: Judgement, each: bool = False) -> None:
+    def satisfy(
+        self, *judgements: Judgement, each: bool = False, rules: Sequence[Judgement] = ()
+    ) -> None:
         """Perform the runs, and raise `Failed` if one of them fails a check. Each check is a
         `Judgement`.
 
@@ -108,7 +110,16 @@ class Runs:
 
         If no check has anything to judge in any run, the outcome is *could not run*. With
         `each=True`, that is the outcome even if just one of the checks never has anything to judge.
+
+        `rules` are checks of how the lecture's text does something, which a correct variant of the
+        algorithm might break. If one of them fails, the runs are repeated without them, and the
+        case goes on. If nothing else fails, it keeps three quarters of its points. The other
+        checks of the case must therefore be enough to fail a program that skips the algorithm.
         """
+        satisfy = partial(self._satisfy, each=each)
+        self.coverage.rules.check(satisfy, judgements, rules, self.configs[0])
+
+    def _satisfy(self, judgements: Sequence[Judgement], each: bool) -> None:
         for config in self.configs[:1]:  # an unknown name is the suite's mistake
             config.chosen_properties(name for name in judgements if isinstance(name, str))
         by_size = groupby(self.configs, key=lambda config: config.devices)
@@ -197,6 +208,7 @@ class Runs:
             shown,
             gist=_gist_of(error) if error else "",
             place=error.place if error else None,
+            check=guilty.property,
         )
 
     # -- one run

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -35,12 +36,16 @@ class Schedules:
     asked: dict[str, Any] = field(default_factory=dict)
     coverage: Coverage = field(default_factory=Coverage)
 
-    def satisfy(self, *checks: str) -> None:
+    def satisfy(self, *checks: str, rules: Sequence[str] = ()) -> None:
         """Search all schedules, and raise `Failed` if one violates a property.
 
-        `checks` are names as after ``--check``. Raises `Failed`, or `CouldNotRun` where the file
-        cannot be loaded.
+        `checks` are names as after ``--check``, and `rules` work as in `Runs.satisfy`. Raises
+        `Failed`, or `CouldNotRun` where the file cannot be loaded.
         """
+        self.coverage.rules.check(self._satisfy, checks, rules, self.config)
+
+    def _satisfy(self, names: Sequence[str]) -> None:
+        checks = tuple(names)
         self.config.chosen_properties(SearchOptions(self.config, checks).run_properties)
         if self.recording is not None:
             with contextlib.suppress(OSError):  # a read-only folder: the verdict is the same
@@ -57,7 +62,13 @@ class Schedules:
             violation = example.violation
             if violation.property == FAILS:
                 violation = replace(violation, sentence=NO_FAILURE)
-            raise Failed(violation.reason, violation.sentence, violation.hint, _evidence(example))
+            raise Failed(
+                violation.reason,
+                violation.sentence,
+                violation.hint,
+                _evidence(example),
+                check=violation.property,
+            )
         self.coverage.note(_how_far(answer, self.config))
 
 

@@ -37,12 +37,21 @@ class Stress:
     runs: int
     plain: Runs
 
-    def satisfy(self, *judgements: Judgement, each: bool = False) -> None:
+    def satisfy(
+        self, *judgements: Judgement, each: bool = False, rules: Sequence[Judgement] = ()
+    ) -> None:
         """Do the runs, and raise `Failed` for one that violates a judgement, or else a promise.
 
         With a judgement that is no name, each run has one clock, heals, and goes on to its end.
-        Raises `Failed`, `NotYetImplemented` or `CouldNotRun`, as `Runs.satisfy` does.
+        `each`, `rules` and the exceptions are those of `Runs.satisfy`.
         """
+        config = self.models[0].config
+        guarantees = judgements or config.promises
+        self.plain.coverage.rules.check(
+            partial(self._satisfy, each=each), guarantees, rules, config
+        )
+
+    def _satisfy(self, judgements: Sequence[Judgement], each: bool) -> None:
         names = tuple(name for name in judgements if isinstance(name, str))
         checks = named_checks(replace(self.models[0].config, checks=names))
         try:

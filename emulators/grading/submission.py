@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import cycle, islice, product
@@ -92,6 +92,8 @@ class Submission:
     """Whether the first run that fails ends a case, because only its points matter."""
     traces: bool = True
     """Whether a failed run is traced with its verdict; else that is left to `Evidence.trace`."""
+    run_options: Mapping[str, Any] = field(default_factory=dict, compare=False)
+    """Fields of `RunConfig` that replace those of every run, when a case is tested again."""
 
     @property
     def is_original(self) -> bool:
@@ -194,6 +196,15 @@ class Submission:
     def aside(self) -> Submission:
         """Return a copy of the submission for exploratory runs, which reports do not count."""
         return replace(self, coverage=Coverage())
+
+    def only_a_rule(self) -> AbstractContextManager[None]:
+        """Return a context manager for a part of a case that checks nothing but a rule of the text.
+
+        Use it for a story, or for a check that raises `Failed` itself. A failure in the block
+        counts like one of the `rules` of `Runs.satisfy`, and the case goes on after the block. An
+        exception or an endless loop in a device still fails the case.
+        """
+        return self.coverage.rules.in_block()
 
     def needs_devices(self, usual: int, few: int) -> bool:
         """Return whether the class names a device that is among `usual` but not among `few`."""
@@ -298,7 +309,7 @@ class Submission:
                 decisions=tuple(decisions(size, seed)) if decisions else (),
                 stands_for=self._stands_for(algorithm),
                 template=template,
-                **options,
+                **{**options, **self.run_options},
             )
             for size, seed, kind in self._matrix(sizes, seeds, types)
         ]
@@ -400,7 +411,10 @@ class Submission:
             self.lecture, name, type, devices, 1, self.folder, settings=dict(settings or {})
         )
         config = replace(
-            config, stands_for=self._stands_for(algorithm), template=self.template_name
+            config,
+            stands_for=self._stands_for(algorithm),
+            template=self.template_name,
+            **self.run_options,
         )
         check_options(config)
         self._check(config)

@@ -36,9 +36,9 @@ class Case:
 
     `algorithm` is the published name of the class that is judged. `given` marks code that the
     template has complete: it is worth no points, but shall not be broken. `needs` are the names of
-    the cases that must pass first. `parts` are the methods that it is about, all where it is empty:
-    what is still to be done elsewhere does not matter to it. With `anyway` it is tried also where
-    one that it needs has failed. A `hidden` case is not handed out.
+    the cases that are tested first. They must pass, except for those that are also in `after`; with
+    `anyway`, none has to. `parts` are the methods that it is about, all where it is empty: what is
+    still to be done elsewhere does not matter to it. A `hidden` case is not handed out.
     """
 
     name: str
@@ -55,9 +55,14 @@ class Case:
     fits: Fits | None = None
     anyway: bool = False
     hidden: bool = False
+    after: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         return self.sentence
+
+    def requires(self, earlier: str) -> bool:
+        """Return whether an earlier case must pass before this one has anything to judge."""
+        return earlier in self.needs and earlier not in self.after and not self.anyway
 
 
 HIDDEN_CASES = "HIDDEN_CASES"
@@ -112,6 +117,7 @@ def case(
     fits: Fits | None = None,
     anyway: bool = False,
     hidden: bool = False,
+    after: Iterable[Judge] = (),
 ) -> Callable[[Judge], Judge]:
     """Decorate a test function to make it a test case of the suite.
 
@@ -129,9 +135,13 @@ def case(
       implemented yet, or if there is no run that demonstrates the failure.
     - `task`: the number of the task in the lecture's text, such as `"2"` or `"2b"`. `"2.1"` is a
       step of task 2.
-    - `needs`: test functions earlier in the file that must pass first. If such a function checks
-      the same algorithm, only its case for that algorithm has to pass. Order the cases from simple
-      to hard, so that a student sees one cause rather than twenty consequences.
+    - `after`: test functions earlier in the file that this case builds on. If one of them fails,
+      this case still runs and can earn its points. If it fails too, the report counts it as a
+      consequence, so that a student sees one cause rather than twenty failures. If such a function
+      checks the same algorithm, only its case for that algorithm matters.
+    - `needs`: like `after`, but this case does not run unless those pass, or break only a rule. Use
+      it where the case has nothing to judge without them, or where a program that skips the
+      algorithm would pass it.
     - `parts`: the methods of the template that the case is about, as in `("merge_tables",)`.
       Unfinished parts elsewhere then do not affect the points for this case. Neither does an
       exception, as long as the run satisfies the case, unless it is raised in a method that is
@@ -139,10 +149,9 @@ def case(
     - `fits`: a function that finds a substitute when a published class is missing. Set it on one
       case of the suite. It runs each class in the file and rates how well that class fits, as in
       `{"Election": 2}`. The class with the best rating above 0 is graded instead.
-    - `anyway`: the case is tried even if a case that it needs has failed. It then either passes or
-      is reported as *could not run*. Use this only if a program that does nothing cannot pass.
+    - `anyway`: everything in `needs` is treated as if it were in `after`.
     - `hidden`: the case counts when you grade, but is left out of handouts and websites. Only other
-      hidden cases can list it in `needs`.
+      hidden cases can list it in `needs` or `after`.
 
     To skip a case, add `@pytest.mark.skip`, or `skipif` or `xfail` with a true condition. The case
     is then worth no points and is not run, and cases that need it run without it. Inside a case, a
@@ -151,7 +160,9 @@ def case(
     outcome is *could not run*.
     """
     names = (of,) if isinstance(of, str) else tuple(of)
-    needed, note = tuple(needs), begin_definition()
+    preceding = tuple(after)
+    needed = (*needs, *preceding)
+    note = begin_definition()
 
     def mark(judge: Judge) -> Judge:
         sentence = inspect.getdoc(judge)
@@ -174,11 +185,12 @@ def case(
                 given=given,
                 hint=hint,
                 task=task,
-                needs=tuple(one.name for need in needed for one in _needed(need, name)),
+                needs=_case_names(needed, name),
                 parts=tuple(parts),
                 fits=fits,
                 anyway=anyway,
                 hidden=hidden,
+                after=_case_names(preceding, name),
             )
             for name in names
         ]
@@ -192,6 +204,10 @@ def case(
 def _name(judge: Judge, algorithm: str, siblings: int) -> str:
     name = judge.__name__.removeprefix("test_")
     return f"{name}[{algorithm}]" if siblings > 1 else name
+
+
+def _case_names(functions: Iterable[Judge], algorithm: str) -> tuple[str, ...]:
+    return tuple(case.name for function in functions for case in _needed(function, algorithm))
 
 
 def _needed(judge: Judge, algorithm: str) -> list[Case]:
@@ -213,16 +229,34 @@ def cases_in(suite: ModuleType) -> list[Case]:
     A case that needs such a one needs in its place what that needs.
     """
     cases: list[Case] = []
-    instead: dict[str, tuple[str, ...]] = {}
+    left_out: dict[str, Case] = {}
     for function in _functions_in(suite):
         is_left_out = bool(mark_that_leaves_out(function, suite))
         for made in cases_of(function):
-            needs = tuple(other for name in made.needs for other in instead.get(name, (name,)))
             if is_left_out:
-                instead[made.name] = needs
+                left_out[made.name] = _bypassing(left_out, made)
             else:
-                cases.append(made if needs == made.needs else replace(made, needs=needs))
+                cases.append(_bypassing(left_out, made))
     return cases
+
+
+def _bypassing(left_out: dict[str, Case], case: Case) -> Case:
+    """Return a case that builds on what the left-out cases built on, in place of them."""
+    if left_out.keys().isdisjoint(case.needs):
+        return case
+    needs: list[str] = []
+    required: set[str] = set()
+    for name in case.needs:
+        if skipped := left_out.get(name):
+            needs += skipped.needs
+            if case.requires(name):
+                required.update(filter(skipped.requires, skipped.needs))
+        else:
+            needs.append(name)
+            if case.requires(name):
+                required.add(name)
+    after = tuple(name for name in needs if name not in required)
+    return replace(case, needs=tuple(needs), after=after)
 
 
 def _functions_in(suite: ModuleType) -> list[Any]:

@@ -10,6 +10,9 @@ from emulators.grading.suites import Case
 from emulators.why.answer import Why
 from emulators.why.reporting import as_shown
 
+SHARE_OF_GUARANTEES = 0.75
+"""The share of its points that a case keeps if only a rule is broken."""
+
 
 @dataclass(frozen=True)
 class Verdict:
@@ -18,8 +21,9 @@ class Verdict:
 
     `happened` is also the reason of whatever is not passed and not failed. `seconds` are real ones.
     `looked_at` says which runs were made, and who or what was not judged in them.
-    `gist` and `place` are those of `NotPassed`. `blocker` names the case that has to pass first:
-    the cause, and not one that is blocked itself.
+    `gist` and `place` are those of `NotPassed`. `blocker` names the earlier case that is the cause
+    of this outcome, and has no blocker itself. `only_rule` says that the case failed by a rule of
+    the lecture's text, while the guarantees that it checks held.
     """
 
     case: Case
@@ -34,6 +38,7 @@ class Verdict:
     gist: str = field(default="", compare=False)
     place: SourceLocation | None = field(default=None, compare=False)
     blocker: str = field(default="", compare=False)
+    only_rule: bool = False
 
     def __post_init__(self) -> None:
         for name in ("happened", "expected", "hint", "looked_at", "gist"):
@@ -49,7 +54,7 @@ class Verdict:
 
     @property
     def earns(self) -> bool:
-        """Whether it gives the points. What was not asked costs none, and earns no bonus."""
+        """Whether it gives all points. What was not asked costs none, and earns no bonus."""
         is_free = self.outcome is Outcome.NOT_ASKED and not self.case.bonus
         return is_free or self.outcome is Outcome.PASSED
 
@@ -62,4 +67,18 @@ class Verdict:
     @property
     def points(self) -> float:
         """The points for this case."""
+        if self.only_rule:
+            return round(SHARE_OF_GUARANTEES * self.case.points, 6)
         return self.case.points if self.earns else 0
+
+    @property
+    def lost_points(self) -> float:
+        """The points of this case that were not earned."""
+        return self.case.points - self.points
+
+    def blocks(self, later: Case) -> bool:
+        """Return whether this verdict keeps a case that builds on it from being tested."""
+        if self.earns or self.only_rule:
+            return False
+        is_undone = self.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.NOT_ASKED)
+        return is_undone or later.requires(self.case.name)

@@ -88,6 +88,8 @@ class Record:
             float(known["seconds"]),
             str(known.get("looked_at", "")),
             place=SourceLocation(named.file, named.line, named.function) if named else None,
+            blocker=str(known.get("follows", "")),
+            only_rule=outcome is Outcome.FAILED and bool(known.get("only_rule")),
         )
 
 

@@ -59,8 +59,8 @@ class ParallelJudging:
 
     def _submit(self, pool: Pool, case: Case) -> None:
         _ = self._judging.submission.template  # if that is a temporary copy, a fork would leave it
-        known = self._judging.known
-        needed = pickled({name: known[name] for name in case.needs if name in known})
+        earlier = self._judging.verdicts_before(case)
+        needed = pickled({verdict.case.name: verdict for verdict in earlier})
         self._pending[pool.submit(verdict_in_worker, case.name, needed)] = case
 
     def _of_this_process(self) -> list[Verdict]:

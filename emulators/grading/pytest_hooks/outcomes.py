@@ -37,6 +37,7 @@ class Grade(TypedDict):
     happened: str
     cause: str
     follows: bool
+    only_rule: bool
 
 
 GRADE = "grade"
@@ -58,6 +59,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         happened="",
         cause="",
         follows=False,
+        only_rule=False,
     )
     with in_course_of(pyfuncitem.path), last_words(partial(_say_past_capture, config)):
         try:
@@ -73,6 +75,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
             pytest.skip("--algorithm asks for another one" if is_named else "given, and unchanged")
         verdict = judging.verdict(case)
         grade["outcome"], grade["happened"] = str(verdict.outcome), verdict.happened
+        grade["only_rule"] = verdict.only_rule
         if verdict.outcome is Outcome.PASSED:
             return True
         if not verdict.fails(option(config, "--require-all")):

@@ -76,7 +76,9 @@ class Score:
         lecture, grades = lecture_of(file) or 0, self._grades[str(file)]
         cases = suite(lecture)
         verdicts = tuple(
-            Verdict(case, Outcome(grade["outcome"]), grade["happened"])
+            Verdict(
+                case, Outcome(grade["outcome"]), grade["happened"], only_rule=grade["only_rule"]
+            )
             for case in cases
             if (grade := grades.get(case.name)) and grade["outcome"]
         )

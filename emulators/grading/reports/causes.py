@@ -39,15 +39,24 @@ def causes(verdicts: Iterable[Verdict]) -> list[Cause]:
     for verdict in verdicts:
         if verdict.outcome in FINE:
             continue
-        needed = (of_case[name] for name in verdict.case.needs if name in of_case)
-        blocking = next(needed, None) if verdict.outcome is Outcome.COULD_NOT_RUN else None
         key = identity(verdict)
-        if cause := blocking or found.get(key):
+        if cause := _earlier_cause(verdict, of_case) or found.get(key):
             cause.consequences.append(verdict)
         else:
             cause = found[key] = Cause(verdict)
         of_case[verdict.case.name] = cause
     return sorted(found.values(), key=lambda cause: cause.is_about_bonus)
+
+
+def _earlier_cause(verdict: Verdict, of_case: dict[str, Cause]) -> Cause | None:
+    """Return the cause of an earlier case, if this verdict is its consequence."""
+    if verdict.outcome is Outcome.FAILED:
+        return of_case.get(verdict.blocker)
+    if verdict.outcome is not Outcome.COULD_NOT_RUN:
+        return None
+    # Results of earlier releases were stored without their blockers.
+    earlier = (verdict.blocker, *verdict.case.needs)
+    return next((of_case[name] for name in earlier if name in of_case), None)
 
 
 def identity(verdict: Verdict) -> tuple[object, ...]:
@@ -56,7 +65,7 @@ def identity(verdict: Verdict) -> tuple[object, ...]:
         return verdict.outcome, verdict.happened
     if is_exception(verdict):
         return kind_of(verdict.happened), _PLACE.findall(verdict.happened)[-1]
-    return marked_lines(verdict.why) or (verdict.expected, verdict.happened)
+    return verdict.only_rule, marked_lines(verdict.why) or (verdict.expected, verdict.happened)
 
 
 _PLACE = re.compile(r", at [^,]+, line \d+(?:, in \S+)?$")

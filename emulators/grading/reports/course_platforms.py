@@ -219,6 +219,7 @@ def classroom50_text(report: Report) -> str:
 def classroom50_values(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of Classroom 50."""
     points = [_exact(verdict.case.points) for verdict in report.verdicts]
+    points += [_exact(verdict.points) for verdict in report.verdicts]
     factor = math.lcm(*(one.denominator for one in points))
     tests = [_classroom50_test(verdict, factor) for verdict in _masked(report)]
     told = os.environ.get

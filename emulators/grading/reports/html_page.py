@@ -113,8 +113,8 @@ def _cases(report: Report, preparation: str = "") -> Iterator[str]:
 
 def _cause(cause: Cause, plays: bool, preparation: str) -> Iterator[str]:
     verdict = cause.verdict
-    lost = sum(verdict.case.points for verdict in cause.verdicts if not verdict.case.bonus)
-    bonus = sum(verdict.case.points for verdict in cause.verdicts if verdict.case.bonus)
+    lost = sum(verdict.lost_points for verdict in cause.verdicts if not verdict.case.bonus)
+    bonus = sum(verdict.lost_points for verdict in cause.verdicts if verdict.case.bonus)
     costs = [counted(lost, "point")] * bool(lost) + [f"{bonus:g} bonus"] * bool(bonus)
     reason, _, table = verdict.happened.partition("\n")
     head = row(verdict.outcome, reason, "", f"costs {', '.join(costs)}" if costs else "")

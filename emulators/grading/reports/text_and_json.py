@@ -214,10 +214,13 @@ def _consequences(cause: Cause, in_full: bool = False) -> Iterator[str]:
 
     A report `in_full` has shown those that fail, so they are not counted.
     """
-    failed = sum(verdict.outcome is Outcome.FAILED for verdict in cause.consequences)
+    failed = [verdict for verdict in cause.consequences if verdict.outcome is Outcome.FAILED]
+    counted = [] if in_full else failed
+    following = sum(1 for verdict in counted if verdict.blocker)
     counts = {
-        ("fails", "fail", "in the same way"): 0 if in_full else failed,
-        ("waits", "wait", "for this one"): len(cause.consequences) - failed,
+        ("fails", "fail", "in the same way"): len(counted) - following,
+        ("builds", "build", "on this one and failed too"): following,
+        ("waits", "wait", "for this one"): len(cause.consequences) - len(failed),
     }
     parts = [
         f"1 more case {one} {how}" if count == 1 else f"{count} more cases {many} {how}"
@@ -276,6 +279,8 @@ def as_case(verdict: Verdict) -> dict[str, Any]:
         "bonus": case.bonus,
         "given": case.given,
         **({"hidden": True} if case.hidden else {}),
+        **({"only_rule": True} if verdict.only_rule else {}),
+        **({"follows": verdict.blocker} if verdict.blocker else {}),
         "expected": verdict.expected,
         "happened": verdict.happened,
         "hint": verdict.hint,

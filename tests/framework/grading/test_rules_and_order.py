@@ -1,0 +1,136 @@
+"""One bug costs its own points: broken rules, and cases that build on a failed one."""
+
+import io
+
+import pytest
+
+from emulators.grading import case
+from emulators.grading.batch.record import Record
+from emulators.grading.outcome import Outcome
+from emulators.grading.reports.causes import causes
+from emulators.grading.reports.course_platforms import classroom50_values
+from emulators.grading.reports.text_and_json import as_case, rest
+from emulators.grading.suites import cases_of
+from tests.framework.grading.submitting import handed_in, report, verdicts
+
+
+def holds(run):
+    """It holds."""
+
+
+def rule(run):
+    """The rule is followed."""
+    return "the rule is not followed"
+
+
+def guarantee(run):
+    """The guarantee is kept."""
+    return "the guarantee is not kept"
+
+
+def checking(*checks, name="first", rules=(), **options):
+    def judge(submission):
+        """A sentence."""
+        submission.runs(devices=(2,), seeds=1).satisfy(*checks, rules=rules)
+
+    judge.__name__ = f"test_{name}"
+    return case("PingPong", points=2, **options)(judge)
+
+
+def suite_of(*functions):
+    return [made for function in functions for made in cases_of(function)]
+
+
+def graded(folder, *functions, **options):
+    return verdicts(handed_in(folder, **options), suite_of(*functions))
+
+
+def test_a_case_that_breaks_only_a_rule_keeps_three_quarters_and_says_so(tmp_path):
+    (verdict,) = graded(tmp_path, checking(holds, rules=[rule]))
+    assert (verdict.outcome, verdict.points) == (Outcome.FAILED, 1.5)
+    assert verdict.happened == "only a rule of the text is broken: the rule is not followed"
+
+
+def test_a_rule_that_is_followed_costs_nothing(tmp_path):
+    (verdict,) = graded(tmp_path, checking(holds, rules=[holds]))
+    assert verdict.points == 2
+
+
+def test_a_broken_rule_does_not_hide_a_broken_guarantee(tmp_path):
+    (verdict,) = graded(tmp_path, checking(guarantee, rules=[rule]))
+    assert (verdict.points, verdict.happened) == (0, "the rule is not followed")
+    assert verdict.details == ("A guarantee is broken too: the guarantee is not kept",)
+
+
+def test_a_property_can_be_a_rule_under_its_name(tmp_path):
+    waits = "self.medium.receive_all(); self.medium.wait_for_message()"
+    (verdict,) = graded(tmp_path, checking(holds, rules=["termination"]), then=waits)
+    assert verdict.only_rule
+
+
+@case("PingPong")
+def test_with_a_block(submission):
+    """A sentence."""
+    with submission.only_a_rule():
+        submission.runs(devices=(2,), seeds=1).satisfy(guarantee)
+
+
+BLOCK = test_with_a_block
+del test_with_a_block
+
+
+@pytest.mark.parametrize(("then", "points"), [("pass", 0.75), ("1 / 0", 0)])
+def test_a_failure_in_a_block_is_only_a_rule_unless_a_device_fails(then, points, tmp_path):
+    (verdict,) = graded(tmp_path, BLOCK, then=then)
+    assert verdict.points == points
+
+
+def test_a_broken_rule_does_not_keep_a_case_that_needs_it_from_running(tmp_path):
+    first = checking(holds, rules=[rule])
+    _, second = graded(tmp_path, first, checking(holds, name="second", needs=[first]))
+    assert second.points == 2
+
+
+def test_a_broken_guarantee_is_not_counted_as_a_consequence_of_a_broken_rule(tmp_path):
+    first = checking(holds, rules=[rule])
+    found = graded(tmp_path, first, checking(guarantee, name="second", after=[first]))
+    assert len(causes(found)) == 2
+
+
+def test_a_case_after_a_failed_one_earns_its_points(tmp_path):
+    first = checking(guarantee)
+    _, second = graded(tmp_path, first, checking(holds, name="second", after=[first]))
+    assert second.points == 2
+
+
+def test_a_case_that_needs_a_failed_one_does_not_run(tmp_path):
+    first = checking(guarantee)
+    _, second = graded(tmp_path, first, checking(holds, name="second", needs=[first]))
+    assert (second.outcome, second.points) == (Outcome.COULD_NOT_RUN, 0)
+
+
+def test_cases_that_fail_after_a_failed_one_are_reported_as_one_failure(tmp_path):
+    first = checking(guarantee)
+    second = checking(holds, name="second", after=[first])
+    third = checking(rule, name="third", after=[second])
+    found = report(handed_in(tmp_path), suite_of(first, second, third))
+    text = "\n".join(rest(found, io.StringIO()))
+    assert found.verdicts[2].outcome is Outcome.FAILED
+    assert text.count("FAILED") == 1
+    assert "1 more case builds on this one and failed too." in text
+
+
+def test_a_stored_result_keeps_the_points_and_the_cause_of_each_case(tmp_path):
+    first = checking(holds, rules=[rule])
+    cases = suite_of(first, checking(guarantee, name="second"))
+    cases += suite_of(checking(holds, name="third", rules=[guarantee], after=[first]))
+    stored = [{**as_case(one), "seconds": 0} for one in verdicts(handed_in(tmp_path), cases)]
+    read = Record("ann", "", 0, "", stored).report(cases).verdicts
+    assert [(one.points, one.blocker) for one in read] == [(1.5, ""), (0, ""), (1.5, "first")]
+
+
+def test_a_platform_with_whole_points_gets_the_exact_share(tmp_path):
+    values = classroom50_values(
+        report(handed_in(tmp_path), suite_of(checking(holds, rules=[rule])))
+    )
+    assert (values["score"], values["max-score"]) == (3, 4)
