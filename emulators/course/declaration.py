@@ -387,6 +387,16 @@ class Lecture(NamedTuple):
     """Whether `Algorithm.needs_clocks` applies to every algorithm."""
     workload: DeclaredWorkload = None
     """The lecture's `Workload`, or a function that imports and returns it."""
+    harness: tuple[str, ...] = ()
+    """The provided clients, gateways and applications that students must leave alone, as in
+    `("Client", "Node.work")`. The constants and functions that they use are included. If a
+    submission has changed any of them, a case must also pass with the template's version.
+    """
+    editable: tuple[str, ...] = ()
+    """The provided classes, methods, functions and constants that the tasks allow students to
+    change. Reports do not note changes to them. You need not list a class with a `todo`, a device
+    class that a case awards points for, or a message class.
+    """
 
     def __str__(self) -> str:
         return "this file" if self.number == NO_LECTURE else f"lecture {self.number}"

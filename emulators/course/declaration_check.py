@@ -110,7 +110,7 @@ _DURATION: Rule = (
     "a non-negative number of seconds",
 )
 _RULES: dict[str, Rule] = {
-    **dict.fromkeys(("promises", "breaks", "roles", "reads"), _NAMES),
+    **dict.fromkeys(("promises", "breaks", "roles", "reads", "harness", "editable"), _NAMES),
     **dict.fromkeys(("data", "solutions"), _PATHS),
     **dict.fromkeys(("title", "file"), _TEXT),
     **dict.fromkeys(("requires", "published", "network", "prepare", "script"), _FUNCTION),

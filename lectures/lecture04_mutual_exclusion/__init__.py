@@ -92,6 +92,10 @@ LECTURE = Lecture(
     devices=(2, 8),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
+    editable=(
+        *("Centralised", "Coordinator", "Requester", "Type"),
+        *("TokenRing", "RicartAgrawala", "SuzukiKasami"),
+    ),
     reads=("leader",),
     picture=PICTURE,
 )

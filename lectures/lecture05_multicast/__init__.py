@@ -114,6 +114,8 @@ LECTURE = Lecture(
     devices=(2, 6),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
+    harness=("Multicaster",),
+    editable=("TOSEQMulticast",),
     reads=("send", "deliver", "CONTENTS"),
     workload=_workload,
     picture=PICTURE,

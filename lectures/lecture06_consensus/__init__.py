@@ -155,6 +155,8 @@ LECTURE = Lecture(
     devices=(3, 13),
     limits=Limits(rounds=200, time=100.0, messages=1_000_000),
     properties=_properties,
+    harness=("SimpleRequester",),
+    editable=("PAXOSNetwork", "Learner"),
     reads=(
         *("initial_value", "consensus_reached", "value", "NUMBER_OF_VALUES", "TRAITOR"),
         *("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage"),

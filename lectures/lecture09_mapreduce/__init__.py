@@ -77,6 +77,8 @@ LECTURE = Lecture(
     assumes=_SMALL_JOBS._replace(corners=_ONE_BOOK),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,
+    harness=("MapReduceClient",),
+    editable=("MapReduceMaster", "NUMBER_OF_PARTITIONS"),
     reads=(
         *("result_files", "M_stored_results"),
         *("NUMBER_OF_PARTITIONS", "NUMBER_OF_BOOKS", "BOOKS_FOLDER", "RESULTS_FOLDER"),

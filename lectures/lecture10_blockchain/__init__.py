@@ -85,6 +85,13 @@ LECTURE = Lecture(
     assumes=_FORKS._replace(corners=_CORNERS),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
+    editable=(
+        "Block",
+        "Blockchain",
+        "BlockchainClient.__init__",
+        "BlockchainClient.new_transaction",
+        "BlockchainClient.send_transaction",
+    ),
     reads=(
         *("blockchain", "chain", "unconfirmed_transactions", "difficulty"),
         *("index", "transactions", "timestamp", "previous_hash", "nonce", "hash"),

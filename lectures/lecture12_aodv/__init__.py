@@ -49,6 +49,7 @@ LECTURE = Lecture(
     devices=(2, 50),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,
+    harness=("TopologyCreator", "probability_arc"),
     reads=(
         *("neighbors", "forward_path", "saved_data", "probability_arc"),
         *("AodvRreqMessage", "AodvRrepMessage", "DataMessage", "QuitMessage"),

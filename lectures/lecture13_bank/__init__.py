@@ -86,6 +86,8 @@ LECTURE = Lecture(
     ),
     limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
     properties=_properties,
+    harness=("Master", "Observer", "TRANSFERS", "SNAPSHOTS"),
+    editable=("Bank.node", "SCRIPT"),
     reads=("Transfer", "balance", "records", "SNAPSHOTS", "TRANSFERS", "SCRIPT", "FIFO"),
     picture=PICTURE,
     workload=_workload,

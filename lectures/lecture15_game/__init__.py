@@ -92,6 +92,8 @@ LECTURE = Lecture(
     survives=("loss", "duplicate", "delay", "partition", "crash"),
     assumes=_ANY_DELAY,
     limits=Limits(rounds=5000, time=500.0, messages=1_000_000),
+    harness=("Gateway", "Client"),
+    editable=("ReplicationNetwork.node", "level", "ROUTING"),
     reads=(
         *("ClientReadRequest", "ClientWriteRequest", "LeaderMessage"),
         *("level", "ROUTING", "NUMBER_OF_CLIENTS"),

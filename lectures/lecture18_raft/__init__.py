@@ -134,6 +134,7 @@ LECTURE = Lecture(
     devices=(4, 10),
     limits=Limits(rounds=400, time=40.0, messages=20_000),
     properties=_properties,
+    harness=("Proposer", "Client", "PROPOSERS", "CLIENTS"),
     reads=(
         *("role", "term", "voted_for", "log", "commit_index", "submit"),
         *("PROPOSERS", "COMMANDS", "CLIENTS", "OPERATIONS"),
