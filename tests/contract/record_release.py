@@ -1,7 +1,7 @@
 """Makes releases/COMMIT.tar.xz: runs that a released commit has recorded, and its own programs.
 
-Also makes releases/COMMIT.json, with the keys of its answers in JSON. An archive is made only once.
-releases/COMMIT.names.xz has the names that it defines.
+Also makes releases/COMMIT.names.xz, with its modules and the names that it offers, and
+releases/COMMIT.json, with the keys of its answers in JSON. Only the keys are ever made again.
 Usage: `python -m tests.contract.record_release COMMIT`.
 """
 
@@ -22,7 +22,6 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tests.contract.published import COMMANDS, FOLDER, RELEASES, answer, keys_in, words_of
-from tests.contract.released_names import names_of, shown_by
 
 PROGRAMS = [
     *("1 Gossip 5", "2 RipCommunication 5", "4 SuzukiKasami 5", "4 RicartAgrawala 4"),
@@ -100,6 +99,8 @@ def record_runs(release: Path, folder: Path) -> None:
     """Fill a folder with the programs of a release, and with runs that it records."""
     for part in KEPT:
         shutil.copytree(release / part, folder / part)
+    if not (folder / "tests/lectures/conftest.py").exists():
+        shutil.copy(release / "conftest.py", folder)
     (folder / "restless").mkdir()
     shutil.copy(FOLDER / "restless_exercise.py", folder / "restless" / "demo.py")
 
@@ -138,15 +139,16 @@ def main(commit: str) -> None:
         else:
             record_runs(release, folder)
             pack(folder, target)
+            record_names(release, RELEASES / f"{commit}.names.xz")
         keys = json.dumps(answered_keys(release, folder), indent=0)
         (RELEASES / f"{commit}.json").write_text(f"{keys}\n", encoding="utf-8")
-        record_names(release, RELEASES / f"{commit}.names.xz")
 
 
 def record_names(release: Path, target: Path) -> None:
-    """Write the names that a release defines, and those that it shows to its users."""
-    names = {"defined": names_of(release), "shown": shown_by(release)}
-    target.write_bytes(lzma.compress(json.dumps(names).encode()))
+    """Write the modules of a release, and the names that it offers."""
+    script = [sys.executable, FOLDER / "released_names.py"]
+    environment = {**ENVIRONMENT, "PYTHONPATH": str(release)}
+    target.write_bytes(lzma.compress(subprocess.check_output(script, cwd=release, env=environment)))
 
 
 def pack(folder: Path, target: Path) -> None:

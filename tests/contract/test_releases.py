@@ -84,7 +84,7 @@ def replay(commit: str, name: str) -> str:
 
 
 def test_all_releases_so_far_have_their_archives():
-    assert {"1392694", "791e26b", "c191c3ae"} <= set(COMMITS)
+    assert {"1392694", "791e26b", "c191c3ae", "7d95332b"} <= set(COMMITS)
 
 
 @pytest.mark.slow
@@ -176,5 +176,5 @@ def test_a_suite_runs_under_pytest(commit, unpacked):
         capture_output=True,
         text=True,
     )
-    with published(f"tests/lectures/conftest.py of {commit}"):
+    with published(f"the conftest.py of {commit}"):
         assert done.returncode == 0, done.stdout + done.stderr
