@@ -68,6 +68,11 @@ def calls_program(function: _Function) -> _Function:
     return function
 
 
+def is_caller_of_program(code: CodeType) -> bool:
+    """Return whether the code belongs to a function that is marked with `calls_program`."""
+    return code in _callers_of_programs
+
+
 def is_ours(error: BaseException) -> bool:
     """Return whether an exception in the task of a device is a fault of the framework."""
     if _is_of_any_program(error):

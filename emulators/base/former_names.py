@@ -282,6 +282,7 @@ MOVED = {
     "explore.explorer": "explore.whole_answer",
     "grading.batch.isolated_process": "grading.batch.supervision",
     "grading.batch.submitted_files": "grading.downloads.paths",
+    "grading.graded_run": "grading.effort",
     "grading.grader": "grading.error_verdicts",
     "grading.parallel.case_worker": "workers.worker",
     "grading.parallel.judging": "workers.local",

@@ -11,6 +11,7 @@ still count as framework errors.
 
 from __future__ import annotations
 
+import os
 import traceback
 from collections.abc import Callable
 from pathlib import Path
@@ -38,6 +39,8 @@ from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
 from emulators.inspection.readers import missing_in
 from emulators.MessageStub import MessageStub
+from emulators.simulation.suite_time import SuiteTooSlow
+from emulators.start.course_folders import SUITES, homes
 
 REPORT = "this is a bug in the framework, not in the submission: please report it"
 _GRADING = Path(__file__).parent
@@ -57,6 +60,8 @@ def verdict_of_error(
         return Verdict(
             case, Outcome.FAILED, "it needs more memory than is available", case.sentence
         )
+    if isinstance(error, SuiteTooSlow):
+        return _verdict_of_slow_suite(case, error, is_sound)
     cause = _cause_of(error)
     place = location_of_error(cause)
     if place is not None and is_theirs(submission, cause):
@@ -95,6 +100,35 @@ def is_theirs(submission: Submission, error: BaseException) -> bool:
     )
 
 
+def suite_paths(case: Case) -> list[str]:
+    """Return the folders of the course's suites, and the file of a case that may lie elsewhere."""
+    paths = [os.path.join(home, SUITES, "") for home in homes()]
+    if file := _file_of(case):
+        paths.append(os.path.abspath(file))
+    return paths
+
+
+def _file_of(case: Case) -> str:
+    """Return the file that defines a case, or an empty string if that is the framework."""
+    file = getattr(getattr(case.judge, "__code__", None), "co_filename", "")
+    return "" if is_engine_file(file) else file
+
+
+def _verdict_of_slow_suite(
+    case: Case, error: SuiteTooSlow, is_sound: Callable[[], bool]
+) -> Verdict:
+    """Blame the suite, unless it is slow only because of what this program gives it to check."""
+    if not error.is_stuck and is_sound():
+        problem = (
+            "checking your program takes far longer than checking the reference solution: does a "
+            "device store or send something that keeps growing?"
+        )
+        return Verdict(case, Outcome.COULD_NOT_RUN, problem)
+    place = error.place
+    part = part_of_course(place.file) or "suite"
+    return Verdict(case, Outcome.SUITE_ERROR, located(part, place.file, place.line, str(error)))
+
+
 def _cause_of(error: Exception) -> BaseException:
     """Return the exception that a property or an observer has raised, or else the error itself."""
     if isinstance(error, FrameworkFault) and error.is_of_observer:
@@ -110,9 +144,8 @@ def _verdict_of_others(case: Case, error: Exception) -> Verdict:
         return Verdict(case, Outcome.SUITE_ERROR, words)
     if isinstance(error, FrameworkFault) and error.is_of_observer:  # as the suite's adversary
         return Verdict(case, Outcome.SUITE_ERROR, f"{error.failure.place}: {error.failure.problem}")
-    suite = getattr(getattr(case.judge, "__code__", None), "co_filename", "")
     is_suites = not _is_ours(error)
-    if is_suites and (mistake := mistake_in_course(error, "" if is_engine_file(suite) else suite)):
+    if is_suites and (mistake := mistake_in_course(error, _file_of(case))):
         return Verdict(case, Outcome.SUITE_ERROR, mistake)
     details = tuple(traceback.format_exception(error))
     return Verdict(case, Outcome.FRAMEWORK_ERROR, describe(error), hint=REPORT, details=details)

@@ -21,6 +21,7 @@ from emulators.grading.classes.stand_ins import with_stand_ins
 from emulators.grading.error_verdicts import (
     could_not_tell,
     is_theirs,
+    suite_paths,
     verdict_of_error,
     verdict_of_pytest_call,
 )
@@ -31,6 +32,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits, suite
 from emulators.grading.verdict import Verdict
 from emulators.runs.many_runs import many_runs
+from emulators.simulation.watchdog import SuiteWatchdog
 
 
 @dataclass(frozen=True)
@@ -310,7 +312,7 @@ def _as_asked(case: Case, submission: Submission) -> Case:
 def _verdict(case: Case, submission: Submission) -> Verdict:
     try:
         case = _as_asked(case, submission)
-        with many_runs():
+        with many_runs(), SuiteWatchdog(suite_paths(case)):
             case.judge(submission)
     except NotPassed as ending:
         broken_rule = submission.coverage.rules.broken

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import gc
-import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -23,15 +22,14 @@ from emulators.course.unfinished import UNTOUCHED, open_lines, with_line
 from emulators.grading.classes.reached_code import reached_lines
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
+from emulators.grading.effort import REASONABLE_EFFORT, too_slow
 from emulators.grading.evidence import described, evidence, tracing
 from emulators.grading.graded_run import (
     FAILS,
-    REASONABLE_EFFORT,
     GradedRun,
     Judgement,
     Repair,
     graded_run,
-    too_slow,
 )
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
@@ -43,6 +41,7 @@ from emulators.runs.many_runs import collect_earlier_runs
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.run import RunConfig
 from emulators.simulation.faults.adversary import Adversary
+from emulators.simulation.suite_time import program_time
 
 NO_FAILURE, _SOME_MESSAGES = "The run ends without a failure.", "The devices send messages."
 SENTENCES_OF_ANY_RUN = (NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
@@ -233,7 +232,8 @@ class Runs:
         long_runs: LongRuns | None = None,
     ) -> Iterator[GradedRun]:
         """Do some runs, as long as more of them may show more; `long_runs` cuts them short."""
-        began, floods, of_failed = time.process_time(), 0, 0
+        began = program_time()
+        floods = of_failed = 0
         asked = (*judgements, *self.always)
         for number, config in enumerate(configs, start=1):
             short = self._cut_short(config, asked, long_runs)

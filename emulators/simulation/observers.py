@@ -9,6 +9,7 @@ from typing import Any
 from emulators.base.blame import fault_of_observer
 from emulators.base.errors import Failure
 from emulators.kernel.scheduler import Scheduler
+from emulators.simulation.suite_time import calls_suite
 from emulators.trace.events import CALL, FAULT, KINDS, Listeners, RawEvent, is_of_framework, named
 
 Listener = Callable[[RawEvent], Any]
@@ -24,6 +25,7 @@ class _Naming:
         self.listeners: list[Listener] = []
         self._failed = failed
 
+    @calls_suite
     def hear(self, raw: RawEvent) -> None:
         """Tell all of them."""
         event = named(raw)

@@ -12,9 +12,8 @@ import gc
 import os
 import sys
 import threading
-import time
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from types import CodeType, FrameType
 from typing import Protocol
@@ -26,7 +25,9 @@ from emulators.base.errors import (
     is_library_file,
     location_of_frame,
 )
+from emulators.simulation import suite_time
 from emulators.simulation.memory import MOST_GROWTH, growth_of_memory
+from emulators.simulation.suite_time import SuiteTimer, program_real_time, program_time
 from emulators.start.file_locations import IN_BROWSER
 
 PATIENCE = 7.0 if IN_BROWSER else 3.5
@@ -36,11 +37,15 @@ _LEAST_CPU = 1.75
 _MOST_PATIENCE = 10.0
 """… up to this many seconds."""
 _LOOK = 0.25
+_SAMPLES_PER_LOOK = 5
+"""How often the time of a suite is sampled from one look to the next."""
 _NO_LOOK = 15.0
 """Real seconds after which the process ends, with a trace of where it stands, when not even this
 thread gets to look: a call into C, such as ``sum(range(10**13))``, may hold the interpreter."""
 MOST_INTERRUPTS = 4
 """Interrupts that a loop may catch before it counts as one that cannot be interrupted."""
+_MAX_SUITE_INTERRUPTS = 100
+"""The same for a suite, which is interrupted at every sample, and in each of its properties."""
 _MOST_IDLE = 4
 """Looks without a run after which the thread ends."""
 _ASKING = (
@@ -52,6 +57,8 @@ _ASKING = (
 on_unresponsive: Callable[[SourceLocation], object] | None = None
 """Called, beside the run, before the process ends with status 1 because code at a place cannot be
 interrupted. None: the process does not end. A command line sets it."""
+on_suite_time: Callable[[], object] | None = None
+"""Called, beside the run, when time has been added to that of the suites. A sandbox sets it."""
 _SAMPLES = 8
 """The last so many looks before an interrupt tell which lines belong to the loop."""
 _Calls = tuple[tuple[CodeType, int], ...]
@@ -69,6 +76,7 @@ def strictly(on_look: Callable[[], object] | None = None) -> Iterator[Callable[[
     `on_look` is called beside a run that goes on, a few times a second.
     """
     global _growth, _on_look
+    start_run()
     before = _growth, _on_look
     with growth_of_memory() as growth:
         _growth, _on_look = growth, on_look
@@ -76,6 +84,12 @@ def strictly(on_look: Callable[[], object] | None = None) -> Iterator[Callable[[
             yield growth
         finally:
             _growth, _on_look = before
+
+
+def start_run() -> None:
+    """Tell the watchdog of a suite, if there is one, that a run begins. Raises `SuiteTooSlow`."""
+    if _lookout.suite is not None:
+        _lookout.suite.timer.start_run()
 
 
 def forget_loops() -> None:
@@ -89,6 +103,7 @@ def look_here() -> float:
     Returns for how many seconds the innermost run has made no progress.
     """
     seconds = 0.0
+    _lookout.sample_suite()
     for watchdog in [*_lookout.watchdogs]:
         seconds = watchdog.look()
     return seconds
@@ -132,6 +147,7 @@ class Watchdog:
         self._inside = self._interrupts = self._watched = 0
         self._progress: int | None = None
         self._since = self._cpu = 0.0
+        self._suite_totals = suite_time.totals.tolist()
         self._seen: deque[_Calls] = deque(maxlen=_SAMPLES)
 
     def __enter__(self) -> None:
@@ -156,12 +172,19 @@ class Watchdog:
         now = self._run.progress()
         if now != self._progress or _asks_a_person(frame_of_thread(self._watched)):
             self._progress, self._interrupts = now, 0
-            self._since, self._cpu = time.monotonic(), time.process_time()
+            self._since = program_real_time()
+            self._cpu = program_time()
+            self._suite_totals = suite_time.totals.tolist()
             self._seen.clear()
             if (on_look := _on_look) is not None:
                 on_look()
             return 0.0
-        elapsed, cpu = time.monotonic() - self._since, time.process_time() - self._cpu
+        suite = _lookout.suite
+        if suite is not None and suite.timer.is_suite_running:
+            suite.timer.check_stall(self._suite_totals)
+            return 0.0
+        elapsed = program_real_time() - self._since
+        cpu = program_time() - self._cpu
         is_late = (elapsed >= PATIENCE and cpu >= _LEAST_CPU) or elapsed >= _MOST_PATIENCE
         if (growth := _growth) is not None and (calls := _calls(frame_of_thread(self._watched))):
             self._seen.append(calls)
@@ -183,9 +206,62 @@ class Watchdog:
             _give_up(place)
         with _lookout.lock:
             if self._inside and self._progress is not None:  # else another step has begun
-                ctypes.pythonapi.PyThreadState_SetAsyncExc(
-                    ctypes.c_ulong(self._watched), ctypes.py_object(Unresponsive)
-                )
+                _raise_in_thread(self._watched)
+
+
+class SuiteWatchdog:
+    """Context manager for one test case: it times the suite, and stops one that does not end.
+
+    `paths` are the suite's files and folders. If the suite passes a limit, the block raises
+    `SuiteTooSlow`, no matter who has caught the interrupt and what they have made of it.
+    """
+
+    def __init__(self, paths: Iterable[str]) -> None:
+        self.timer = SuiteTimer(paths)
+        self._watched = threading.get_ident()
+        self._outer: SuiteWatchdog | None = None
+        self._interrupts = 0
+
+    def __enter__(self) -> None:
+        with _lookout.lock:
+            self._outer = _lookout.suite
+            _lookout.suite = self
+        _lookout.go_on()
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        with _lookout.lock:
+            _lookout.suite = self._outer
+        if self.timer.overrun is not None and not isinstance(error, KeyboardInterrupt):
+            raise self.timer.overrun from None
+
+    def sample(self) -> None:
+        """Note who is running, and interrupt the suite if it has passed a limit."""
+        frame = frame_of_thread(self._watched)
+        if _asks_a_person(frame):
+            self.timer.skip()
+            return
+        timer = self.timer
+        timer.sample(frame, is_in_run=bool(_lookout.watchdogs))
+        if timer.is_suite_running and on_suite_time is not None:
+            on_suite_time()
+        if timer.is_callee_stuck or (timer.overrun is not None and timer.is_suite_running):
+            self._interrupt(timer.overrun.place if timer.overrun else location_of_frame(frame))
+
+    def _interrupt(self, place: SourceLocation | None) -> None:
+        self._interrupts += 1
+        if self._watched == threading.get_ident():
+            raise Unresponsive
+        if place is not None and self._interrupts > _MAX_SUITE_INTERRUPTS:
+            _give_up(place)
+        with _lookout.lock:
+            if _lookout.suite is self:
+                _raise_in_thread(self._watched)
+
+
+def _raise_in_thread(thread: int) -> None:
+    ctypes.pythonapi.PyThreadState_SetAsyncExc(
+        ctypes.c_ulong(thread), ctypes.py_object(Unresponsive)
+    )
 
 
 class _Lookout:
@@ -197,6 +273,7 @@ class _Lookout:
     def __init__(self) -> None:
         self.lock = threading.Lock()
         self.watchdogs: dict[Watchdog, None] = {}
+        self.suite: SuiteWatchdog | None = None
         self._thread: threading.Thread | None = None
         self._over = threading.Event()
         self._idle = 0
@@ -231,20 +308,34 @@ class _Lookout:
     def go_on(self) -> None:
         """Start the thread again, if it has something to watch."""
         with self.lock:
-            if self.watchdogs:
+            if self.watchdogs or self.suite:
                 self._start()
 
     def _work(self, over: threading.Event) -> None:
-        while not over.wait(_LOOK):
+        while self._wait_for_next_look(over):
             for watchdog in self._at_work(over):
                 watchdog.look()
+
+    def _wait_for_next_look(self, over: threading.Event) -> bool:
+        """Wait, and sample the suite in the meantime. Return False if the thread has to end."""
+        samples = 1 if self.suite is None else _SAMPLES_PER_LOOK
+        for _ in range(samples):
+            if over.wait(_LOOK / samples):
+                return False
+            self.sample_suite()
+        return True
+
+    def sample_suite(self) -> None:
+        """Let the watchdog of the current test case take a sample, if there is one."""
+        if (suite := self.suite) is not None:
+            suite.sample()
 
     def _at_work(self, over: threading.Event) -> list[Watchdog]:
         """Return the watchdogs that shall look; if there were none for a while, it is `over`."""
         with self.lock:
             if over.is_set():
                 return []
-            if self.watchdogs:
+            if self.watchdogs or self.suite:
                 self._set_alarm()
             else:
                 self._cancel_alarm()

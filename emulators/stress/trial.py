@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
@@ -17,7 +16,9 @@ from emulators.kernel.scheduler import Resumable, Task, active
 from emulators.network.attack import Attack
 from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import LoadedRun
+from emulators.simulation.suite_time import program_time
 from emulators.simulation.timing.own_clocks import StepTiming
+from emulators.simulation.watchdog import start_run
 from emulators.start.file_locations import LENIENCY
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import TextCapture, capture_output
@@ -72,10 +73,12 @@ class Trial:
         adversary: Adversary | None = None,
         observers: Iterable[object] = (),
     ) -> None:
+        start_run()
         self._config = config
         self.measure = Measure()
         self.last_device: int | None = None
-        self._steps, self._began = 0, time.process_time()
+        self._steps = 0
+        self._began = program_time()
         self._is_too_slow = self._is_decided = False
         self.scheduler = config.scheduler(choices or config.choices(Seeded(config.seed or 0)))
         self._observers, self._adversary, self._program = observers, adversary, program
@@ -111,7 +114,7 @@ class Trial:
         if self._is_decided or findings.failures or findings.todos:
             self.scheduler.stop("moves")
         self._steps += 1
-        if not self._steps % _SELDOM and time.process_time() - self._began > MOST_SECONDS:
+        if not self._steps % _SELDOM and program_time() - self._began > MOST_SECONDS:
             self._is_too_slow = True
             self.scheduler.stop("interrupted")
 

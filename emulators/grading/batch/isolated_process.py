@@ -23,7 +23,7 @@ from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import LECTURES, Course, current_course
 from emulators.course.mistakes import mistake_in_course
-from emulators.grading.batch import worker
+from emulators.grading.batch import suite_time_file, worker
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import (
     Limits,
@@ -194,7 +194,10 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> Ending:
         "too_large": job.too_large,
         "limits": asdict(job.limits),
     }
-    with (own / "errors.txt").open("wb") as errors:
+    with (
+        (own / "errors.txt").open("wb") as errors,
+        suite_time_file.open_in(own / "recordings") as suite_time,
+    ):
         process = subprocess.Popen(
             command,
             cwd=own / "work",
@@ -204,7 +207,9 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> Ending:
             stderr=errors,
             start_new_session=True,
         )
-        return supervise(process, json.dumps(told).encode() + b"\n", job.limits, job.watch)
+        return supervise(
+            process, json.dumps(told).encode() + b"\n", job.limits, job.watch, suite_time
+        )
 
 
 def _environment(own: Path) -> dict[str, str]:

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from emulators.base.files import temporary_folder
 from emulators.grading.batch.access_rules import SILENT, Confinement, Forbidden, close
+from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
 from emulators.grading.batch.system_walls import (
     BUBBLEWRAP,
     HIDDEN,
@@ -52,6 +53,8 @@ def scratch_folder() -> AbstractContextManager[Path]:
 class Limits:
     """Limits of a grading process: processor time, real time, memory and size of files.
 
+    The times do not include what the suite uses. Only the supervisor knows how much that is, so the
+    system's limit on processor time is just a backstop.
     `patience` is how much of its usual patience the watchdog has with code that does not come back.
     """
 
@@ -68,7 +71,7 @@ class Limits:
         except ImportError:  # Windows: supervision.py keeps it to its times and memory
             return ["cpu", "memory", "file"]
         wanted = {
-            "cpu": (resource.RLIMIT_CPU, self.cpu),
+            "cpu": (resource.RLIMIT_CPU, self.cpu + MAX_SUITE_SECONDS),
             "memory": (resource.RLIMIT_AS, self.memory * 2**20),
             "file": (resource.RLIMIT_FSIZE, self.file * 2**20),
             "files": (resource.RLIMIT_NOFILE, 256),

@@ -11,11 +11,13 @@ import threading
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from io import FileIO
 from pathlib import Path
 
 from emulators.base.errors import legible
-from emulators.grading.batch import worker
+from emulators.grading.batch import suite_time_file, worker
 from emulators.grading.batch.sandbox import Limits
+from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
 from emulators.grading.batch.worker_answer import without_folder
 from emulators.processes.process_tree import ProcessTree
 
@@ -41,12 +43,20 @@ Watch = Callable[[int, str], None]
 
 
 def supervise(
-    process: subprocess.Popen[bytes], told: bytes, limits: Limits, watch: Watch | None
+    process: subprocess.Popen[bytes],
+    told: bytes,
+    limits: Limits,
+    watch: Watch | None,
+    suite_time: FileIO | None = None,
 ) -> Ending:
-    """Give a worker its job, and wait for its end. Its real time counts from its first line."""
+    """Give a worker its job, and wait for its end. Its real time counts from its first line.
+
+    `suite_time` is the file in which the worker notes the time that is not the submission's.
+    """
     assert process.stdin is not None
     assert process.stdout is not None
-    timer, guard = threading.Timer(_MOST_START, _kill, [process]), _Guard(process, limits)
+    timer = threading.Timer(_MOST_START, _kill, [process])
+    guard = _Guard(process, limits, suite_time)
     timer.start()
     try:
         _running.add(process)
@@ -68,18 +78,23 @@ def supervise(
                 with contextlib.suppress(OSError):
                     stream.close()
     passed = guard.passed
-    return Ending(answer, status, passed == "wall", used, guard.starved, passed)
+    return Ending(answer, status, passed == "wall", used - guard.suite_cpu, guard.starved, passed)
 
 
 class _Guard:
     """Context manager: a thread that kills a worker which passes a limit.
 
     Only Linux keeps a process to its processor time and memory. `passed` names the limit.
+    The time that the suite has used, `suite_cpu` and `suite_wall`, is not held against the worker.
     """
 
-    def __init__(self, process: subprocess.Popen[bytes], limits: Limits) -> None:
+    def __init__(
+        self, process: subprocess.Popen[bytes], limits: Limits, suite_time: FileIO | None
+    ) -> None:
         self.passed, self.starved = "", False
+        self.suite_cpu = self.suite_wall = 0.0
         self._process, self._limits = process, limits
+        self._suite_time = suite_time
         self._over = threading.Event()
         self._thread = threading.Thread(target=self._watch, name="guard", daemon=True)
 
@@ -91,17 +106,24 @@ class _Guard:
         self._thread.join()
 
     def _watch(self) -> None:
-        limits, end = self._limits, time.monotonic() + self._limits.wall
+        limits, began = self._limits, time.monotonic()
         tree, halfway = ProcessTree(self._process.pid), 0.0
         while not self.passed and not self._over.wait(_LOOK):
             usage = tree.usage()
-            halfway = usage.seconds if time.monotonic() < end - limits.wall / 2 else halfway
+            if self._suite_time is not None:
+                self.suite_cpu, self.suite_wall = suite_time_file.read(self._suite_time)
+            cpu = usage.seconds - self.suite_cpu
+            wall = time.monotonic() - began - self.suite_wall
+            if wall < limits.wall / 2:
+                halfway = cpu
             if usage.memory > limits.memory * 2**20:
                 self.passed = "memory"
-            elif usage.seconds > limits.cpu:
+            elif self.suite_wall > MAX_SUITE_SECONDS:
+                self.passed = "suite"
+            elif cpu > limits.cpu:
                 self.passed = "cpu"
-            elif time.monotonic() > end:
-                self.passed, self.starved = "wall", _is_starved(limits.wall, usage.seconds, halfway)
+            elif wall > limits.wall:
+                self.passed, self.starved = "wall", _is_starved(limits.wall, cpu, halfway)
         if self.passed:
             _kill(self._process)
 
@@ -158,7 +180,7 @@ def end_all() -> None:
 class Ending:
     """How a grading process has ended. `starved`: others had the processor.
 
-    `passed` names the field of `Limits` for which its supervisor has killed it.
+    `passed` names the field of `Limits` for which its supervisor has killed it, or is "suite".
     """
 
     answer: bytes
@@ -173,6 +195,10 @@ class Ending:
         last = _last_lines(own)[-1]
         if not self.answer:  # not a line of the submission was at work
             return f"its process could not start: {last[:300]}".rstrip(": ")
+        if self.passed == "suite":
+            return f"your suite takes more than {MAX_SUITE_SECONDS} s for one submission"
+        if place := _stuck_suite(_last_lines(own)):
+            return f"your suite does not return and cannot be interrupted: {place}"
         if self.starved:
             return (
                 f"it did not finish within {limits.wall} s, because the machine was busy with "
@@ -202,6 +228,23 @@ class Ending:
         if lines[-1].startswith(worker.STUCK):
             return lines[-1]
         return f"its process ended with status {self.status}: {lines[-1][:300]}".rstrip(": ")
+
+
+def _stuck_suite(lines: list[str]) -> str:
+    """Return the place in a suite at which a worker has given up, given its last error output."""
+    if lines[-1].startswith(worker.STUCK):
+        places = [lines[-1].removeprefix(worker.STUCK)]
+    elif lines[0].startswith("Timeout"):  # the stacks from faulthandler, innermost frames first
+        places = [line.strip() for line in lines]
+    else:
+        return ""
+    for place in places:
+        path = place.removeprefix('File "').replace("\\", "/")
+        if path.startswith("submission/") or "/submission/" in path:
+            return ""
+        if "tests/lectures/" in path:
+            return place
+    return ""
 
 
 def _last_lines(own: Path) -> list[str]:

@@ -33,6 +33,7 @@ from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import properties_of
 from emulators.course.used_files import UsedFiles
+from emulators.grading.batch import suite_time_file
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits, close
 from emulators.grading.error_verdicts import verdict_of_error
@@ -96,6 +97,9 @@ def main() -> int:
     limits.begin()
     watchdog.reduce_patience(limits.patience)
     watchdog.on_unresponsive = lambda place: print(f"{STUCK}{place}", file=sys.__stderr__)
+    watchdog.on_suite_time = partial(
+        suite_time_file.write, suite_time_file.open_in(Path(job["out"]))
+    )
     close()
     guard = integrity.hidden()
     before = guard.state()

@@ -1,0 +1,241 @@
+"""The time that a test suite uses, so that no limit charges it to the program under test.
+
+Stories, adversaries and properties run in the program's thread, often in the middle of its `send`.
+Reading a clock around each of their calls would cost more than most of the calls do. Instead, the
+watchdog's thread samples the call stack, as a profiler would, and gives the time since the previous
+sample to whoever is running. The limits on time then read clocks that omit the suite's share.
+"""
+
+from __future__ import annotations
+
+import builtins
+import os
+import time
+from array import array
+from collections.abc import Callable, Iterable
+from enum import Enum, auto
+from types import CodeType, FrameType
+from typing import Any, NamedTuple, TypeVar
+
+from emulators.base.blame import is_caller_of_program
+from emulators.base.errors import SourceLocation, is_engine_file, is_framework_file, is_program_file
+from emulators.simulation import memory
+from emulators.start.file_locations import LENIENCY, PACKAGE
+
+MAX_SECONDS = 600.0 * LENIENCY
+"""CPU time that a suite may use from the start of one run to the start of the next."""
+MAX_OVERHEAD = 60.0 * LENIENCY
+"""How much of that may be spent after the run, or in the framework's own checks. The rest is for
+code that is called at each step of a run, and so cannot go on for longer than the run does."""
+MAX_STALL = 10.0 * LENIENCY
+"""CPU time for which a suite may hold up a run that is in progress."""
+_SLEEP_FACTOR = 3
+"""A suite that sleeps uses no CPU time. It may take this many times as long in real time."""
+_ASLEEP = 0.03
+"""Below this share of a core, a suite is asleep rather than slowed down by a busy machine."""
+
+_CHECKING_PARTS = (
+    *("check/dispatcher.py", "check/guard.py", "check/run_watcher.py", "explore/monitors/"),
+    "grading/stories/",
+)
+"""The parts of the framework that call properties and stories."""
+_RUNNING_PARTS = (
+    *("explore/", "experiments/", "page/", "runs/", "stress/", "why/", "grading/runs.py"),
+    *("simulation/building.py", "simulation/simulation.py", "stdlib/loader.py"),
+)
+"""The parts that a case enters to have the program run. Their time is not the suite's."""
+
+totals = array("d", [0.0, 0.0])
+"""The CPU time and the real time that suites have used in this process. It is an array, so that a
+sandbox can read it without calling Python code that a submission may have replaced."""
+
+_Function = TypeVar("_Function", bound=Callable[..., Any])
+_callers_of_suites: set[CodeType] = set()
+
+
+def program_time() -> float:
+    """Return `time.process_time()` without the time that suites have used."""
+    return time.process_time() - totals[0]
+
+
+def program_real_time() -> float:
+    """Return `time.monotonic()` without the time that suites have used."""
+    return time.monotonic() - totals[1]
+
+
+def calls_suite(function: _Function) -> _Function:
+    """Decorator: whatever the function calls is the work of the suite, wherever it is defined."""
+    _callers_of_suites.add(function.__code__)
+    return function
+
+
+class SuiteTooSlow(Exception):
+    """Raised when a suite has passed one of its own limits. `place` is where it was stopped.
+
+    `is_stuck` means that it has stalled a run. Otherwise many calls may have added up, which an
+    unusually large state of the program can cause too.
+    """
+
+    def __init__(self, problem: str, place: SourceLocation, is_stuck: bool) -> None:
+        super().__init__(problem)
+        self.place = place
+        self.is_stuck = is_stuck
+
+
+class _Role(Enum):
+    """What a frame on the call stack says about who is running."""
+
+    SUITE = auto()
+    DECLARATION = auto()
+    PROGRAM = auto()
+    CALLS_SUITE = auto()
+    RUNS_PROGRAM = auto()
+    NEUTRAL = auto()
+
+
+class _SuiteCall(NamedTuple):
+    """The innermost frame of a suite, and the function of the program that it calls, if any."""
+
+    frame: FrameType
+    callee: FrameType | None
+
+
+class SuiteTimer:
+    """Measures the suite's time during one test case. `paths` are the suite's files and folders.
+
+    `overrun` is set once the suite has passed a limit.
+    """
+
+    def __init__(self, paths: Iterable[str]) -> None:
+        self.overrun: SuiteTooSlow | None = None
+        self._paths = tuple(paths)
+        self._roles: dict[str, _Role] = {}
+        self._sampled_at = (time.process_time(), time.monotonic())
+        self._totals_at_start = totals.tolist()
+        self._overhead = [0.0, 0.0]
+        self._callee: FrameType | None = None
+        self._callee_seconds = 0.0
+        self._place: SourceLocation | None = None
+        self.is_suite_running = False
+
+    def start_run(self) -> None:
+        """Give the suite a new allowance for the next run, or raise its `overrun`."""
+        if self.overrun is not None:
+            raise self.overrun
+        self._overhead = [0.0, 0.0]
+        self._totals_at_start = totals.tolist()
+
+    def sample(self, frame: FrameType | None, is_in_run: bool) -> None:
+        """Give the time since the last sample to the owner of the code that is running."""
+        if frame is not None and frame.f_globals is vars(memory):
+            return  # Measuring memory releases the GIL, which attracts more than its share.
+        cpu_before, real_before = self._sampled_at
+        cpu = time.process_time()
+        real = time.monotonic()
+        self._sampled_at = (cpu, real)
+        call = self._find_suite_call(frame)
+        callee = call.callee if call else None
+
+        # How often a suite calls a method of the program is up to the suite. But if one call lasts
+        # from sample to sample, then the method itself is slow.
+        is_slow_callee = callee is not None and callee is self._callee
+        self._callee = callee
+        self._callee_seconds = self._callee_seconds + cpu - cpu_before if is_slow_callee else 0.0
+
+        self.is_suite_running = call is not None and not is_slow_callee
+        if call is not None and self.is_suite_running:
+            self._charge(call.frame, cpu - cpu_before, real - real_before, is_in_run)
+
+    def _charge(self, frame: FrameType, cpu: float, real: float, is_in_run: bool) -> None:
+        """Add time to the suite's account, and set `overrun` if that passes a limit."""
+        code = frame.f_code
+        self._place = SourceLocation(code.co_filename, frame.f_lineno or 0, code.co_name)
+        totals[0] += cpu
+        totals[1] += real
+        if not is_in_run or is_engine_file(code.co_filename):
+            self._overhead[0] += cpu
+            self._overhead[1] += real
+
+        for used, limit in (
+            (self._overhead, MAX_OVERHEAD),
+            (_used_since(self._totals_at_start), MAX_SECONDS),
+        ):
+            if _exceeds(used, limit):
+                problem = f"it takes more than {limit:.0f} s for one run (an endless loop?)"
+                self._set_overrun(problem, is_stuck=False)
+
+    def skip(self) -> None:
+        """Leave the time since the last sample out of account, as it was spent in a debugger."""
+        self._sampled_at = (time.process_time(), time.monotonic())
+        self.is_suite_running = False
+
+    @property
+    def is_callee_stuck(self) -> bool:
+        """Whether a function of the program, which the suite has called, does not return."""
+        return self._callee_seconds > MAX_OVERHEAD
+
+    def check_stall(self, totals_then: list[float]) -> None:
+        """Set `overrun` if the suite has used too much time since its run last made progress."""
+        if _exceeds(_used_since(totals_then), MAX_STALL):
+            problem = f"endless loop: it does not return within {MAX_STALL:.0f} s"
+            self._set_overrun(problem, is_stuck=True)
+
+    def _set_overrun(self, problem: str, is_stuck: bool) -> None:
+        if self.overrun is None and self._place is not None:
+            self.overrun = SuiteTooSlow(problem, self._place, is_stuck)
+
+    def _find_suite_call(self, frame: FrameType | None) -> _SuiteCall | None:
+        """Walk the stack from the inside out. Return None if the time is the program's."""
+        suite_frame = declared_frame = callee = None
+        while frame is not None:
+            role = self._role_of(frame)
+            if role is _Role.CALLS_SUITE:
+                return _SuiteCall(suite_frame or declared_frame or frame, callee)
+            if role is _Role.RUNS_PROGRAM:
+                # A device class of the suite may extend the student's, and call its methods.
+                return _SuiteCall(suite_frame, None) if suite_frame and not callee else None
+            if suite_frame is None and role is _Role.SUITE:
+                suite_frame = frame
+            elif suite_frame is None and role is _Role.PROGRAM:
+                callee = frame
+            elif declared_frame is None and role is _Role.DECLARATION:
+                declared_frame = frame  # A property or a provided device: its caller decides.
+            frame = frame.f_back
+        return _SuiteCall(suite_frame, callee) if suite_frame else None
+
+    def _role_of(self, frame: FrameType) -> _Role:
+        code = frame.f_code
+        if code in _callers_of_suites:
+            return _Role.CALLS_SUITE
+        if is_caller_of_program(code):
+            return _Role.RUNS_PROGRAM
+        file = code.co_filename
+        if file not in self._roles:
+            self._roles[file] = self._role_of_file(file)
+        role = self._roles[file]
+        # One file can hold both the cases and the devices. A run loads it with its own built-ins.
+        if role is _Role.SUITE and frame.f_builtins is not vars(builtins):
+            return _Role.PROGRAM
+        return role
+
+    def _role_of_file(self, file: str) -> _Role:
+        if is_engine_file(file):
+            part = os.path.relpath(file, PACKAGE).replace(os.sep, "/")
+            if part.startswith(_CHECKING_PARTS):
+                return _Role.CALLS_SUITE
+            return _Role.RUNS_PROGRAM if part.startswith(_RUNNING_PARTS) else _Role.NEUTRAL
+        if os.path.abspath(file).startswith(self._paths):
+            return _Role.SUITE
+        if is_framework_file(file):
+            return _Role.DECLARATION
+        return _Role.PROGRAM if is_program_file(file) else _Role.NEUTRAL
+
+
+def _used_since(totals_then: list[float]) -> list[float]:
+    return [now - then for now, then in zip(totals, totals_then, strict=True)]
+
+
+def _exceeds(used: list[float], seconds: float) -> bool:
+    cpu, real = used
+    has_overslept = real > _SLEEP_FACTOR * seconds and cpu < _ASLEEP * real
+    return cpu > seconds or has_overslept
