@@ -27,11 +27,13 @@ from emulators.grading.error_verdicts import (
 )
 from emulators.grading.outcome import CouldNotRun, Failed, NotAsked, NotPassed, Outcome
 from emulators.grading.pytest_marks import pytest_outcomes
+from emulators.grading.retests import with_separate_memory
 from emulators.grading.runs import SENTENCES_OF_ANY_RUN
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits, suite
 from emulators.grading.verdict import Verdict
 from emulators.runs.many_runs import many_runs
+from emulators.runs.shared_memory.detection import changed_variables
 from emulators.simulation.watchdog import SuiteWatchdog
 
 
@@ -290,11 +292,19 @@ def prepare_data(lecture: int) -> None:
 
 def judged(case: Case, submission: Submission) -> Verdict:
     """Test one case, whatever the result of the cases that it depends on."""
-    submission = submission.judged_by(case)
-    verdict = _verdict(case, submission)
+    test = partial(_test_once, case)
+    with changed_variables(submission.lecture) as shared:
+        verdict = test(submission)
+    verdict = with_separate_memory(verdict, shared, submission, test)
     evidence = verdict.evidence
     if evidence and evidence.trace and submission.evidence and submission.traces:
         verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
+    return verdict
+
+
+def _test_once(case: Case, submission: Submission) -> Verdict:
+    submission = submission.judged_by(case)
+    verdict = _verdict(case, submission)
     has_runs = verdict.outcome in (Outcome.PASSED, Outcome.FAILED)
     return replace(verdict, looked_at=str(submission.coverage)) if has_runs else verdict
 

@@ -16,11 +16,14 @@ from emulators.explore.whole_answer import explore
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import replay_of
-from emulators.grading.graded_run import FAILS
+from emulators.grading.graded_run import FAILS, graded_run
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed
-from emulators.grading.runs import NO_FAILURE
+from emulators.grading.runs import NO_FAILURE, Runs
 from emulators.runs.run import RunConfig
 from emulators.simulation.watchdog import strictly
+
+_ORDINARY_RUNS = 10
+_BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 200}
 
 
 @dataclass
@@ -46,7 +49,11 @@ class Schedules:
 
     def _satisfy(self, names: Sequence[str]) -> None:
         checks = tuple(names)
-        self.config.chosen_properties(SearchOptions(self.config, checks).run_properties)
+        properties = SearchOptions(self.config, checks).run_properties
+        self.config.chosen_properties(properties)
+        if self.config.separate:
+            self._satisfy_in_ordinary_runs(properties)
+            return
         if self.recording is not None:
             with contextlib.suppress(OSError):  # a read-only folder: the verdict is the same
                 self.recording.parent.mkdir(parents=True, exist_ok=True)
@@ -70,6 +77,14 @@ class Schedules:
                 check=violation.property,
             )
         self.coverage.note(_how_far(answer, self.config))
+        with contextlib.suppress(UsageError):
+            graded_run(replace(self.config, **_BRIEF))  # shows the variables that devices share
+
+    def _satisfy_in_ordinary_runs(self, checks: Sequence[str]) -> None:
+        """Check some random schedules, because a search cannot give devices separate memory."""
+        configs = [replace(self.config, seed=seed) for seed in range(1, _ORDINARY_RUNS + 1)]
+        with contextlib.suppress(CouldNotRun):  # an inconclusive search passes too
+            Runs(configs, self.recording, self.case, coverage=self.coverage).satisfy(*checks)
 
 
 def _how_far(answer: Answer, config: RunConfig) -> str:

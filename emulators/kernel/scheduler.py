@@ -171,6 +171,9 @@ class Scheduler:
         self.numbered: dict[Any, int] = {}
         """By owner: how many objects have got a number as their hash."""
         self.after_step: list[Callable[[Resumable | None], None]] = []
+        self.on_switch: Callable[[Any], None] | None = None
+        """If set, it is called with the owner whose code runs next. It needs an `after_step`,
+        without which tasks resume each other directly."""
         self.at_switch_point: Callable[[Task, str], None] | None = None
         """If set, it is called where a thread may let others run first, with what it does next."""
         self.switched: list[Any] = []
@@ -297,10 +300,14 @@ class Scheduler:
     def on_behalf_of(self, owner: Any) -> Iterator[None]:
         """Context manager: code that runs outside every task belongs to `owner`."""
         before, self.callback_owner = self.callback_owner, owner
+        if self.on_switch is not None:
+            self.on_switch(owner)
         try:
             yield
         finally:
             self.callback_owner = before
+            if self.on_switch is not None:
+                self.on_switch(self.owner())
 
     def pause(self, duration: int) -> None:
         """Suspend the running task for `duration` ticks.
@@ -470,15 +477,22 @@ class Scheduler:
                 self.now, _, item = heappop(timers)
             self.steps += 1
             self.current = item
-            item.resume()
             if watchers:
-                for watch in watchers:
-                    watch(item)
+                self._resume_watched(item)
+            else:
+                item.resume()
             if once:
                 self.current = None
                 return True
         self.current = None
         return False
+
+    def _resume_watched(self, item: Resumable) -> None:
+        if self.on_switch is not None:
+            self.on_switch(self.owner())
+        item.resume()
+        for watch in self.after_step:
+            watch(item)
 
     def kill_all(self) -> None:
         """End all tasks, the newest first."""

@@ -62,6 +62,14 @@ class ConfigOptions:
         "P",
         not_for=["explore", PROCESSES],
     )
+    separate: tuple[str, ...] = option(
+        (),
+        "give each device its own copy of a global or class variable, such as `Node.log`, as if it "
+        "ran in its own process; may be repeated",
+        values.dotted_name,
+        "VARIABLE",
+        not_for=["explore", PROCESSES],
+    )
     max_rounds: int | None = option(
         None,
         "stop after R rounds; in async, a round is 0.1 virtual seconds",

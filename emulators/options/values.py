@@ -125,6 +125,13 @@ def names(text: object) -> str:
     return str(text)
 
 
+def dotted_name(text: object) -> str:
+    """Return a name that may have several parts, such as ``Node.log``."""
+    if not all(part.isidentifier() for part in str(text).split(".")):
+        raise BadValue(f"{text!r} is not the name of a variable")
+    return str(text)
+
+
 def path(text: object) -> Path:
     """Return a path."""
     return Path(str(text))

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from contextvars import ContextVar
 from dataclasses import replace
 from typing import Any
 
@@ -23,6 +24,11 @@ from emulators.runs.run_network import network_of
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader, Program
 from emulators.trace.console_and_log_files import Console
+
+Attach = Callable[[Simulation], None]
+"""Connects something to a run whose devices have been constructed."""
+on_load: ContextVar[Callable[[Loader], Attach] | None] = ContextVar("on_load", default=None)
+"""If set, it is called with the loader of each run, before any device is constructed."""
 
 
 class LoadedRun:
@@ -46,6 +52,14 @@ class LoadedRun:
             self._loader, self.module, self._kind = load(config, program)
             self._network = network_of(config, self._loader)
             self._judges, self._witnesses = _judges(config, self._loader, self._kind, properties)
+        self._attachments: list[Attach] = []
+        if watch := on_load.get():
+            self._attachments.append(watch(self._loader))
+        if config.separate:
+            from emulators.runs.shared_memory.separation import SeparateMemory
+
+            memory = SeparateMemory(config.separate, self._loader, self._kind, scheduler)
+            self._attachments.append(memory.attach_to)
 
     def emulator(
         self,
@@ -90,6 +104,8 @@ class LoadedRun:
         emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
         emulator.operation_steps = config.counts_operations
         emulator.declared_workload = config.workload
+        for attach in self._attachments:
+            attach(emulator)
         return emulator
 
 

@@ -89,20 +89,18 @@ class DeviceLifecycle:
     def construct(self, port: Port) -> None:
         """Create one device; if its constructor fails, report that and mark it as ended."""
         simulation, kind = self._simulation, self.places.get(port.index, self._kind)
-        simulation.scheduler.callback_owner = port
         device = None
-        try:
-            device = kind(port.index, len(simulation.ports), port.medium)
-            self._check_built(device)
-            port.device = device
-        except (Exception, Unresponsive, SystemExit) as error:
-            port.ended, port.device = True, None
-            if location_of_error(error) is None and isinstance(error, TypeError):
-                error = StudentError(describe(error), _MADE_WITH)
-            place = location_of_function(self._maker(device))
-            simulation.findings.report_error(port, error, "in its constructor", place)
-        finally:
-            simulation.scheduler.callback_owner = None
+        with simulation.scheduler.on_behalf_of(port):
+            try:
+                device = kind(port.index, len(simulation.ports), port.medium)
+                self._check_built(device)
+                port.device = device
+            except (Exception, Unresponsive, SystemExit) as error:
+                port.ended, port.device = True, None
+                if location_of_error(error) is None and isinstance(error, TypeError):
+                    error = StudentError(describe(error), _MADE_WITH)
+                place = location_of_function(self._maker(device))
+                simulation.findings.report_error(port, error, "in its constructor", place)
 
     def _maker(self, device: Any) -> Any:
         """Return the function that constructed a device, to name its line in an error."""

@@ -93,6 +93,10 @@ class Loader:
         """Return the exercise files that were loaded for this run, as modules."""
         return [module for path, module in self._loaded.items() if str(path) not in self._libraries]
 
+    def code_of(self, module: ModuleType) -> CodeType:
+        """Return the code that was executed to make one of the `modules`."""
+        return next(self._program[path] for path, known in self._loaded.items() if known is module)
+
     def in_sys_modules(self) -> ShownModules:
         """Return a context manager for code that needs the exercise files in ``sys.modules``."""
         return ShownModules(self)

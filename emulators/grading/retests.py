@@ -1,0 +1,59 @@
+"""Tests a case again if it may have passed for a reason that real devices would not have."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import replace
+
+from emulators.base.errors import listed
+from emulators.grading.outcome import Outcome
+from emulators.grading.submission import Submission
+from emulators.grading.verdict import Verdict
+
+Test = Callable[[Submission], Verdict]
+"""Tests one case on a submission."""
+_NOT_PASSED = (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_YET_IMPLEMENTED)
+_MAX_SUSPECTS = 4
+"""Of more variables than this, all are named, rather than each being tried alone."""
+_USE_MESSAGES = (
+    "real devices share no memory: keep a device's state in self, and send what others need to "
+    "know in messages"
+)
+
+
+def with_separate_memory(
+    verdict: Verdict, variables: Collection[str], submission: Submission, test: Test
+) -> Verdict:
+    """Return the verdict that a case gets if each device has its own copy of some variables.
+
+    `verdict` is the one that it got while the devices shared them.
+    """
+    if not variables or not (verdict.outcome is Outcome.PASSED or verdict.only_rule):
+        return verdict
+
+    def test_apart(names: Sequence[str], briefly: bool) -> Verdict | None:
+        """Return the verdict with these variables separated, if that is worse."""
+        options = {**submission.run_options, "separate": tuple(names)}
+        # The case has just worked, so an exception in it is now the program's doing.
+        apart = replace(submission, run_options=options, sound_cases=[verdict.case.name])
+        if briefly:
+            apart = replace(apart, evidence=False, until_failure=True)
+        retest = test(apart)
+        if retest.only_rule:
+            return None if verdict.only_rule else retest
+        return retest if retest.outcome in _NOT_PASSED else None
+
+    suspects = sorted(variables)
+    failure = test_apart(suspects, briefly=False)
+    if failure is None:
+        return verdict
+    if 1 < len(suspects) <= _MAX_SUSPECTS:
+        suspects = [name for name in suspects if test_apart([name], briefly=True)] or suspects
+    cause = f"it works only because the devices share {listed(suspects)}"
+    return replace(
+        failure,
+        outcome=Outcome.FAILED,
+        happened=f"{cause}; when each has its own copy, {failure.happened}",
+        gist=cause,
+        hint=_USE_MESSAGES,
+    )

@@ -1,0 +1,126 @@
+"""Finds the shared variables that devices change during some runs.
+
+A change proves nothing yet: a counter of messages changes too. It only selects the variables that
+are worth separating.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from types import FunctionType
+
+from emulators.runs.loaded_run import Attach, on_load
+from emulators.runs.shared_memory.provided import provided_names
+from emulators.runs.shared_memory.values import Snapshot, captures_state
+from emulators.runs.shared_memory.variables import ProgramVariables, Variable
+from emulators.simulation.simulation import Simulation
+from emulators.stdlib.loader import Loader
+from emulators.trace.events import Observer, RawEvent
+
+_FIRST_STEPS = 100
+_LATER_INTERVAL = 13
+"""After the first steps, only every 13th is checked. A prime does not keep step with a round."""
+_SIZE_PER_STEP = 200
+"""How many items may be compared for each step, on average."""
+_FIRST_MESSAGES = 100
+
+
+@contextmanager
+def changed_variables(lecture: int) -> Iterator[set[str]]:
+    """Context manager: collect the names of the variables that runs in the block change.
+
+    The variables that the lecture's template shares are left out.
+    """
+    changed: set[str] = set()
+    provided: dict[str, frozenset[str]] = {}
+
+    def is_provided(variable: Variable) -> bool:
+        if variable.file not in provided:
+            provided[variable.file] = provided_names(lecture, variable.file)
+        return variable.short_name in provided[variable.file]
+
+    def watch(loader: Loader) -> Attach:
+        return _Watcher(ProgramVariables(loader), is_provided, changed).attach_to
+
+    token = on_load.set(watch)
+    try:
+        yield changed
+    finally:
+        on_load.reset(token)
+
+
+class _Watcher(Observer):
+    """Compares the variables of one run with their first values, and adds to the set `changed`.
+
+    It looks between steps as well as at the end, because a shared queue or lock often ends as it
+    began.
+    """
+
+    def __init__(
+        self,
+        variables: ProgramVariables,
+        is_provided: Callable[[Variable], bool],
+        changed: set[str],
+    ) -> None:
+        self._variables = variables
+        self._is_provided = is_provided
+        self._changed = changed
+        self._watched = [
+            _WatchedVariable(variable)
+            for variable in variables.existing
+            if variable.name not in changed and not is_provided(variable)
+        ]
+        self._likely = [
+            watched
+            for watched in self._watched
+            if watched.snapshot.size or watched.variable.short_name in variables.assigned_names
+        ]
+        size = sum(watched.snapshot.size for watched in self._likely)
+        self._interval = 1 + size // _SIZE_PER_STEP
+        self._steps = self._next_check = self._messages = 0
+
+    def attach_to(self, run: Simulation) -> None:
+        """Watch a run whose devices have been constructed."""
+        run.observe(self)
+        run.before_close.append(self._at_end)
+        if self._likely:
+            run.scheduler.after_step.append(self._after_step)
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note a field that holds a function, which is not copied with its message."""
+        self._messages += 1
+        if self._messages > _FIRST_MESSAGES:
+            return
+        _, _, _, _, kind, fields, _, _ = event[3]
+        if FunctionType in map(type, fields.values()):
+            for name, value in fields.items():
+                if captures_state(value):
+                    self._changed.add(f"{kind.__name__}.{name}")
+
+    def _after_step(self, item: object) -> None:
+        self._steps += 1
+        if self._steps >= self._next_check:
+            is_early = self._steps < _FIRST_STEPS
+            self._next_check = self._steps + self._interval * (1 if is_early else _LATER_INTERVAL)
+            self._check(self._likely)
+
+    def _at_end(self) -> None:
+        self._check(self._watched)
+        created = self._variables.created()
+        self._changed.update(new.name for new in created if not self._is_provided(new))
+
+    def _check(self, variables: list[_WatchedVariable]) -> None:
+        for watched in variables:
+            if watched.variable.name not in self._changed and watched.has_changed():
+                self._changed.add(watched.variable.name)
+
+
+class _WatchedVariable:
+    def __init__(self, variable: Variable) -> None:
+        self.variable = variable
+        self._first_value = variable.get()
+        self.snapshot = Snapshot(self._first_value)
+
+    def has_changed(self) -> bool:
+        return self.variable.get() is not self._first_value or self.snapshot.has_changed()

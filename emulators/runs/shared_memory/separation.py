@@ -1,0 +1,229 @@
+"""Runs in which each device has its own copy of some variables, as it would in its own process.
+
+The program is loaded once, so that its classes stay the same for messages and checks. Whenever the
+scheduler turns to another device, the variables are set to the values of that device.
+
+A factory that builds the devices may fill in variables such as a table of roles. Every process
+would do the same for itself, so these are copied only after all devices have been built.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import contextmanager
+from types import FunctionType, MethodType
+from typing import Any
+
+from emulators.base.blame import calls_program
+from emulators.base.errors import StudentError, UsageError
+from emulators.Device import Device
+from emulators.kernel.scheduler import Scheduler
+from emulators.runs.shared_memory.values import captures_state, private_copy
+from emulators.runs.shared_memory.variables import MISSING, ProgramVariables, Variable
+from emulators.simulation.port import Port
+from emulators.simulation.simulation import Simulation
+from emulators.stdlib.loader import Loader
+from emulators.trace.copies import Memo
+from emulators.trace.events import Observer, RawEvent
+
+Values = dict[str, Any]
+"""The values of the separated variables, by their names."""
+_USE_MESSAGES = "devices share no memory: send the data in a message"
+
+
+class SeparateMemory(Observer):
+    """Gives each device of one run its own copy of the variables with these `names`.
+
+    `kind` builds the devices. Raises `UsageError` for a name that the program cannot have.
+    """
+
+    def __init__(
+        self, names: Collection[str], loader: Loader, kind: Any, scheduler: Scheduler
+    ) -> None:
+        self._names = names
+        self._scheduler = scheduler
+        self._module_names = {module.__name__ for module in loader.modules()}
+        variables = _find(names, ProgramVariables(loader))
+        of_factory = _names_used_by_factory(kind)
+        self._set_up = [variable for variable in variables if variable.short_name in of_factory]
+        self._variables = [variable for variable in variables if variable not in self._set_up]
+        self._initial = _values_of(self._variables)
+        self._of_device: dict[int, Values] = {}
+        self._current: int | None = None
+        self._crashed: set[int] = set()
+        self._remote_devices: Memo = {}
+        scheduler.on_switch = self._turn_to
+        scheduler.after_step.append(lambda item: self._switch(None))
+
+    def attach_to(self, run: Simulation) -> None:
+        """Go on with a run whose devices have been constructed."""
+        run.observe(self)
+        self._first_devices = list(run.devices)  # keeps their ids from being reused
+        self._remote_devices = {id(device): _RemoteDevice(device) for device in run.devices}
+        set_up = _values_of(self._set_up)
+        self._variables += self._set_up
+        self._initial |= set_up
+        for device in self._first_devices:
+            memo = self._new_memo(keep=device)
+            self._of_device[device._id] |= _copies(set_up, memo)
+            self._redirect(vars(device), memo, set())
+        for kind in {type(device) for device in self._first_devices}:
+            if kind.__module__ in self._module_names:
+                self._show_own_memory_to_checks(kind)
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Note that a device has lost its memory. Checks may still read it until it restarts."""
+        _, _, device, _ = event
+        self._crashed.add(device)
+
+    def on_send(self, event: RawEvent) -> None:
+        """Fail a device that sends a function through which others could reach its memory."""
+        _, _, _, _, kind, fields, _, _ = event[3]
+        for name, value in fields.items():
+            if captures_state(value) and f"{kind.__name__}.{name}" in self._names:
+                problem = f"the field {name!r} holds a function that refers to the sender's memory"
+                self._scheduler.on_refusal(StudentError(problem, _USE_MESSAGES))
+
+    # -- switching
+
+    def _turn_to(self, owner: object) -> None:
+        if not isinstance(owner, Port):
+            self._switch(None)
+            return
+        if owner.index in self._crashed and self._scheduler.task() is None:  # it is being rebuilt
+            self._switch(None)
+            self._crashed.remove(owner.index)
+            del self._of_device[owner.index]
+        self._switch(owner.index)
+
+    def _switch(self, device: int | None) -> None:
+        """Set the variables to the values of a device, or with None to their initial values."""
+        if device == self._current:
+            return
+        if self._current is not None:
+            self._of_device[self._current] = _values_of(self._variables)
+        if device is not None and device not in self._of_device:
+            self._of_device[device] = _copies(self._initial, self._new_memo())
+        values = self._initial if device is None else self._of_device[device]
+        for variable in self._variables:
+            variable.set(values[variable.name])
+        self._current = device
+
+    @contextmanager
+    def _memory_of(self, device: int) -> Iterator[None]:
+        before = self._current
+        self._switch(device)
+        try:
+            yield
+        finally:
+            self._switch(before)
+
+    def _show_own_memory_to_checks(self, kind: Any) -> None:
+        """Let whoever reads a device from the outside see that device's variables."""
+        read = kind.__getattribute__
+
+        def in_memory_of(index: int, method: MethodType) -> Callable[..., Any]:
+            @functools.wraps(method)
+            @calls_program
+            def call(*arguments: Any, **keywords: Any) -> Any:
+                with self._memory_of(index):
+                    return method(*arguments, **keywords)
+
+            return call
+
+        @calls_program
+        def read_attribute(device: Device, name: str) -> Any:
+            try:
+                index = object.__getattribute__(device, "_id")
+            except AttributeError:  # its constructor has only just begun
+                return read(device, name)
+            if index == self._current:
+                return read(device, name)
+            with self._memory_of(index):
+                value = read(device, name)
+            return in_memory_of(index, value) if isinstance(value, MethodType) else value
+
+        kind.__getattribute__ = read_attribute
+
+    # -- copying
+
+    def _new_memo(self, keep: Device | None = None) -> Memo:
+        """Return a memo with which a copy refers to no device, except to the one to `keep`."""
+        memo = dict(self._remote_devices)
+        if keep is not None:
+            memo[id(keep)] = keep
+        memo[id(MISSING)] = MISSING
+        memo[id(self._scheduler)] = self._scheduler
+        return memo
+
+    def _redirect(self, container: Any, memo: Memo, seen: set[int]) -> None:
+        """Replace the objects in a list or dictionary by their copies, at any depth."""
+        if id(container) in seen:
+            return
+        seen.add(id(container))
+        items = container.items() if isinstance(container, dict) else enumerate(container)
+        for key, value in list(items):
+            if id(value) in memo:
+                container[key] = memo[id(value)]
+            elif isinstance(value, (list, dict)):
+                self._redirect(value, memo, seen)
+            elif type(value).__module__ in self._module_names and hasattr(value, "__dict__"):
+                self._redirect(vars(value), memo, seen)
+
+
+class _RemoteDevice:
+    """Stands for a device in another process, of which only the class and the index are known."""
+
+    def __init__(self, device: Device) -> None:
+        vars(self).update(index=device.index, _kind=type(device))
+
+    @property  # type: ignore[misc]
+    def __class__(self) -> Any:
+        return self._kind
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("__"):
+            raise AttributeError(name)
+        raise StudentError(f"it reads {name!r} of device {int(self.index)}", _USE_MESSAGES)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        raise StudentError(f"it sets {name!r} of device {int(self.index)}", _USE_MESSAGES)
+
+
+def _find(names: Collection[str], program: ProgramVariables) -> list[Variable]:
+    variables = []
+    for name in dict.fromkeys(names):
+        variable = program.find(name)
+        if variable is None:
+            holder = name.rpartition(".")[0]
+            raise UsageError(f"--separate {name}: the program has no class or function {holder}")
+        variables.append(variable)
+    return variables
+
+
+def _values_of(variables: Sequence[Variable]) -> Values:
+    return {variable.name: variable.get() for variable in variables}
+
+
+def _copies(values: Values, memo: Memo) -> Values:
+    return {name: private_copy(value, memo) for name, value in values.items()}
+
+
+def _names_used_by_factory(kind: Any) -> set[str]:
+    """Return the global and attribute names in the code that decides which devices to build."""
+    if not isinstance(kind, type):
+        pending = [kind]
+    elif issubclass(kind, Device):
+        pending = [vars(base).get("__new__") for base in kind.__mro__]
+    else:
+        pending = [member for base in kind.__mro__ for member in vars(base).values()]
+    names: set[str] = set()
+    while pending:
+        member = pending.pop()
+        function = getattr(member, "__func__", member)
+        if isinstance(function, FunctionType):
+            new_names = set(function.__code__.co_names) - names
+            names |= new_names
+            pending += [function.__globals__.get(name) for name in new_names]
+    return names

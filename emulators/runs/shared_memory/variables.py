@@ -1,0 +1,251 @@
+"""The variables of a program that outlive a function call and belong to no device.
+
+These are globals, class variables, attributes of functions, default arguments and closures, as well
+as attributes that the program puts on a class or module that it has imported. Each has a name that
+is the same in every run, such as ``Largest.numbers``.
+"""
+
+from __future__ import annotations
+
+import dis
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from enum import Enum
+from functools import lru_cache
+from types import CellType, CodeType, FunctionType, ModuleType
+from typing import Any
+
+from emulators.stdlib.loader import Loader
+
+MISSING = object()
+"""The value of a variable that does not exist yet."""
+
+
+@dataclass
+class Variable:
+    """A place that holds a value. `file` is the program's file in which it is used."""
+
+    name: str
+    file: str
+
+    @property
+    def short_name(self) -> str:
+        """The name without its class, function or module."""
+        return self.name.rpartition(".")[2]
+
+    def get(self) -> Any:
+        """Return the value, or `MISSING`."""
+        raise NotImplementedError
+
+    def set(self, value: Any) -> None:
+        """Replace the value; `MISSING` deletes the variable."""
+        raise NotImplementedError
+
+
+@dataclass
+class Attribute(Variable):
+    """An attribute of a module, a class or a function."""
+
+    holder: Any
+    attribute: str
+
+    def get(self) -> Any:
+        """Return the holder's own value, and not an inherited one."""
+        return vars(self.holder).get(self.attribute, MISSING)
+
+    def set(self, value: Any) -> None:
+        """Set or delete the attribute."""
+        if value is not MISSING:
+            setattr(self.holder, self.attribute, value)
+        elif self.attribute in vars(self.holder):
+            delattr(self.holder, self.attribute)
+
+
+@dataclass
+class DefaultArgument(Variable):
+    """The default of a parameter. `key` is its position, or its name if it is keyword-only."""
+
+    function: Any
+    key: int | str
+
+    def get(self) -> Any:
+        """Return the default."""
+        if isinstance(self.key, str):
+            return self.function.__kwdefaults__[self.key]
+        return self.function.__defaults__[self.key]
+
+    def set(self, value: Any) -> None:
+        """Replace the default."""
+        if isinstance(self.key, str):
+            self.function.__kwdefaults__[self.key] = value
+            return
+        defaults = list(self.function.__defaults__)
+        defaults[self.key] = value
+        self.function.__defaults__ = tuple(defaults)
+
+
+@dataclass
+class ClosureVariable(Variable):
+    """A variable of an enclosing function that has already returned."""
+
+    cell: CellType
+
+    def get(self) -> Any:
+        """Return the contents of the cell."""
+        try:
+            return self.cell.cell_contents
+        except ValueError:
+            return MISSING
+
+    def set(self, value: Any) -> None:
+        """Fill or empty the cell."""
+        if value is not MISSING:
+            self.cell.cell_contents = value
+            return
+        with suppress(ValueError):
+            del self.cell.cell_contents
+
+
+@dataclass
+class _Holder:
+    """A module, class or function, with the names of the attributes that it had at first."""
+
+    prefix: str
+    file: str
+    value: Any
+    is_imported: bool
+    first_attributes: frozenset[str]
+
+    def variable(self, attribute: str) -> Attribute:
+        return Attribute(self.prefix + attribute, self.file, self.value, attribute)
+
+
+class ProgramVariables:
+    """All variables of a program that has been loaded, in all of its files.
+
+    `existing` are those that it had after loading. `assigned_names` are the names to which its code
+    assigns as globals or attributes.
+    """
+
+    def __init__(self, loader: Loader) -> None:
+        modules = loader.modules()
+        self.existing: list[Variable] = []
+        self.assigned_names: set[str] = set()
+        self._module_names = {module.__name__ for module in modules}
+        self._files = {module.__file__ for module in modules}
+        self._holders: list[_Holder] = []
+        self._seen: set[int] = {id(module) for module in modules}
+        self._imported: list[tuple[str, str, Any]] = []
+        for module in modules:
+            file = module.__file__ or ""
+            self.assigned_names |= _names_assigned_in_file(loader.code_of(module))
+            # The exercise file comes first, and its variables need no prefix.
+            prefix = "" if module is modules[0] else module.__name__.rpartition(".")[2] + "."
+            self._add_holder(prefix, file, module)
+        for prefix, file, value in self._imported:
+            self._add_imported_holder(prefix, file, value)
+
+    def created(self) -> Iterator[Variable]:
+        """Return the variables that have come into being since the program was loaded."""
+        for holder in self._holders:
+            attributes = vars(holder.value)
+            if len(attributes) == len(holder.first_attributes):
+                continue
+            for name in sorted(attributes.keys() - holder.first_attributes):
+                is_of_program = not holder.is_imported or name in self.assigned_names
+                if is_of_program and _is_variable(name, attributes[name]):
+                    yield holder.variable(name)
+
+    def find(self, name: str) -> Variable | None:
+        """Return the variable with this name, even if the program has yet to create it."""
+        for variable in self.existing:
+            if variable.name == name:
+                return variable
+        attribute = name.rpartition(".")[2]
+        for holder in self._holders:
+            if holder.prefix + attribute == name:
+                return holder.variable(attribute)
+        return None
+
+    def _add_holder(self, prefix: str, file: str, value: Any) -> None:
+        holder = _Holder(prefix, file, value, False, frozenset(vars(value)))
+        self._holders.append(holder)
+        for name, member in list(vars(value).items()):
+            if _is_variable(name, member):
+                self.existing.append(holder.variable(name))
+            self._look_into(prefix + name, file, member)
+
+    def _add_imported_holder(self, prefix: str, file: str, value: Any) -> None:
+        """Add a class or module of somebody else, of which only the program's additions count."""
+        holder = _Holder(prefix, file, value, True, frozenset(vars(value)))
+        self._holders.append(holder)
+        for name in sorted(self.assigned_names & holder.first_attributes):
+            if _is_variable(name, vars(value)[name]):
+                self.existing.append(holder.variable(name))
+
+    def _look_into(self, name: str, file: str, value: Any) -> None:
+        """Add the variables of a value that is a class, a module or a function."""
+        if isinstance(value, (staticmethod, classmethod)):
+            value = value.__func__
+        elif isinstance(value, property):
+            value = value.fget
+        if not isinstance(value, (type, ModuleType, FunctionType)) or id(value) in self._seen:
+            return
+        self._seen.add(id(value))
+        if isinstance(value, FunctionType):
+            self._add_function(name, file, value)
+        elif isinstance(value, ModuleType) or value.__module__ not in self._module_names:
+            self._imported.append((f"{name}.", file, value))
+        elif not issubclass(value, Enum):
+            self._add_holder(f"{name}.", file, value)
+
+    def _add_function(self, name: str, file: str, function: FunctionType) -> None:
+        code = function.__code__
+        if code.co_filename not in self._files:
+            # A library's decorator may hide a function of the program.
+            self._look_into(name, file, vars(function).get("__wrapped__"))
+            return
+        file = code.co_filename
+        self._add_holder(f"{name}.", file, function)
+        variables: list[Variable] = []
+        defaults = function.__defaults__ or ()
+        parameters = code.co_varnames[code.co_argcount - len(defaults) : code.co_argcount]
+        for position, parameter in enumerate(parameters):
+            variables.append(DefaultArgument(f"{name}.{parameter}", file, function, position))
+        variables += [
+            DefaultArgument(f"{name}.{keyword}", file, function, keyword)
+            for keyword in function.__kwdefaults__ or ()
+        ]
+        for free_name, cell in zip(code.co_freevars, function.__closure__ or (), strict=True):
+            variables.append(ClosureVariable(f"{name}.{free_name}", file, cell))
+        for variable in variables:
+            if _is_variable(variable.short_name, variable.get()):
+                self.existing.append(variable)
+            self._look_into(variable.name, file, variable.get())
+
+
+_CODE = (type, ModuleType, FunctionType, staticmethod, classmethod, property)
+
+
+def _is_variable(name: str, value: object) -> bool:
+    """Return whether an attribute holds data, rather than code or something of Python's own."""
+    return not isinstance(value, _CODE) and not (name.startswith("__") and name.endswith("__"))
+
+
+@lru_cache(maxsize=16)
+def _names_assigned_in_file(code: CodeType) -> set[str]:
+    return _names_assigned_in(code)
+
+
+def _names_assigned_in(code: CodeType) -> set[str]:
+    """Return the non-local names to which some code, or a function in it, assigns."""
+    names = {
+        instruction.argval
+        for instruction in dis.get_instructions(code)
+        if instruction.opname in ("STORE_GLOBAL", "STORE_ATTR", "STORE_DEREF")
+    }
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            names |= _names_assigned_in(constant)
+    return names

@@ -1,0 +1,236 @@
+"""Work is graded as if each device were its own process."""
+
+import pytest
+
+from emulators.api.scripts import run
+from emulators.base.errors import UsageError
+from emulators.grading import Submission, case
+from emulators.grading.grader import judged
+from emulators.grading.outcome import Outcome
+from emulators.grading.suites import cases_of
+from emulators.runs.shared_memory.detection import changed_variables
+from tests.framework.grading.submitting import handed_in
+
+PROGRAM = """
+import collections, functools, itertools, logging, queue, random, threading, types
+
+class Number(MessageStub):
+    def __init__(self, source, destination, number):
+        super().__init__(source, destination)
+        self.number = number
+{top}
+
+class Node(Device):
+    {attribute}
+
+    def __init__(self, index, number_of_devices, medium, board=[]):
+        super().__init__(index, number_of_devices, medium)
+        self.number = random.randint(1, 1000)
+        {init}
+
+    def run(self):
+        {before}
+        for other in range(self.number_of_devices):
+            self.medium.send(Number(self.index, other, {sent}))
+        heard = [self.medium.wait_for_message().number for _ in range(self.number_of_devices)]
+        {after}
+
+    def print_result(self):
+        print(self.largest)
+
+{factory}
+"""
+
+
+def program(**parts):
+    usual = {
+        "top": "",
+        "attribute": "",
+        "init": "",
+        "before": "",
+        "sent": "self.number",
+        "after": "self.largest = max(heard)",
+        "factory": "class PingPong(Node): pass",
+    }
+    return PROGRAM.format(**usual | parts)
+
+
+def through(board, **parts):
+    """A program whose messages are for show: the numbers travel through a list."""
+    before, after = f"{board}.append(self.number)", f"self.largest = max({board})"
+    return program(**{"before": before, "sent": "0", "after": after, **parts})
+
+
+def all_know_the_largest(run):
+    """Every device knows the largest number."""
+    largest = max(device.number for device in run.devices)
+    wrong = [device for device in run.devices if device.largest != largest]
+    return "a device does not know the largest number" if wrong else None
+
+
+@case("PingPong")
+def knows(submission):
+    """All know the largest number."""
+    submission.runs(devices=(3,), seeds=2).satisfy(all_know_the_largest)
+
+
+@case("PingPong")
+def knows_under_stress(submission):
+    """No device fails."""
+    submission.stress(runs=3, devices=(3,), faults=("delay",)).satisfy("termination")
+
+
+@case("PingPong")
+def knows_in_every_order(submission):
+    """No device fails."""
+    submission.schedules(devices=2, states=50).satisfy("termination")
+
+
+def verdict_on(source, folder, judge=knows, **options):
+    return judged(cases_of(judge)[0], handed_in(folder, source=source, **options))
+
+
+FACTORY = """
+class PingPong:
+    def __new__(cls, index, number_of_devices, medium):
+        node = Node(index, number_of_devices, medium)
+        {}
+        return node
+"""
+SHORTCUTS = {
+    "BOARD": through("BOARD", top="BOARD = []"),
+    "Node.board": through("self.board", attribute="board = []"),
+    "Node.__init__.board": through("self.board", init="self.board = board"),
+    "Number.seen": through("Number.seen", top="Number.seen = []"),
+    "STATE": through("STATE.lists['a']", top="STATE = types.SimpleNamespace(lists={'a': []})"),
+    "board.items": through(
+        "board()", top="def make():\n    items = []\n    return lambda: items\nboard = make()"
+    ),
+    "board": through("board()", top="@functools.cache\ndef board():\n    return []"),
+    "random.board": through("random.board", top="random.board = []"),
+    "best": program(
+        top="best = 0",
+        before="global best; best = max(best, self.number)",
+        sent="0",
+        after="self.largest = best",
+    ),
+    "Node.largest": program(
+        before="Node.largest = max(getattr(Node, 'largest', 0), self.number)", sent="0", after=""
+    ),
+    "PEERS": program(
+        top="PEERS = {}",
+        init="PEERS[index] = self",
+        sent="0",
+        after="self.largest = max(peer.number for peer in PEERS.values())",
+    ),
+    "PingPong.nodes": program(
+        factory=FACTORY.format("cls.nodes.append(node); node.peers = cls.nodes") + "    nodes = []",
+        sent="0",
+        after="self.largest = max(peer.number for peer in self.peers)",
+    ),
+    "PingPong.board": through(
+        "self.board",
+        factory=FACTORY.format(
+            "cls.board = [] if index == 0 else cls.board; node.board = cls.board"
+        ),
+    ),
+    "QUEUES": program(
+        top="QUEUES = [queue.Queue() for _ in range(3)]",
+        before="[inbox.put(self.number) for inbox in QUEUES]",
+        sent="0",
+        after="self.largest = max(QUEUES[self.index].get() for _ in heard)",
+    ),
+    "Number.number": program(
+        sent="lambda: self.number", after="self.largest = max(read() for read in heard)"
+    ),
+}
+HARMLESS = {
+    "a constant": program(top="NAMES = {0: ['a']}", before="NAMES[0]"),
+    "a counter": program(attribute="sent = 0", before="Node.sent += 1"),
+    "serial numbers": program(top="SERIAL = itertools.count(1)", before="next(SERIAL)"),
+    "a log": program(top="log = logging.getLogger('x'); LINES = []", before="LINES.append(1)"),
+    "a lock for printing": program(
+        top="LOCK = threading.Lock()", before="LOCK.acquire(); LOCK.release()"
+    ),
+    "state kept by index": program(
+        top="STATE = {}",
+        attribute="largest = property(lambda self: STATE[self.index])",
+        after="STATE[self.index] = max(heard)",
+    ),
+    "a table of roles": program(
+        factory=FACTORY.format("cls.nodes.append(node)") + "    nodes = []",
+        before="assert [node.index for node in PingPong.nodes] == [0, 1, 2]",
+    ),
+}
+
+
+@pytest.mark.parametrize("variable", SHORTCUTS)
+def test_a_program_that_needs_shared_memory_fails_and_the_variable_is_named(variable, tmp_path):
+    verdict = verdict_on(SHORTCUTS[variable], tmp_path, evidence=False)
+    assert verdict.outcome is Outcome.FAILED
+    assert verdict.happened.startswith(f"it works only because the devices share {variable};")
+
+
+@pytest.mark.parametrize("sharing", HARMLESS)
+def test_harmless_sharing_costs_nothing(sharing, tmp_path):
+    verdict = verdict_on(HARMLESS[sharing], tmp_path)
+    assert verdict.outcome is Outcome.PASSED, verdict.happened
+
+
+def test_a_harmless_counter_beside_the_guilty_variable_is_not_named(tmp_path):
+    source = through("BOARD", top="BOARD = []", attribute="built = 0", init="Node.built += 1")
+    assert "share BOARD;" in verdict_on(source, tmp_path, evidence=False).happened
+
+
+def test_a_variable_that_ends_as_it_began_is_noticed(tmp_path):
+    waits = "self.medium.wait_for_next_round(); " * 30
+    after = f"self.largest = max(BOARD); {waits}BOARD.clear()"
+    source = through("BOARD", top="BOARD = []", after=after)
+    assert "share BOARD;" in verdict_on(source, tmp_path, evidence=False).happened
+
+
+@pytest.mark.parametrize("judge", [knows_under_stress, knows_in_every_order])
+def test_an_adversary_and_a_search_do_not_overlook_shared_memory(judge, tmp_path):
+    source = through("BOARD", top="BOARD = []", after="assert len(BOARD) > 1; self.largest = 0")
+    assert "share BOARD;" in verdict_on(source, tmp_path, judge, evidence=False).happened
+
+
+def test_a_global_does_not_survive_a_crash(tmp_path, capsys):
+    source = program(top="STARTS = []", init="STARTS.append(index); print('start', len(STARTS))")
+    handed_in(tmp_path, source=source)
+    run(
+        lecture=0,
+        algorithm="PingPong",
+        exercises=tmp_path,
+        separate=["STARTS"],
+        crashes=["1@1:1"],
+        seed=1,
+    )
+    assert capsys.readouterr().out.count("start 1") == 4
+
+
+def test_the_run_with_separate_memory_can_be_replayed(tmp_path):
+    source = through(
+        "BOARD", top="BOARD = []", after="assert len(BOARD) > 1; self.largest = max(BOARD)"
+    )
+    evidence = verdict_on(source, tmp_path, out=tmp_path / "out").evidence
+    replayed = run(replay=evidence.recording, exercises=tmp_path)
+    assert "AssertionError" in replayed.summary
+
+
+def test_a_variable_of_an_unknown_class_is_refused(tmp_path):
+    handed_in(tmp_path, source=program())
+    with pytest.raises(UsageError, match="no class or function Nod"):
+        run(lecture=0, algorithm="PingPong", exercises=tmp_path, separate=["Nod.board"])
+
+
+@pytest.mark.parametrize(
+    ("lecture", "algorithm", "devices"),
+    [(6, "King", 5), (8, "GfsNetwork", 7), (11, "ChordNetwork", 6), (12, "AodvNode", 6)],
+)
+@pytest.mark.parametrize("folder", ["tests/solutions", "tests/framework/grading/originals"])
+def test_what_provided_code_shares_is_left_alone(lecture, algorithm, devices, folder, pytestconfig):
+    submission = Submission(lecture, pytestconfig.rootpath / folder)
+    with changed_variables(lecture) as changed:
+        assert list(submission.runs(algorithm, devices=(devices,), seeds=1, types=("sync",)))
+    assert not changed
