@@ -92,7 +92,8 @@ class _Watcher(Observer):
         self._messages += 1
         if self._messages > _FIRST_MESSAGES:
             return
-        _, _, _, _, kind, fields, _, _ = event[3]
+        _, _, _, envelope = event  # the hot path
+        _, _, _, _, kind, fields, _, _ = envelope
         if FunctionType in map(type, fields.values()):
             for name, value in fields.items():
                 if captures_state(value):

@@ -25,7 +25,7 @@ from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader
 from emulators.trace.copies import Memo
-from emulators.trace.events import Observer, RawEvent
+from emulators.trace.events import Observer, RawEvent, named
 
 Values = dict[str, Any]
 """The values of the separated variables, by their names."""
@@ -51,7 +51,7 @@ class SeparateMemory(Observer):
         self._initial = _values_of(self._variables)
         self._of_device: dict[int, Values] = {}
         self._current: int | None = None
-        self._crashed: set[int] = set()
+        self._crashed: set[int | None] = set()
         self._remote_devices: Memo = {}
         scheduler.on_switch = self._turn_to
         scheduler.after_step.append(lambda item: self._switch(None))
@@ -74,14 +74,13 @@ class SeparateMemory(Observer):
 
     def on_crash(self, event: RawEvent) -> None:
         """Note that a device has lost its memory. Checks may still read it until it restarts."""
-        _, _, device, _ = event
-        self._crashed.add(device)
+        self._crashed.add(named(event).device)
 
     def on_send(self, event: RawEvent) -> None:
         """Fail a device that sends a function through which others could reach its memory."""
-        _, _, _, _, kind, fields, _, _ = event[3]
-        for name, value in fields.items():
-            if captures_state(value) and f"{kind.__name__}.{name}" in self._names:
+        envelope = named(event).envelope
+        for name, value in envelope.fields.items():
+            if captures_state(value) and f"{envelope.cls.__name__}.{name}" in self._names:
                 problem = f"the field {name!r} holds a function that refers to the sender's memory"
                 self._scheduler.on_refusal(StudentError(problem, _USE_MESSAGES))
 

@@ -266,9 +266,10 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
     """What is wrong in the smaller runs of a suite, which are done in place of its own runs."""
     found = []
 
-    def satisfy(runs, *judgements, each=False):
+    def satisfy(runs, *judgements, each=False, rules=()):
+        checks = (*rules, *judgements, *runs.always)
         for make in runs.smaller:
-            done = [*replace(runs, smaller=[make]).smaller_runs((*judgements, *runs.always))]
+            done = [*replace(runs, smaller=[make]).smaller_runs(checks)]
             found.extend(violation.reason for run, _ in done for violation in run.violations)
             found.extend([] if done else [f"{runs.case.name}: a smaller run cannot be done"])
 
@@ -276,7 +277,7 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
     monkeypatch.setattr(
         Stress,
         "satisfy",
-        lambda stress, *asked, each=False: satisfy(stress.plain, *asked or ["all"]),
+        lambda stress, *asked, **options: satisfy(stress.plain, *asked or ["all"], **options),
     )
     for one in suite(lecture):
         judged(one, Submission(lecture, folder, evidence=False))
