@@ -142,7 +142,7 @@ def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Re
             progress.update()
             listener.judged(verdict)
     final = tuple(map(judging.verdict, chosen))
-    return Report(submission, final, judging.template, request.require_all)
+    return Report(submission, final, judging.template, request.require_all, judging.note)
 
 
 def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> GradeResult:
@@ -177,7 +177,7 @@ def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> 
     report = replace(record.report(chosen), require_all=request.require_all)
     for verdict in report.verdicts:
         listener.judged(verdict)
-    return GradeResult(report, program, note(record))
+    return GradeResult(report, program, note(replace(record, note="")))  # the report has that part
 
 
 def _trusted_course(lecture: int, program: Path) -> contextlib.AbstractContextManager[object]:

@@ -47,6 +47,10 @@ class EarlierTemplates(NamedTuple):
     """Properties that replace the lecture's properties of the same name when a file is based on the
     original template.
     """
+    editable: tuple[str, ...] = ()
+    """The classes of the lecture's `harness` that the original course's tasks let students
+    change.
+    """
 
 
 def earlier_templates(number: int) -> EarlierTemplates:

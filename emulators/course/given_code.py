@@ -8,10 +8,9 @@ from functools import lru_cache
 from types import CodeType
 
 from emulators.course.catalog import current_course
+from emulators.inspection.fingerprints import exact_fingerprint
 from emulators.inspection.source import text_of, tree_or_empty
 from emulators.inspection.syntax import first_line
-
-_HINTS = ("annotation", "returns")
 
 
 class GivenCode:
@@ -53,8 +52,6 @@ class GivenCode:
 @lru_cache(maxsize=16)
 def _functions(source: str | bytes) -> list[tuple[range, str]]:
     """Return the lines and a digest of each function and method in a file."""
-    from hashlib import sha256
-
     waiting = [*tree_or_empty(source).body]
     found = []
     for node in waiting:
@@ -62,23 +59,6 @@ def _functions(source: str | bytes) -> list[tuple[range, str]]:
             waiting += node.body
         elif isinstance(node, ast.FunctionDef):
             first = first_line(node)
-            digest = sha256(" ".join(_words(node)).encode()).hexdigest()[:8]
+            digest = exact_fingerprint(node)
             found.append((range(first, (node.end_lineno or first) + 1), digest))
     return found
-
-
-def _words(node: object) -> list[str]:
-    """Return a syntax tree without docstrings as words, the same in every version of Python."""
-    if isinstance(node, list):
-        return [word for part in node for word in _words(part)]
-    if isinstance(node, ast.Constant):
-        return [ascii(node.value)]
-    if not isinstance(node, ast.AST):
-        return [ascii(node)]
-    if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
-        return []
-    words = [type(node).__name__]
-    for name in sorted(node._fields):
-        if (value := getattr(node, name, None)) and name not in _HINTS and (inner := _words(value)):
-            words += f"{name}(", *inner, ")"
-    return words

@@ -15,7 +15,7 @@ import ast
 import json
 import zlib
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 from pathlib import Path
 
@@ -75,6 +75,23 @@ def added_statements(lecture: int, tree: ast.Module) -> int:
         if " " in trait  # any other is a name
     }
     return len(shapes - given)
+
+
+def shortened_classes(lecture: int, file: Path, names: Iterable[str]) -> list[str]:
+    """Return the named classes that lack code which each edition of the original template has.
+
+    Added code does not count, because the original course's tasks often ask for it.
+    Raises SyntaxError and OSError.
+    """
+    known = _traits_file(lecture)
+    editions = json.loads(known.read_bytes()) if known else []
+    kept = _traits_of_source(file.read_bytes())
+    shortened = []
+    for name in names:
+        versions = [set(edition[name].split()) for edition in editions if name in edition]
+        if versions and name in kept and set.intersection(*versions) - kept[name]:
+            shortened.append(name)
+    return shortened
 
 
 def _traits_file(lecture: int) -> Path | None:

@@ -85,6 +85,11 @@ def is_open(file: Path, algorithm: str) -> bool:
     )
 
 
+def is_left_open(function: Function) -> bool:
+    """Return whether a function of a template is for students to write: empty, or with `todo`."""
+    return _calls_todo(function) or _is_empty(function)
+
+
 def is_given(file: Path, name: str, template: Path | None = None) -> bool:
     """Return whether a class, and the given ones that it uses, are as the student got them."""
     try:

@@ -7,7 +7,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import cached_property, partial
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import Unresponsive, location_of_error
@@ -26,6 +26,7 @@ from emulators.grading.error_verdicts import (
     verdict_of_pytest_call,
 )
 from emulators.grading.outcome import CouldNotRun, Failed, NotAsked, NotPassed, Outcome
+from emulators.grading.provided_changes import note_on_changes
 from emulators.grading.pytest_marks import pytest_outcomes
 from emulators.grading.retests import with_separate_memory
 from emulators.grading.runs import SENTENCES_OF_ANY_RUN
@@ -49,6 +50,8 @@ class Report:
     verdicts: tuple[Verdict, ...]
     template: str = ""
     require_all: bool = False
+    note: str = ""
+    """Which provided code the submission has changed, if any."""
 
     @property
     def points(self) -> float:
@@ -115,6 +118,11 @@ class Judging:
             return self.submission.template_name if has_original(self.submission.lecture) else ""
         except NotPassed:
             return ""
+
+    @cached_property
+    def note(self) -> str:
+        """A sentence about the provided code that the submission has changed, or an empty text."""
+        return note_on_changes(self.submission, self.cases.values())
 
     def _find_unchanged(self) -> list[str]:
         """Return the given classes that are unchanged. That loads the file, so it is a case."""

@@ -186,7 +186,8 @@ class Submission:
         return self._constant(name) is not None
 
     def _constant(self, name: str) -> object:
-        return constant_of(RunConfig(self.lecture, "", exercises=self.folder), name)
+        config = RunConfig(self.lecture, "", exercises=self.folder, **self.run_options)
+        return constant_of(config, name)
 
     @property
     def promises(self) -> tuple[str, ...]:

@@ -15,6 +15,7 @@ from emulators.base.errors import shown_path
 from emulators.base.usage_error import UsageError
 from emulators.course import manual
 from emulators.course.catalog import LECTURES, Course, current_course
+from emulators.course.provided_code import EARLIER_PARTS
 from emulators.course.template_choice import TRAITS
 from emulators.course.update.student_folder import records_of_releases
 from emulators.grading.suites import files_beside_suites, lecture_of
@@ -155,7 +156,7 @@ class _Selection:
             commands = self.course[number].commands.values()
             modules = [command.home.partition(":")[0].replace(".", "/") for command in commands]
             files = [path / "__init__.py", path / "site.toml", *path.glob("networks/*.toml")]
-            files += [path / "original.py", path / TRAITS]
+            files += [path / "original.py", path / TRAITS, path / EARLIER_PARTS]
             files += [path / f"{name}{end}" for name in modules for end in (".py", "/__init__.py")]
         for file in (*files, *(self.course.captioned_run(number) or ())):
             if file.name == "__init__.py" or not self._is_secret(file):

@@ -6,6 +6,53 @@ import ast
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 
+_NO_EFFECT = ("annotation", "returns", "type_comment")
+_LOG_METHODS = frozenset({"log", "debug", "info", "warning", "error", "pprint"})
+
+
+def exact_fingerprint(code: ast.AST, ignore_output: bool = False) -> str:
+    """Return a value that changes with every name, value and indentation level in some code.
+
+    Comments, docstrings and type hints make no difference, nor does the version of Python. With
+    `ignore_output`, neither do statements that only print or log.
+    """
+    return _digest(_exact_words(code, _only_reports if ignore_output else _is_docstring))
+
+
+def _exact_words(node: object, is_left_out: Callable[[ast.AST], bool]) -> list[str]:
+    if isinstance(node, list):
+        return [word for part in node for word in _exact_words(part, is_left_out)]
+    if isinstance(node, ast.Constant):
+        return [ascii(node.value)]
+    if not isinstance(node, ast.AST):
+        return [ascii(node)]
+    if isinstance(node, ast.stmt) and is_left_out(node):
+        return []
+    if isinstance(node, ast.AnnAssign) and node.value:
+        node = ast.Assign([node.target], node.value)
+    words = [type(node).__name__]
+    for name in sorted(node._fields):
+        value = None if name in _NO_EFFECT else getattr(node, name, None)
+        if value and (inner := _exact_words(value, is_left_out)):
+            words += [f"{name}(", *inner, ")"]
+    return words
+
+
+def _is_docstring(statement: ast.AST) -> bool:
+    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
+
+
+def _only_reports(statement: ast.AST) -> bool:
+    """Whether a statement does no more than print or log, perhaps in a branch or a loop."""
+    match statement:
+        case ast.Expr(ast.Call(ast.Name("print" | "pprint"))) | ast.Pass():
+            return True
+        case ast.Expr(ast.Call(ast.Attribute(attr=method))):
+            return method in _LOG_METHODS
+        case ast.If(body=body, orelse=otherwise) | ast.For(body=body, orelse=otherwise):
+            return all(map(_only_reports, body + otherwise))
+    return _is_docstring(statement)
+
 
 @lru_cache(maxsize=256)  # a grader asks again and again
 def fingerprint(made: ast.AST) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import os
+from contextlib import suppress
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
@@ -25,6 +26,14 @@ def lineage(file: Path | str, name: str) -> list[str]:
         return [name]
 
 
+def classes_in_lineage(file: Path | str, name: str) -> list[ast.ClassDef]:
+    """Return the definitions of a class and its bases, except those of the framework."""
+    search = _Search()
+    with suppress(OSError, SyntaxError, RecursionError):  # said when the file is loaded
+        search.names(os.fspath(file), name)
+    return search.classes
+
+
 @lru_cache(maxsize=64)
 def _statements(source: bytes) -> list[ast.stmt]:
     """Return the statements that a module executes, also those inside `if` and `try`."""
@@ -42,6 +51,7 @@ class _Search:
 
     def __init__(self) -> None:
         self._known: dict[tuple[str, str, int | None], list[str]] = {}
+        self.classes: list[ast.ClassDef] = []
 
     def names(self, file: str, name: str, before: int | None = None) -> list[str]:
         """Return the lineage of what a name means before a statement; nothing if it is unknown."""
@@ -60,6 +70,7 @@ class _Search:
         """Return the lineage that one statement gives to a name, which may have dots."""
         match statement:
             case ast.ClassDef() if statement.name == name:
+                self.classes.append(statement)
                 bases = [self.names(file, ast.unparse(base), place) for base in statement.bases]
                 names = [ancestor for base in bases for ancestor in base]
                 return [name, *reversed(dict.fromkeys(reversed(names)))]  # a shared base is last

@@ -70,6 +70,12 @@ class ConfigOptions:
         "VARIABLE",
         not_for=["explore", PROCESSES],
     )
+    provided_harness: bool = option(
+        False,
+        "ignore your changes to the lecture's provided clients, gateways and applications, and run "
+        "the template's version of them",
+        not_for=[PROCESSES],
+    )
     max_rounds: int | None = option(
         None,
         "stop after R rounds; in async, a round is 0.1 virtual seconds",

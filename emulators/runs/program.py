@@ -157,7 +157,7 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
     try:
         loader = Loader(path.parent, program)
         with watchdog.Watchdog(_Loading()):
-            module = loader.load(path.stem)
+            module = loader.load(path.stem, edited_tree(config, path))
     except SyntaxError as error:
         raise _syntax(Path(error.filename or path), error) from None
     except (Exception, SystemExit, Unresponsive) as error:
@@ -179,6 +179,15 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
     if problem := _misfit(config, config.devices, module):
         raise Misfit(f"{config.algorithm} {problem}", config.devices)
     return loader, module, kind if config.real_run is None else _isolated_devices(config, program)
+
+
+def edited_tree(config: RunConfig, path: Path) -> ast.Module | None:
+    """Return the code to run in place of a file, if an option of the run asks for that."""
+    if not config.provided_harness or path.name != exercise_file(config).name:
+        return None
+    from emulators.course.harness import with_provided_harness  # a plain run starts faster without
+
+    return with_provided_harness(config.lecture, path, config.template)
 
 
 def _requirement(config: RunConfig) -> Callable[[int, ModuleType], str] | None:
@@ -225,7 +234,7 @@ def constant_of(config: RunConfig, name: str) -> object:
         with capture_output(), active(config.scheduler(Seeded(0))), watchdog.Watchdog(_Loading()):
             path = exercise_file(config)
             loader = Loader(path.parent)
-            modules = [loader.load(path.stem), *loader.modules()]
+            modules = [loader.load(path.stem, edited_tree(config, path)), *loader.modules()]
             owners = (owner for module in modules for owner in owners_of(module, name))
             return next((vars(owner)[name] for owner in owners), None)
     except (Exception, SystemExit, Unresponsive):  # said when it is loaded for a run

@@ -6,7 +6,9 @@ depend. Modules that the file imports from its folder are loaded in the same way
 
 from __future__ import annotations
 
+import ast
 import builtins
+import copy
 import importlib
 import os
 import sys
@@ -44,12 +46,14 @@ on_load: Callable[[CodeType], object] | None = None
 
 Program = dict[Path, CodeType]
 """Code of all files that a run has loaded, so that a repetition uses the same."""
+Compiler = Callable[[Path, ast.Module | None], CodeType]
+"""Compiles a file, or a syntax tree that takes the place of the file's own."""
 
 
 class RewrittenProgram(Program):
     """A program whose files have a `compiler` of their own, whose code needs `built_ins`."""
 
-    def __init__(self, compiler: Callable[[Path], CodeType], built_ins: dict[str, object]) -> None:
+    def __init__(self, compiler: Compiler, built_ins: dict[str, object]) -> None:
         super().__init__()
         self.compiler, self.built_ins = compiler, built_ins
 
@@ -73,7 +77,7 @@ class Loader:
         self._builtins["hash"] = BuiltIns.hash
         self._builtins["input"] = BuiltIns.input
         self._builtins["breakpoint"] = BuiltIns.breakpoint
-        self._compile: Callable[[Path], CodeType] = compile_program_file
+        self._compile: Compiler = compile_program_file
         if isinstance(program, RewrittenProgram):
             self._compile = program.compiler
             self._builtins |= program.built_ins
@@ -82,12 +86,15 @@ class Loader:
         self._libraries: dict[str, str] = {}
         """The names of the modules of the standard library that were executed, by their files."""
 
-    def load(self, name: str) -> ModuleType:
-        """Execute the file ``name.py`` in a new namespace and return the module.
+    def load(self, name: str, tree: ast.Module | None = None) -> ModuleType:
+        """Execute the file ``name.py``, or a `tree` in its place, and return the new module.
 
         Raises what the file raises, and FileNotFoundError if it does not exist.
         """
-        return self._load(self.folder / f"{name}.py", f"{_PACKAGE}.{name}")
+        path = self.folder / f"{name}.py"
+        if tree is not None and path not in self._program:
+            self._program[path] = self._compile(path, tree)
+        return self._load(path, f"{_PACKAGE}.{name}")
 
     def modules(self) -> list[ModuleType]:
         """Return the exercise files that were loaded for this run, as modules."""
@@ -107,7 +114,7 @@ class Loader:
         if path in self._loaded:
             return self._loaded[path]
         if path not in self._program:
-            self._program[path] = self._compile(path)
+            self._program[path] = self._compile(path, None)
         code = self._program[path]
         if on_load is not None:
             on_load(code)
@@ -407,9 +414,16 @@ def compile_file(path: Path, compiler: Callable[[bytes, str], CodeType] = _compi
     return _compiled(path, status.st_mtime_ns, status.st_size, compiler)
 
 
-def compile_program_file(path: Path) -> CodeType:
-    """Return the compiled code of a file whose functions run as tasks."""
+def compile_program_file(path: Path, tree: ast.Module | None = None) -> CodeType:
+    """Return the compiled code of a file whose functions run as tasks, or of a tree for it."""
+    if tree is not None:
+        return _compiled_tree(path, tree)
     return compile_file(path, catch_all.compile_program)
+
+
+@lru_cache(maxsize=16)
+def _compiled_tree(path: Path, tree: ast.Module) -> CodeType:
+    return catch_all.compile_tree(copy.deepcopy(tree), ast.unparse(tree).encode(), str(path))
 
 
 @lru_cache(maxsize=256)

@@ -47,9 +47,9 @@ class InstrumentedFile(NamedTuple):
 
 
 @lru_cache(maxsize=8)
-def instrumented(source: bytes, file: str) -> InstrumentedFile:
-    """Return a file with hooks. Raises SyntaxError."""
-    tree = syntax_tree(source)
+def instrumented(source: bytes, file: str, tree: ast.Module | None = None) -> InstrumentedFile:
+    """Return a file with hooks; a `tree` takes the place of its own. Raises SyntaxError."""
+    tree = tree or syntax_tree(source)
     rewriter = _Rewriter(file, decoded(source).split("\n"), tree)
     with warnings.catch_warnings():  # the first run has shown them
         warnings.simplefilter("ignore")

@@ -60,7 +60,7 @@ def explain(
             tracer.limit = min(tracer.limit, OF_BEGINNING)
         tracer.is_enough = completion(violation, tracer)
         tracer.may_stop = partial(has_seen, tracer, about)
-        trace(tracer, repeat or repetition_of(config, recording, about), program)
+        trace(tracer, repeat or repetition_of(config, recording, about), program, config)
         why = chain(
             tracer, within_reach(tracer, violation, about), _given_code(config), violation.about
         )
@@ -92,7 +92,7 @@ def ask(
         if step is not None:
             tracer.is_enough = lambda happening: happening is None and tracer.steps >= step
         tracer.may_stop = lambda: subject.kind != subjects.IGNORED or has_seen(tracer, [subject])
-        trace(tracer, repetition_of(config, recording, [subject]), program)
+        trace(tracer, repetition_of(config, recording, [subject]), program, config)
         if tracer.is_cut and not tracer.is_stuck:
             raise Untraceable(too_long(tracer))
         return answer_to(tracer, subject, step)

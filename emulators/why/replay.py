@@ -13,6 +13,7 @@ from emulators.check.subjects import Subject
 from emulators.kernel.coroutines import Killed
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Run, prepared
+from emulators.runs.program import edited_tree
 from emulators.runs.recording_reader import read_recording
 from emulators.simulation.watchdog import rare_garbage_collection
 from emulators.stdlib.loader import Program, compile_program_file
@@ -72,14 +73,15 @@ def _print_results(run: Run, about: Sequence[Subject]) -> None:
         run.emulator.print_result()
 
 
-def trace(tracer: Tracer, repeat: Repetition, program: Program | None) -> None:
+def trace(
+    tracer: Tracer, repeat: Repetition, program: Program | None, config: RunConfig | None = None
+) -> None:
     """Repeat a run with a tracer. Raises `Untraceable` if it cannot be that of the `program`."""
     for path, code in (program or {}).items():
-        if (
-            path.suffix == ".py"
-            and not is_library_file(str(path))
-            and compile_program_file(path) != code
-        ):
+        if path.suffix != ".py" or is_library_file(str(path)):
+            continue
+        tree = edited_tree(config, path) if config else None
+        if compile_program_file(path, tree) != code:
             raise Untraceable(f"{path.name} has been edited since the run started")
     with without_output(), _without_input() as keyboard:
         try:

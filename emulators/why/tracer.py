@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import sys
 from collections.abc import Callable, Hashable, Iterable
 from functools import partial
@@ -72,8 +73,8 @@ class Tracer(History, Observer):
         self._number = 0
         self._aside: Tracer | None = None
 
-    def _compile(self, path: Path) -> CodeType:
-        file = instrumented(source_of_file(path), str(path))
+    def _compile(self, path: Path, tree: ast.Module | None) -> CodeType:
+        file = instrumented(source_of_file(path), str(path), tree)
         self.functions[str(path)] = file.functions
         return file.code
 

@@ -80,7 +80,7 @@ LECTURE = Lecture(
     assumes=_ANY_DELAY._replace(corners=_CORNERS),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
-    editable=("GfsClient", "GfsMaster"),
+    editable=("GfsClient", "GfsMaster", "GfsNetwork"),
     reads=(
         *("localchunks", "NUMBER_OF_MASTERS", "NUMBER_OF_CHUNKSERVERS", "ATTEMPTS"),
         *("File2ChunkReqMessage", "File2ChunkRspMessage", "AllocateChunkReqMessage"),

@@ -78,7 +78,7 @@ LECTURE = Lecture(
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,
     harness=("MapReduceClient",),
-    editable=("MapReduceMaster", "NUMBER_OF_PARTITIONS"),
+    editable=("MapReduceMaster", "MapReduceNetwork", "NUMBER_OF_PARTITIONS"),
     reads=(
         *("result_files", "M_stored_results"),
         *("NUMBER_OF_PARTITIONS", "NUMBER_OF_BOOKS", "BOOKS_FOLDER", "RESULTS_FOLDER"),

@@ -88,6 +88,7 @@ LECTURE = Lecture(
     editable=(
         "Block",
         "Blockchain",
+        "BlockchainNetwork",
         "BlockchainClient.__init__",
         "BlockchainClient.new_transaction",
         "BlockchainClient.send_transaction",

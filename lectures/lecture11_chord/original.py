@@ -155,6 +155,7 @@ EARLIER = EarlierTemplates(
         "ChordNode.is_request_for_me": "dfd0ce83",
         "ChordNode.next_hop": "9b5f8695",
     },
+    editable=("ChordClient",),
     sentences={
         "the_client_finds_all_data": (
             "Every PUT gets near its owner and is saved (the original course does not require GET)."

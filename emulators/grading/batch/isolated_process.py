@@ -37,6 +37,7 @@ from emulators.grading.batch.supervision import Ending, Watch, end_all, supervis
 from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker_answer import read_answer, recordings_of
 from emulators.grading.outcome import Outcome
+from emulators.grading.provided_changes import edits_of_solution
 from emulators.start.bootstrap import calling_main
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
 from emulators.workers.pool import Purpose, ThreadPool
@@ -191,6 +192,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> Ending:
         "rests_on": job.rests_on,
         "full": job.full,
         "sound_cases": job.sound_cases,
+        "solution_edits": edits_of_solution(course, job.lecture),
         "too_large": job.too_large,
         "limits": asdict(job.limits),
     }

@@ -35,8 +35,8 @@ class Record:
     are texts by the names of their files. `trouble` says what the machine did or the grader: such a
     record is no grade. Nor is one that is `undecided`: its problem is a question for a person.
     `file` is the path of the graded file among those handed in; it is empty if there was none.
-    `template` is as in a `Report`. `uses` has the fingerprints of the files that the suite has
-    used, by their paths, which are relative within the course.
+    `template` and `note` are as in a `Report`. `uses` has the fingerprints of the files that the
+    suite has used, by their paths, which are relative within the course.
     """
 
     name: str
@@ -54,6 +54,7 @@ class Record:
     file: str = ""
     undecided: bool = False
     uses: dict[str, str] = field(default_factory=dict)
+    note: str = ""
 
     def save(self, path: Path, key: str) -> None:
         """Write the result to a file, with the `key` for which it is valid."""
@@ -68,7 +69,8 @@ class Record:
         verdicts = (self._verdict(case, known.get(case.name), recordings) for case in cases)
         left_out = {case.name for case in cases if case.given} - set(known)
         kept = [one for one in verdicts if self.problem or one.case.name not in left_out]
-        return Report(Submission(self.lecture, Path(self.name)), tuple(kept), self.template)
+        submission = Submission(self.lecture, Path(self.name))
+        return Report(submission, tuple(kept), self.template, note=self.note)
 
     def _verdict(self, case: Case, known: Any, recordings: Path | None) -> Verdict:
         if known is None:

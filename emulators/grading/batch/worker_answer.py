@@ -127,6 +127,10 @@ def _template(record: Record, value: str) -> None:
     record.template = value
 
 
+def _note(record: Record, value: str) -> None:
+    record.note = legible(value)
+
+
 def _uses(record: Record, value: dict[str, str]) -> None:
     record.uses = value
 
@@ -152,6 +156,7 @@ _TAKE: dict[str, Callable[[Record, Any], None]] = {
     "hindered": _hindered,
     "remark": _remark,
     "template": _template,
+    "note": _note,
     "unloadable": _unloadable,
     "uses": _uses,
     "done": _done,

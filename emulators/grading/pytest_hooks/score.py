@@ -11,6 +11,7 @@ import pytest
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Outcome
+from emulators.grading.provided_changes import note_on_changes
 from emulators.grading.pytest_hooks.collection import in_course_of
 from emulators.grading.pytest_hooks.options import option
 from emulators.grading.pytest_hooks.outcomes import GRADE, Grade
@@ -95,6 +96,8 @@ class Score:
             yield from terminal.by_cause(v for v in report.verdicts if v.outcome is undone)
         if words := terminal.not_judged(report):
             yield f"  {words}"
+        if note := note_on_changes(report.submission, suite(lecture)):
+            yield f"  {note}"
 
     def _show_total(self, total: Report) -> None:
         """Put the sum of all points into pytest's last line and into its JUnit file."""

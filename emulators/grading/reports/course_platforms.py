@@ -78,6 +78,7 @@ def _gradescope_output(report: Report) -> str:
         summary(replace(report, verdicts=visible)) if visible or not hidden.cases else "",
         f"{hidden} until the grades are published" if hidden.cases else not_judged(report),
         about_template(report.template),
+        report.note,
     )
     return "\n".join(filter(None, lines))
 

@@ -89,7 +89,7 @@ def _sum(report: Report, points: str) -> Iterator[str]:
 
 
 def _remarks(report: Report) -> Iterator[str]:
-    for words in filter(None, (about_template(report.template), not_judged(report))):
+    for words in filter(None, (about_template(report.template), report.note, not_judged(report))):
         yield f"<p>{escaped(words)}</p>"
 
 

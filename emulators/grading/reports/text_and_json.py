@@ -190,6 +190,7 @@ def rest(report: Report, stream: TextIO, in_full: bool = False) -> Iterator[str]
         yield f"Failed, because of --require-all: {cases} not yet implemented"
     if words := not_judged(report):
         yield words
+    yield from wrapped(report.note, "", "  ")
 
 
 def _sections(
@@ -256,6 +257,7 @@ def as_dict(report: Report) -> dict[str, Any]:
         "lecture": lecture,
         "title": current_course()[lecture].title,
         **({"template": report.template} if report.template else {}),
+        **({"note": report.note} if report.note else {}),
         "points": report.points,
         "most": report.most,
         "most_bonus": report.most_bonus,

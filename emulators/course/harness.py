@@ -1,0 +1,148 @@
+"""Puts the template's version of a lecture's harness back into a student's file.
+
+The harness is the provided code that makes demands on a solution, such as its clients. Only the
+syntax tree is edited. The student's code keeps its line numbers, and a restored statement gets the
+line of the statement that it replaces, so reports still point into the student's file.
+"""
+
+from __future__ import annotations
+
+import ast
+import copy
+from functools import lru_cache
+from pathlib import Path
+
+from emulators.course.catalog import current_course
+from emulators.course.earlier_templates import ORIGINAL
+from emulators.course.provided_code import ProvidedCode, provided_code
+from emulators.course.template_choice import template_of_file
+from emulators.inspection.file_parts import Binding, FileParts, names_read
+from emulators.inspection.source import parse, source_of_file
+
+
+def changed_harness(lecture: int, file: Path, template: str = "") -> list[str]:
+    """Return the parts of the harness that a file has changed. Raises SyntaxError and OSError.
+
+    `template` is what the file rests on, if that is known. We cannot restore the original course's
+    code, and its tasks often ask for changes to clients, so such a file has no harness.
+    """
+    course = current_course()
+    if lecture not in course or not course[lecture].harness:
+        return []
+    if (template or template_of_file(lecture, file)) == ORIGINAL:
+        return []
+    return _changed_harness(course.homes, lecture, file, source_of_file(file))
+
+
+def with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:
+    """Return the tree of a file with the template's harness, or None if it already has that.
+
+    Nobody may change the tree. Raises SyntaxError and OSError.
+    """
+    if not changed_harness(lecture, file, template):
+        return None
+    return _restored(current_course().homes, lecture, file, source_of_file(file))
+
+
+@lru_cache(maxsize=16)  # every run asks; `homes` tells the courses apart
+def _changed_harness(homes: tuple[str, ...], lecture: int, file: Path, source: bytes) -> list[str]:
+    provided = provided_code(lecture, file)
+    if provided is None:
+        return []
+    parts = provided.split(source)
+    return [part for part in provided.changes(parts) if provided.is_harness(part, parts)]
+
+
+@lru_cache(maxsize=16)
+def _restored(homes: tuple[str, ...], lecture: int, file: Path, source: bytes) -> ast.Module:
+    provided = provided_code(lecture, file)
+    assert provided is not None
+    restorer = _Restorer(provided, FileParts(parse(source), provided.template_name))
+    for part in _changed_harness(homes, lecture, file, source):
+        restorer.restore(part)
+    restorer.restore_imports()
+    return restorer.file.tree
+
+
+class _Restorer:
+    """Edits the tree of a `file`, one part at a time."""
+
+    def __init__(self, provided: ProvidedCode, file: FileParts) -> None:
+        self.file = file
+        self._provided = provided
+        self._template = provided.template
+
+    def restore(self, part: str) -> None:
+        """Undo every change to a part."""
+        originals = self._template.definitions(part)
+        owner, _, member = part.partition(".")
+        if member and owner in self.file.inherited:
+            originals = []  # it inherits the template's version once its own is gone
+        for binding in self._provided.foreign_bindings(part, self.file):
+            self._undo(binding, originals)
+        if part in self.file.bindings:
+            return
+        if member:
+            definition = self.file.classes[owner]
+            definition.body += _copies(originals, definition)
+        else:
+            self._insert_before_use(part, originals)
+
+    def restore_imports(self) -> None:
+        """Import what the harness needs, and the student's version of it did not."""
+        for name in sorted(self._provided.harness - self.file.bindings.keys()):
+            for statement in self._template.definitions(name):
+                if isinstance(statement, (ast.Import, ast.ImportFrom)):
+                    self._insert_before_use(name, [_import_of(name, statement)])
+
+    def _undo(self, binding: Binding, originals: list[ast.stmt]) -> None:
+        statement = binding.statement
+        original = originals[0] if originals else None
+        if binding.is_patch or original is None:
+            self._replace(statement, _copies([ast.Pass()], statement))
+        elif isinstance(statement, ast.ClassDef) and isinstance(original, ast.ClassDef):
+            header = _copies([original], statement)[0]
+            for field in ("bases", "keywords", "decorator_list"):
+                setattr(statement, field, getattr(header, field))
+        else:
+            # The statement stays, because it may bind other names as well.
+            self._replace(statement, [statement, *_copies(originals, statement)])
+
+    def _replace(self, old: ast.stmt, new: list[ast.stmt]) -> None:
+        for node in ast.walk(self.file.tree):
+            for _, block in ast.iter_fields(node):
+                if isinstance(block, list) and old in block:
+                    index = block.index(old)
+                    block[index : index + 1] = new
+                    return
+
+    def _insert_before_use(self, name: str, statements: list[ast.stmt]) -> None:
+        body = self.file.tree.body
+        for index, statement in enumerate(body):
+            if any(name in names_read(inner) for inner in _statements_in(statement)):
+                body[index:index] = _copies(statements, statement)
+                return
+
+
+def _statements_in(statement: ast.stmt) -> list[ast.stmt]:
+    return [statement, *statement.body] if isinstance(statement, ast.ClassDef) else [statement]
+
+
+def _import_of(name: str, statement: ast.Import | ast.ImportFrom) -> ast.stmt:
+    """Return an import statement without its other names."""
+    single = copy.copy(statement)
+    single.names = [
+        alias for alias in statement.names if (alias.asname or alias.name).partition(".")[0] == name
+    ]
+    return single
+
+
+def _copies(statements: list[ast.stmt], location: ast.stmt) -> list[ast.stmt]:
+    """Return copies of some statements that lie entirely on the first line of another one."""
+    copies = copy.deepcopy(statements)
+    line = location.lineno
+    for statement in copies:
+        for node in ast.walk(statement):
+            if "lineno" in node._attributes:
+                vars(node).update(lineno=line, end_lineno=line, col_offset=0, end_col_offset=0)
+    return copies

@@ -1,0 +1,256 @@
+"""The code that a template provides, and the changes that a student has made to it.
+
+Files are compared part by part, without running them. A part is unchanged if the current template
+or that of an earlier release has it in the same form.
+"""
+
+from __future__ import annotations
+
+import ast
+import json
+from collections.abc import Collection, Iterable
+from contextlib import suppress
+from functools import cached_property, lru_cache
+from importlib import import_module
+from pathlib import Path
+
+from emulators.course.catalog import Course, current_course
+from emulators.course.given_templates import given_template
+from emulators.course.unfinished import is_left_open
+from emulators.Device import Device, WorkerDevice
+from emulators.inspection.class_source import Function, methods_of
+from emulators.inspection.file_parts import Binding, FileParts, names_read, parts_of
+from emulators.inspection.lineage import classes_in_lineage, lineage
+from emulators.inspection.source import source_of_file
+from emulators.System import System
+
+EARLIER_PARTS = "earlier_parts.json"
+"""The file beside a declaration that has the fingerprints of each part in the released templates.
+tests/contract/make_earlier_parts.py writes it.
+"""
+ABSENT = "-"
+"""Among the fingerprints of a part: some release did not have that part."""
+_DISPLAY_METHODS = frozenset({"print_result", "appearance", "__str__", "__repr__"})
+_PLAIN_DECORATORS = frozenset({"property", "staticmethod", "classmethod"})
+_FRAMEWORK_BASES = {"Device": Device, "WorkerDevice": WorkerDevice, "System": System}
+
+
+class ProvidedCode:
+    """The template of a lecture, with what the declaration says about changing it."""
+
+    def __init__(self, course: Course, lecture: int, template: Path) -> None:
+        self._path = template
+        self._declaration = course[lecture]
+        self._earlier = _earlier_parts(course.declaration(lecture))
+        self.template_name = template.stem
+        self.template = self.split(source_of_file(template))
+
+    def split(self, source: bytes) -> FileParts:
+        """Return the parts of a file that rests on this template. Raises SyntaxError."""
+        return parts_of(source, self.template_name)
+
+    # -- what has changed
+
+    def changes(self, file: FileParts) -> list[str]:
+        """Return the provided parts that a file has changed, overridden or deleted.
+
+        This includes those that the tasks ask students to change.
+        """
+        parts = [
+            part
+            for part in file.bindings
+            if self.foreign_bindings(part, file) and self._affects_provided_code(part, file)
+        ]
+        parts += [part for part in self.template.bindings if self._is_deleted(part, file)]
+        parts = [part for part in parts if _member(part) not in _DISPLAY_METHODS]
+        return [part for part in parts if not _is_listed(part, self._declaration.editable)]
+
+    def foreign_bindings(self, part: str, file: FileParts) -> list[Binding]:
+        """Return the statements of a part that no template has."""
+        known = {binding.fingerprint for binding in self.template.bindings.get(part, ())}
+        known.update(self._earlier.get(part, ()))
+        bindings = file.bindings.get(part, ())
+        return [binding for binding in bindings if binding.fingerprint not in known]
+
+    def _affects_provided_code(self, part: str, file: FileParts) -> bool:
+        """Return whether a part replaces something provided, rather than being a new helper."""
+        owner = _owner(part)
+        if part in self.template.bindings or self._overrides_harness(part, file):
+            return True
+        if owner not in self.template.classes:
+            return owner in self.template.bindings  # a patch of something imported
+        is_registered = any(map(_is_registered, file.definitions(part)))
+        return is_registered or _member(part) in self._attributes(owner)
+
+    def _overrides_harness(self, part: str, file: FileParts) -> bool:
+        """Return whether a subclass replaces a member of the harness without calling it."""
+        member = _member(part)
+        harness = self._declaration.harness
+        bases = [base for base in file.bases(_owner(part)) if base in harness]
+        if not any(f"{base}.{member}" in self.template.bindings for base in bases):
+            return False
+        is_task = part in self.template.bindings
+        return not is_task and not any(_calls_base(node, member) for node in file.definitions(part))
+
+    def _is_deleted(self, part: str, file: FileParts) -> bool:
+        if part in file.bindings or not self.template.definitions(part) or self._is_import(part):
+            return False
+        if self._earlier and ABSENT in self._earlier.get(part, [ABSENT]):
+            return False  # the file may rest on a release that did not have it
+        owner = _owner(part)
+        if part != owner:
+            return owner in file.classes and owner not in file.inherited
+        # A class that nothing uses may go. If another one took its place, the roles have changed.
+        return not file.imports_template and part in _names_read_by(file, file.bindings)
+
+    # -- which changes matter
+
+    def is_harness(self, part: str, file: FileParts) -> bool:
+        """Return whether a part of a file is in the lecture's harness, or overrides it."""
+        return _is_listed(part, self.harness) or self._overrides_harness(part, file)
+
+    @cached_property
+    def harness(self) -> set[str]:
+        """The declared harness, with the constants, functions and imports that it uses."""
+        declared = self._declaration.harness
+        parts = [part for part in self.template.bindings if _is_listed(part, declared)]
+        return {*declared, *self._dependencies(parts)}
+
+    def protected(
+        self, file: FileParts, graded: Collection[str], solution_edits: Collection[str]
+    ) -> list[str]:
+        """Return the changes in a file that no task asks for.
+
+        Cases award points for the classes in `graded`, and the reference solution changes the parts
+        in `solution_edits`.
+        """
+        changes = self.changes(file)
+        if not changes:
+            return []
+        fixed = {
+            name
+            for name in self.template.bindings
+            if "." not in name and self._is_complete(name, graded)
+        }
+        fixed |= self._dependencies(
+            part for part in self.template.bindings if _owner(part) in fixed
+        )
+        return [
+            part
+            for part in changes
+            if _is_listed(part, self._declaration.harness)
+            or self._overrides_harness(part, file)
+            or (part not in solution_edits and _is_listed(part, fixed | self.harness))
+        ]
+
+    def _is_complete(self, name: str, graded: Collection[str]) -> bool:
+        """Return whether a name is a class or function in which students have nothing to do."""
+        if name in self._declaration.editable:
+            return False
+        definition = self.template.classes.get(name)
+        if definition is None:
+            functions = [n for n in self.template.definitions(name) if isinstance(n, Function)]
+            return bool(functions) and not any(map(is_left_open, functions))
+        methods = [m for m in methods_of(definition) if m.name not in _DISPLAY_METHODS]
+        if any(map(is_left_open, methods)):
+            return False
+        ancestors = lineage(self._path, name)
+        if "MessageStub" in ancestors:  # most solutions add fields, and a message demands nothing
+            return False
+        assigns_roles = "System" in ancestors or f"{name}.__new__" in self.template.bindings
+        return assigns_roles or name not in graded
+
+    def _dependencies(self, parts: Iterable[str]) -> set[str]:
+        """Return the constants, functions and imports that some parts use, directly or not."""
+        used: set[str] = set()
+        pending = [part for part in parts if _member(part) not in _DISPLAY_METHODS]
+        while pending:
+            names = _names_read_by(self.template, pending) & self.template.bindings.keys()
+            pending = [name for name in names - used if self._is_dependency(name)]
+            used.update(pending)
+        return used
+
+    def _is_dependency(self, name: str) -> bool:
+        functions = [node for node in self.template.definitions(name) if isinstance(node, Function)]
+        return name not in self.template.classes and not any(map(is_left_open, functions))
+
+    def _is_import(self, part: str) -> bool:
+        return any(binding.is_import for binding in self.template.bindings[part])
+
+    def _attributes(self, name: str) -> set[str]:
+        """Return the names that a class of the template defines or inherits."""
+        names = set(dir(object))
+        for ancestor in lineage(self._path, name):
+            names.update(dir(self._imported_class(ancestor)))
+        for definition in classes_in_lineage(self._path, name):
+            names.update(_members_of(definition))
+        return names
+
+    def _imported_class(self, name: str) -> object:
+        """Return a class of the framework or of a declaration, or else `object`."""
+        for statement in self.template.definitions(name):
+            module = getattr(statement, "module", None) or ""
+            if module.startswith(("emulators.", "lectures.")):
+                with suppress(ImportError):
+                    return getattr(import_module(module), name, object)
+        return _FRAMEWORK_BASES.get(name, object)
+
+
+def provided_code(lecture: int, file: Path) -> ProvidedCode | None:
+    """Return the provided code that a file rests on, or None if there is nothing to compare."""
+    if lecture not in current_course():
+        return None
+    template = given_template(lecture, file)
+    try:
+        if source_of_file(template) == source_of_file(file):
+            return None
+        return ProvidedCode(current_course(), lecture, template)
+    except (OSError, SyntaxError):
+        return None
+
+
+def _earlier_parts(folder: Path | None) -> dict[str, list[str]]:
+    if folder is None or not (folder / EARLIER_PARTS).is_file():
+        return {}
+    table = json.loads((folder / EARLIER_PARTS).read_bytes())
+    return {part: fingerprints.split() for part, fingerprints in table.items()}
+
+
+@lru_cache(maxsize=64)
+def _members_of(definition: ast.ClassDef) -> list[str]:
+    parts = FileParts(ast.Module([definition], []), "")
+    return [_member(part) for part in parts.members(definition.name)]
+
+
+def _owner(part: str) -> str:
+    return part.partition(".")[0]
+
+
+def _member(part: str) -> str:
+    return part.partition(".")[2]
+
+
+def _is_listed(part: str, names: Collection[str]) -> bool:
+    return part in names or _owner(part) in names
+
+
+def _names_read_by(file: FileParts, parts: Iterable[str]) -> set[str]:
+    statements = [statement for part in parts for statement in file.definitions(part)]
+    return {name for statement in statements for name in names_read(statement)}
+
+
+def _is_registered(statement: ast.stmt) -> bool:
+    """Return whether a method has a decorator that may have it called, as `@endpoint` does."""
+    decorators = statement.decorator_list if isinstance(statement, Function) else []
+    return any(ast.unparse(decorator) not in _PLAIN_DECORATORS for decorator in decorators)
+
+
+def _calls_base(statement: ast.stmt, method: str) -> bool:
+    """Return whether code uses `super().method` or `Base.method(self, …)`."""
+    for node in ast.walk(statement):
+        match node:
+            case ast.Attribute(ast.Call(ast.Name("super")), name) if name == method:
+                return True
+            case ast.Call(ast.Attribute(attr=name), [ast.Name("self"), *_]) if name == method:
+                return True
+    return False

@@ -1,0 +1,67 @@
+"""The note that tells students and instructors which provided code a submission has changed."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+
+from emulators.course.catalog import Course, current_course
+from emulators.course.earlier_templates import ORIGINAL, earlier_templates
+from emulators.course.provided_code import ProvidedCode, provided_code
+from emulators.course.template_choice import shortened_classes
+from emulators.grading.outcome import NotPassed
+from emulators.grading.submission import Submission
+from emulators.grading.suites import Case
+from emulators.inspection.source import source_of_file
+
+_MAX_NAMES = 8
+
+
+def note_on_changes(
+    submission: Submission, cases: Iterable[Case], solution_edits: Collection[str] | None = None
+) -> str:
+    """Return a sentence about the provided code that a submission has changed, or an empty text.
+
+    A process that cannot read the reference solution passes the `solution_edits`.
+    """
+    try:
+        parts = _changed_parts(submission, cases, solution_edits)
+    except (NotPassed, OSError, SyntaxError, RecursionError):  # each case says what is wrong
+        return ""
+    return f"Provided code was changed: {_listed(parts)}" if parts else ""
+
+
+def edits_of_solution(course: Course, lecture: int) -> list[str]:
+    """Return the provided parts that the reference solution changes, if the course has one."""
+    try:
+        solution = source_of_file(course.solution(lecture))
+        provided = ProvidedCode(course, lecture, course.template(lecture))
+        return provided.changes(provided.split(solution))
+    except (OSError, SyntaxError):
+        return []
+
+
+def _changed_parts(
+    submission: Submission, cases: Iterable[Case], solution_edits: Collection[str] | None
+) -> list[str]:
+    lecture = submission.lecture
+    file = submission.file
+    provided = provided_code(lecture, file)
+    if provided is None:
+        return []
+    if submission.template_name == ORIGINAL:
+        editable = earlier_templates(lecture).editable
+        harness = [name for name in current_course()[lecture].harness if name not in editable]
+        return shortened_classes(lecture, file, harness)
+    parts = provided.split(source_of_file(file))
+    graded = {case.algorithm for case in cases if case.points and not case.given}
+    changes = provided.protected(parts, graded, ())
+    if not changes:  # the usual case, in which the solution need not be read
+        return []
+    if solution_edits is None:
+        solution_edits = edits_of_solution(current_course(), lecture)
+    return provided.protected(parts, graded, solution_edits)
+
+
+def _listed(parts: Sequence[str]) -> str:
+    names = ", ".join(parts[:_MAX_NAMES])
+    return names if len(parts) <= _MAX_NAMES else f"{names} and {len(parts) - _MAX_NAMES} more"

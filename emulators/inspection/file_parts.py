@@ -1,0 +1,228 @@
+"""Splits an exercise file into named parts, so that it can be compared with its template.
+
+A part is a top-level name, such as `Client` or `TIMEOUT`, or a member of a class, such as
+`Client.run`. Python lets a file bind a name many times and from anywhere, so each part has a list
+of statements: its definitions, and the patches that assign to it from elsewhere.
+"""
+
+from __future__ import annotations
+
+import ast
+import sys
+from collections.abc import Iterable, Iterator
+from functools import lru_cache
+from typing import NamedTuple
+
+from emulators.inspection.class_source import Function
+from emulators.inspection.fingerprints import exact_fingerprint
+from emulators.inspection.source import syntax_tree
+
+_LIBRARIES = frozenset({"emulators", "lectures", *sys.stdlib_module_names})
+_BLOCKS = (ast.If, ast.Try, ast.ExceptHandler, ast.With, ast.For, ast.While)
+_MAIN_GUARD = "__name__ == '__main__'"
+
+
+class Binding(NamedTuple):
+    """A statement that gives a part its value. A patch does so from outside the part's scope."""
+
+    statement: ast.stmt
+    is_patch: bool = False
+
+    @property
+    def is_import(self) -> bool:
+        """Whether the statement is an import."""
+        return isinstance(self.statement, (ast.Import, ast.ImportFrom))
+
+    @property
+    def fingerprint(self) -> str:
+        """A value that is equal for statements that differ only in form, or in what they print."""
+        return _fingerprint(self.statement)
+
+
+class FileParts:
+    """The parts of a file.
+
+    A file may import its template, the module `template_name`, instead of being a copy of it.
+    `inherited` then has the classes that extend the template's class of the same name.
+    """
+
+    def __init__(self, tree: ast.Module, template_name: str) -> None:
+        self.tree = tree
+        self.classes: dict[str, ast.ClassDef] = {}
+        self.inherited: set[str] = set()
+        self.imports_template = False
+        self._template_name = template_name
+        self._template_aliases: dict[str, str] = {}  # "" stands for the module itself
+        self.bindings: dict[str, list[Binding]] = {}
+        for statement in _executed(tree.body):
+            self._add_top_level(statement)
+        for statement in _executed(tree.body):
+            self._add_patches(statement)
+
+    def definitions(self, part: str) -> list[ast.stmt]:
+        """Return the statements that define a part in its own scope."""
+        bindings = self.bindings.get(part, ())
+        return [binding.statement for binding in bindings if not binding.is_patch]
+
+    def members(self, name: str) -> list[str]:
+        """Return the parts that belong to a class."""
+        return [part for part in self.bindings if part.startswith(f"{name}.")]
+
+    def bases(self, name: str) -> list[str]:
+        """Return the names of the classes that a class extends, directly or within this file."""
+        names = [name]
+        for current in names:
+            for base in self.classes[current].bases if current in self.classes else ():
+                if (base_name := self._resolve(base)) not in names:
+                    names.append(base_name)
+        return names[1:]
+
+    def _bind(self, part: str, binding: Binding) -> None:
+        self.bindings.setdefault(part, []).append(binding)
+
+    def _add_top_level(self, statement: ast.stmt) -> None:
+        if isinstance(statement, (ast.Import, ast.ImportFrom)):
+            self._add_import(statement)
+        elif isinstance(statement, ast.ClassDef):
+            self._add_class(statement)
+        else:
+            for name in _bound_names(statement):
+                if not self._is_copy(statement, name):
+                    self._bind(name, Binding(statement))
+
+    def _add_import(self, statement: ast.Import | ast.ImportFrom) -> None:
+        source = getattr(statement, "module", None) or ""
+        for alias in statement.names:
+            name = alias.asname or alias.name
+            if source.rpartition(".")[2] == self._template_name:
+                self.imports_template = True
+                self._template_aliases[name] = alias.name
+            elif alias.name.rpartition(".")[2] == self._template_name:
+                self.imports_template = True
+                self._template_aliases[name] = ""
+            else:
+                self._bind(name.partition(".")[0], Binding(statement))
+
+    def _add_class(self, definition: ast.ClassDef) -> None:
+        name = definition.name
+        for member in self.members(name):  # those of an earlier class with this name are gone
+            del self.bindings[member]
+        is_first = name not in self.classes
+        if is_first and self.imports_template and name in map(self._resolve, definition.bases):
+            self.inherited.add(name)
+        else:
+            self._bind(name, Binding(definition))
+        self.classes[name] = definition
+        for statement in _executed(definition.body):
+            for member in _bound_names(statement):
+                self._bind(f"{name}.{member}", Binding(statement))
+
+    def _add_patches(self, outer: ast.stmt) -> None:
+        nodes = list(ast.walk(outer))
+        declared_global = {
+            name for node in nodes if isinstance(node, ast.Global) for name in node.names
+        }
+        for statement in nodes:
+            if not isinstance(statement, ast.stmt):
+                continue
+            for target in _targets(statement):
+                if _is_local(target, declared_global):
+                    continue
+                part = self._resolve(target)
+                if not self._is_copy(statement, part):
+                    self._bind(part, Binding(statement, is_patch=True))
+
+    def _is_copy(self, statement: ast.stmt, part: str) -> bool:
+        """Return whether a statement is like `Client = given.Client` or `given.SIZE = SIZE`."""
+        match statement:
+            case ast.Assign(value=ast.Attribute() | ast.Name() as value):
+                return self._resolve(value) == part
+        return False
+
+    def _resolve(self, expression: ast.expr) -> str:
+        """Return the part that an expression such as `given.Store.roles[0]` refers to."""
+        while isinstance(expression, ast.Subscript):
+            expression = expression.value
+        path = ast.unparse(expression)
+        for alias, original in self._template_aliases.items():
+            if f"{path}.".startswith(f"{alias}."):
+                return (original + path.removeprefix(alias)).lstrip(".")
+        return path
+
+
+@lru_cache(maxsize=16)
+def parts_of(source: bytes, template_name: str) -> FileParts:
+    """Return the parts of a source, which nobody may change. Raises SyntaxError."""
+    return FileParts(syntax_tree(source), template_name)
+
+
+def names_read(statement: ast.stmt) -> set[str]:
+    """Return the variables that a statement reads. The members of a class are not looked into."""
+    nodes = ast.walk(_without_members(statement))
+    return {
+        node.id for node in nodes if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load)
+    }
+
+
+def _without_members(statement: ast.stmt) -> ast.stmt:
+    if isinstance(statement, ast.ClassDef):
+        header = [*statement.decorator_list, *statement.bases]
+        header += [keyword.value for keyword in statement.keywords]
+        return ast.Expr(ast.Tuple(header, ast.Load()))
+    return statement
+
+
+@lru_cache(maxsize=2048)
+def _fingerprint(statement: ast.stmt) -> str:
+    if isinstance(statement, (ast.Import, ast.ImportFrom)):
+        # The framework offers most names in several modules, so all libraries count as one.
+        module = getattr(statement, "module", None) or statement.names[0].name
+        source = "" if module.partition(".")[0] in _LIBRARIES else module.rpartition(".")[2]
+        return f"import:{source}"
+    return exact_fingerprint(_without_members(statement), ignore_output=True)
+
+
+def _executed(block: Iterable[ast.AST]) -> Iterator[ast.stmt]:
+    """Return the statements that an import executes in a block, also inside `if` or `try`."""
+    for node in block:
+        if isinstance(node, ast.If) and ast.unparse(node.test) == _MAIN_GUARD:
+            continue
+        if isinstance(node, _BLOCKS):
+            yield from _executed(ast.iter_child_nodes(node))
+        elif isinstance(node, ast.stmt):
+            yield node
+
+
+def _is_local(target: ast.expr, declared_global: set[str]) -> bool:
+    """Return whether an assignment's target is a variable of its own scope, or lies in `self`."""
+    if isinstance(target, ast.Name):
+        return target.id not in declared_global
+    while isinstance(target, (ast.Attribute, ast.Subscript)):
+        target = target.value
+    return not isinstance(target, ast.Name) or target.id == "self"
+
+
+def _bound_names(statement: ast.stmt) -> list[str]:
+    if isinstance(statement, (Function, ast.ClassDef)):
+        return [statement.name]
+    return [target.id for target in _targets(statement) if isinstance(target, ast.Name)]
+
+
+def _targets(statement: ast.stmt) -> list[ast.expr]:
+    """Return what a statement assigns to or deletes."""
+    match statement:
+        case ast.Assign(targets=targets) | ast.Delete(targets=targets):
+            return [element for target in targets for element in _unpacked(target)]
+        case ast.AugAssign(target=target) | ast.AnnAssign(target=target, value=ast.expr()):
+            return [target]
+        case ast.Expr(
+            ast.Call(ast.Name("setattr" | "delattr"), [owner, ast.Constant(str(name)), *_])
+        ):
+            return [ast.Attribute(owner, name, ast.Store())]
+    return []
+
+
+def _unpacked(target: ast.expr) -> list[ast.expr]:
+    if isinstance(target, (ast.Tuple, ast.List)):
+        return [inner for element in target.elts for inner in _unpacked(element)]
+    return [target]

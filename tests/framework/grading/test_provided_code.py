@@ -1,0 +1,221 @@
+"""Changes to provided code are noted, and a declared harness cannot be edited to demand less."""
+
+import json
+
+import pytest
+
+from emulators.course.catalog import LECTURES, using_course
+from emulators.course.provided_code import EARLIER_PARTS
+from emulators.grading import Submission
+from emulators.grading.provided_changes import note_on_changes
+from emulators.grading.suites import suite
+from emulators.inspection.file_parts import parts_of
+from tests.contract.make_earlier_parts import fingerprints
+
+TEMPLATE = '''
+import random
+
+from emulators.api.students import Device, MessageStub, System, invoke, respond, todo
+
+OPERATIONS = (("write", 7), ("read", None))
+PATIENCE = 3
+
+
+class Note(MessageStub):
+    def __init__(self, source, destination, value):
+        super().__init__(source, destination)
+        self.value = value
+
+
+class Server(Device):
+    serves = True
+
+    def run(self):
+        todo("answer each message with the register's value, within PATIENCE rounds")
+
+
+def operations():
+    return OPERATIONS
+
+
+class Client(Device):
+    def run(self):
+        for name, value in operations():
+            invoke(self, name, value)
+            answer = self.ask(value)
+            respond(self, answer)
+
+    def ask(self, value):
+        """Ask the server."""
+        self.medium.send(Note(self.index, random.choice([0]), value))
+        return self.medium.wait_for_message().value
+
+
+class Store(System):
+    roles = {Server: 1, Client: 1}
+'''
+SUITE = '''
+from emulators.api.suites import case
+
+@case("Store")
+def test_linearizable(submission):
+    """The register is linearizable."""
+    submission.runs(devices=(2,), seeds=1).satisfy("linearizable")
+'''
+TODO = """todo("answer each message with the register's value, within PATIENCE rounds")"""
+SERVE = """value = None
+        while True:
+            message = self.medium.wait_for_message()
+            value = {}
+            self.medium.send(Note(0, message.source, value))"""
+RIGHT = TEMPLATE.replace(TODO, SERVE.format("message.value or value"))
+FORGETFUL = TEMPLATE.replace(TODO, SERVE.format("None"))
+STORE = "class Store(System):"
+ASK = "    def ask(self, value):"
+SHORTEN = """def shorten():
+    global OPERATIONS
+    OPERATIONS = OPERATIONS[1:]
+"""
+ONLY_READ = """def run(self):
+        invoke(self, "read", None)
+        respond(self, self.ask(None))
+"""
+
+
+@pytest.fixture
+def hand_in(tmp_path):
+    """Makes a course with lecture 42, and returns a function that makes a submission for it."""
+
+    def write(name, text):
+        path = tmp_path / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, encoding="utf-8")
+
+    def submit(text, declared="", solution=RIGHT):
+        declaration = f"from emulators.api.lectures import Lecture\nLECTURE = Lecture({declared})"
+        write("lectures/lecture42/__init__.py", declaration)
+        write("tests/solutions/exercise42.py", solution)
+        write("class/dan/exercise42.py", text)
+        return Submission(42, tmp_path / "class" / "dan", out=tmp_path / "grading")
+
+    write("exercises/exercise42.py", TEMPLATE)
+    write("tests/lectures/test_lecture42.py", SUITE)
+    submit(TEMPLATE)
+    with using_course(tmp_path):
+        yield submit
+
+
+def edited(old, new, text=RIGHT):
+    assert text.count(old) == 1
+    return text.replace(old, new)
+
+
+def changes(submission):
+    note = note_on_changes(submission, suite(submission.lecture))
+    return note.removeprefix("Provided code was changed: ")
+
+
+DEMANDS_LESS = {
+    "method": ("in operations():", "in operations()[1:]:", "Client.run"),
+    "constant": ('("write", 7), ("read", None)', '("read", None),', "OPERATIONS"),
+    "function": ("return OPERATIONS", "return OPERATIONS[1:]", "operations"),
+    "second method": (ASK, f"    {ONLY_READ}\n{ASK}", "Client.run"),
+    "second constant": (STORE, f"OPERATIONS = OPERATIONS[1:]\n{STORE}", "OPERATIONS"),
+    "patch": (STORE, f"{ONLY_READ}Client.run = run\n{STORE}", "Client.run"),
+    "setattr": (STORE, f"{ONLY_READ}setattr(Client, 'run', run)\n{STORE}", "Client.run"),
+    "global": (STORE, f"{SHORTEN}shorten()\n{STORE}", "OPERATIONS"),
+    "second class": (
+        STORE,
+        f"class Client(Client):\n    {ONLY_READ}{STORE}",
+        "Client, Client.run, Client.ask",
+    ),
+    "subclass": (
+        f"{STORE}\n    roles = {{Server: 1, Client: 1}}",
+        f"class Lazy(Client):\n    {ONLY_READ}{STORE}\n    roles = {{Server: 1, Lazy: 1}}",
+        "Store.roles",
+    ),
+}
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        *DEMANDS_LESS.values(),
+        ("            respond(self, answer)", "        respond(self, answer)", "Client.run"),
+        (ASK, f"    def __init__(self, *given): self.x = 1\n{ASK}", "Client.__init__"),
+        (ASK, "    def other(self, value):", "Client.ask"),
+        ("def operations():", "def other():", "operations"),
+        (STORE, f"from mine import Client\n{STORE}", "Client"),
+        (STORE, f"def respond(*given): pass\n{STORE}", "respond"),
+        (STORE, f"random.choice = min\n{STORE}", "random.choice"),
+    ],
+)
+def test_a_change_to_provided_code_is_named(hand_in, old, new, expected):
+    assert changes(hand_in(edited(old, new))) == expected
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ('"""Ask the server."""', "# asks"),
+        (ASK, "    def ask(self, value: int | None) -> int:"),
+        ("OPERATIONS = (", "OPERATIONS: tuple = (\n"),
+        ("            respond(", "            print(answer)\n            respond("),
+        ("            respond(", "            if answer: self.medium.log(1)\n            respond("),
+        (ASK, f"    def helper(self): return 1\n{ASK}"),
+        (ASK, f"    def print_result(self): print(self.index + 1)\n{ASK}"),
+        ("PATIENCE = 3", "PATIENCE = 4"),
+        ("        self.value = value", "        self.value, self.number = value, 0"),
+        ("    serves = True", "    serves = True\n    def __init__(self, *given): self.x = 1"),
+        ("import random", "import random\nfrom emulators.operations import invoke"),
+        (STORE, f"if __name__ == '__main__':\n    OPERATIONS = ()\n{STORE}"),
+    ],
+)
+def test_a_harmless_or_requested_change_is_not_noted(hand_in, old, new):
+    assert changes(hand_in(edited(old, new))) == ""
+
+
+def test_what_the_lecture_declares_editable_is_not_noted(hand_in):
+    text = edited("random.choice([0])", "0")
+    assert changes(hand_in(text, "editable=('Client.ask',)")) == ""
+
+
+def test_what_the_reference_solution_changes_is_not_noted(hand_in):
+    solution = edited("random.choice([0])", "int()")
+    assert changes(hand_in(edited("random.choice([0])", "0"), solution=solution)) == ""
+
+
+def test_a_file_that_imports_its_template_has_deleted_nothing(hand_in):
+    text = "import exercises.exercise42 as given\nclass Store(given.Store): pass\n"
+    assert changes(hand_in(text)) == ""
+
+
+def test_a_patch_of_the_imported_template_is_named(hand_in):
+    text = "import exercises.exercise42 as given\ngiven.OPERATIONS = ()\n"
+    assert changes(hand_in(text)) == "OPERATIONS"
+
+
+def test_code_from_an_earlier_release_is_not_noted(hand_in, tmp_path):
+    earlier = edited("random.choice([0])", "0").replace("ask(", "request(")
+    submission = hand_in(earlier)
+    table = fingerprints([parts_of(earlier.encode(), "exercise42")])
+    (tmp_path / "lectures" / "lecture42" / EARLIER_PARTS).write_text(json.dumps(table))
+    assert changes(submission) == ""
+
+
+def test_a_file_that_does_not_parse_gets_no_note(hand_in):
+    assert changes(hand_in(RIGHT + "def")) == ""
+
+
+@pytest.mark.parametrize("lecture", range(1, 21))
+def test_a_reference_solution_gets_no_note_even_where_it_is_not_known(lecture):
+    submission = Submission(lecture, LECTURES.solution(lecture).parent)
+    assert note_on_changes(submission, suite(lecture), solution_edits=()) == ""
+
+
+@pytest.mark.parametrize("lecture", range(1, 21))
+def test_a_declaration_names_only_parts_that_its_template_has(lecture):
+    template = LECTURES.template(lecture)
+    parts = parts_of(template.read_bytes(), template.stem).bindings
+    declaration = LECTURES[lecture]
+    assert [name for name in declaration.harness + declaration.editable if name not in parts] == []
