@@ -70,7 +70,7 @@ def _names_of(check: Judgement, config: RunConfig) -> list[str]:
     """Return the names that the violations of a check carry."""
     if isinstance(check, str):
         return [factory.kind.name for factory, _ in config.chosen_properties([check])]
-    return [getattr(check, "name", None) or getattr(check, "__name__", "")]
+    return [getattr(check, "name", "") or getattr(check, "__name__", "")]
 
 
 def _without(rule_names: set[str], checks: Sequence[Check], config: RunConfig) -> list[Check | str]:

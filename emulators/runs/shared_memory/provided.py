@@ -35,8 +35,8 @@ def _shared_in(template: bytes) -> frozenset[str]:
 
     shared = {name for node in all_of(ast.Global, tree) for name in node.names}
     shared |= {node.asname or node.name for node in all_of(ast.alias, tree)}
-    for scope in (tree, *classes):
-        shared |= used & _names_of_objects(scope.body)
+    for body in (tree.body, *(node.body for node in classes)):
+        shared |= used & _names_of_objects(body)
     class_references = {"cls", "type(self)", "self.__class__", *(node.name for node in classes)}
     for node in all_of(ast.Attribute, *functions):
         if isinstance(node.ctx, ast.Store) and ast.unparse(node.value) in class_references:

@@ -4,8 +4,9 @@ import type { Case, Lecture, Task } from "../course/course.js";
 import type { CaseResult } from "../python/messages.js";
 import { stored } from "../work/storage.js";
 
-/** The last result of a case, and the fingerprint of the program that had it. */
-export interface Known { state: CaseResult["state"]; blocker: string; program: string }
+/** The last result of a case, and the fingerprint of the program that had it. `points` are those that it keeps
+ * without passing, because only a rule is broken. */
+export interface Known { state: CaseResult["state"]; blocker: string; program: string; points?: number }
 /** `task` is the one at hand, `done` are those without cases that the student has ticked, `hints` counts those that are
  * shown of each task, and `points` have no bonus. */
 interface Kept { task: string; done: string[]; hints: Record<string, number>; cases: Record<string, Known>; points: number }
@@ -61,7 +62,8 @@ export class Progress {
   points(bonus: boolean, known = this.known): [number, number] {
     const cases = this.cases.filter((own) => own.bonus === bonus);
     const sum = (numbers: number[]) => Number(numbers.reduce((total, number) => total + number, 0).toFixed(2));
-    return [sum(cases.map(({ name, points }) => known[name]?.state === "passed" ? points : 0)), sum(cases.map(({ points }) => points))];
+    const earned = sum(cases.map(({ name, points }) => known[name]?.state === "passed" ? points : known[name]?.points ?? 0));
+    return [earned, sum(cases.map(({ points }) => points))];
   }
 
   hintsOf({ label, hints }: Task): number {
@@ -80,8 +82,9 @@ export class Progress {
     this.#change((kept) => { kept.done = [...kept.done.filter((other) => other !== label), ...isDone ? [label] : []]; });
   }
 
-  enter(name: string, { state, blocker }: CaseResult, program: string): void {
-    this.#change((kept) => { kept.cases[name] = { state, blocker, program: fingerprint(program) }; });
+  enter(name: string, { state, blocker, points }: CaseResult, program: string): void {
+    const partial = state !== "passed" && points ? { points } : {};
+    this.#change((kept) => { kept.cases[name] = { state, blocker, program: fingerprint(program), ...partial }; });
   }
 
   /** Change what is stored now, which another tab may have written. */

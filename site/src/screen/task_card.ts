@@ -57,7 +57,7 @@ export function showChecklist(task: Task, progress: Progress, activity: Activity
   const { known } = progress;
   const remark = (name: string, { state, blocker }: Known) => {
     const first = progress.taskOf(blocker);
-    if (state === "blocked") return first === task ? "not checked yet" : first ? `needs task ${first.label}` : "given code is broken";
+    if (state === "blocked") return first === task ? "needs a check above" : first ? `needs task ${first.label}` : "given code is broken";
     return state === "failed" ? activity.runs(name) || "fails" : state === "to do" ? "not written yet" : state;
   };
   get("checklist").querySelectorAll("button").forEach((row, index) => {

@@ -329,6 +329,28 @@ def test_a_mutant_is_caught_as_a_submission_is_graded(mutant, tmp_path):
     assert found == [], told(found)
 
 
+def task_of(case):
+    """The number of the task that a case belongs to, such as 4 for 4.2."""
+    return case.task.partition(".")[0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "mutant", [one for one in ALL if one.name.startswith("shortcut_")], ids=str
+)
+def test_a_shortcut_earns_at_most_half_of_its_task(mutant, tmp_path):
+    made = judging(mutant.lecture, mutant.write(tmp_path), evidence=False, until_failure=True)
+    caught = made.cases[mutant.caught_by[0]]
+    task = [
+        case
+        for case in made.cases.values()
+        if (task_of(case), case.algorithm) == (task_of(caught), caught.algorithm)
+    ]
+    verdicts = [made.verdict(case) for case in task]
+    earned = sum(verdict.points for verdict in verdicts)
+    assert earned <= sum(case.points for case in task) / 2, told(verdicts)
+
+
 def test_a_seed_is_written_in_the_place_of_the_one_before(tmp_path):
     shutil.copytree(MUTANTS / "lecture1", tmp_path / "lecture1")
     before = list(mutants(1, tmp_path))
