@@ -140,6 +140,6 @@ class Checklist:
         own = {case.algorithm: submission.name_of(case.algorithm) for case in tested}
         said = [f"Checked: {listed(dict.fromkeys(own.values()))}."] if own else []
         said += [f"Your {own[name]} stands in for {name}." for name in own if own[name] != name]
-        if self._judging.note:
-            said.append(f"{self._judging.note}.")
+        if note := self._judging.note:
+            said.append(f"{note}.")
         return Verdict(text, GOOD, " ".join(said))

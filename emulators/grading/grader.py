@@ -7,7 +7,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
-from functools import cached_property, partial
+from functools import partial
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import Unresponsive, location_of_error
@@ -26,9 +26,9 @@ from emulators.grading.error_verdicts import (
     verdict_of_pytest_call,
 )
 from emulators.grading.outcome import CouldNotRun, Failed, NotAsked, NotPassed, Outcome
-from emulators.grading.provided_changes import note_on_changes
+from emulators.grading.provided_changes import note_on_changes, with_misfits
 from emulators.grading.pytest_marks import pytest_outcomes
-from emulators.grading.retests import with_separate_memory
+from emulators.grading.retests import with_provided_harness, with_separate_memory
 from emulators.grading.runs import SENTENCES_OF_ANY_RUN
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits, suite
@@ -119,10 +119,11 @@ class Judging:
         except NotPassed:
             return ""
 
-    @cached_property
+    @property
     def note(self) -> str:
         """A sentence about the provided code that the submission has changed, or an empty text."""
-        return note_on_changes(self.submission, self.cases.values())
+        note = note_on_changes(self.submission, self.cases.values())
+        return with_misfits(note, self.known.values())
 
     def _find_unchanged(self) -> list[str]:
         """Return the given classes that are unchanged. That loads the file, so it is a case."""
@@ -300,14 +301,19 @@ def prepare_data(lecture: int) -> None:
 
 def judged(case: Case, submission: Submission) -> Verdict:
     """Test one case, whatever the result of the cases that it depends on."""
-    test = partial(_test_once, case)
-    with changed_variables(submission.lecture) as shared:
-        verdict = test(submission)
-    verdict = with_separate_memory(verdict, shared, submission, test)
+    test = partial(_test_without_sharing, case)
+    verdict = with_provided_harness(test(submission), submission, test)
     evidence = verdict.evidence
     if evidence and evidence.trace and submission.evidence and submission.traces:
         verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
     return verdict
+
+
+def _test_without_sharing(case: Case, submission: Submission) -> Verdict:
+    test = partial(_test_once, case)
+    with changed_variables(submission.lecture) as shared:
+        verdict = test(submission)
+    return with_separate_memory(verdict, shared, submission, test)
 
 
 def _test_once(case: Case, submission: Submission) -> Verdict:

@@ -11,6 +11,7 @@ from emulators.course.template_choice import shortened_classes
 from emulators.grading.outcome import NotPassed
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
+from emulators.grading.verdict import Verdict
 from emulators.inspection.source import source_of_file
 
 _MAX_NAMES = 8
@@ -28,6 +29,13 @@ def note_on_changes(
     except (NotPassed, OSError, SyntaxError, RecursionError):  # each case says what is wrong
         return ""
     return f"Provided code was changed: {_listed(parts)}" if parts else ""
+
+
+def with_misfits(note: str, verdicts: Iterable[Verdict]) -> str:
+    """Add to a note that some points rest on the changed code alone, if they do."""
+    if note and any(verdict.harness_misfits for verdict in verdicts):
+        return f"{note} (graded as submitted, because the template's version does not fit the rest)"
+    return note
 
 
 def edits_of_solution(course: Course, lecture: int) -> list[str]:

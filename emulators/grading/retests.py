@@ -1,4 +1,4 @@
-"""Tests a case again if it may have passed for a reason that real devices would not have."""
+"""Tests a case again if it may have passed through shared memory or an edited harness."""
 
 from __future__ import annotations
 
@@ -6,7 +6,9 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 
 from emulators.base.errors import listed
-from emulators.grading.outcome import Outcome
+from emulators.course.harness import changed_harness
+from emulators.grading.outcome import CouldNotRun, Outcome
+from emulators.grading.runs import NO_FAILURE
 from emulators.grading.submission import Submission
 from emulators.grading.verdict import Verdict
 
@@ -19,6 +21,7 @@ _USE_MESSAGES = (
     "real devices share no memory: keep a device's state in self, and send what others need to "
     "know in messages"
 )
+_UNDO_CHANGES = "undo your changes to the provided code: your solution has to work with it as it is"
 
 
 def with_separate_memory(
@@ -57,3 +60,46 @@ def with_separate_memory(
         gist=cause,
         hint=_USE_MESSAGES,
     )
+
+
+def with_provided_harness(verdict: Verdict, submission: Submission, test: Test) -> Verdict:
+    """Return the verdict that a case gets with the template's version of the lecture's harness.
+
+    `verdict` is the one that it got with the harness as it was submitted.
+    """
+    if not (verdict.outcome is Outcome.PASSED or verdict.only_rule):
+        return verdict
+    try:
+        parts = changed_harness(submission.lecture, submission.file, submission.rests_on)
+    except (CouldNotRun, OSError, SyntaxError):  # the case has passed without loading the file
+        return verdict
+    if not parts:
+        return verdict
+    retest = test(
+        replace(submission, run_options={**submission.run_options, "provided_harness": True})
+    )
+    if retest.earns or (retest.only_rule and verdict.only_rule):
+        return verdict
+    if not _shows_a_mistake(retest):
+        remark = f"not tested with the template's {listed(parts)}: {retest.happened}"
+        looked_at = "; ".join(filter(None, [verdict.looked_at, remark]))
+        return replace(verdict, looked_at=looked_at, harness_misfits=True)
+    cause = f"it passes only because provided code was changed ({listed(parts)})"
+    return replace(
+        retest,
+        outcome=Outcome.FAILED,
+        happened=f"{cause}; with the template's version, {retest.happened}",
+        gist=cause,
+        hint=_UNDO_CHANGES,
+    )
+
+
+def _shows_a_mistake(retest: Verdict) -> bool:
+    """Return whether a check has failed, or the harness has called code that is not written yet.
+
+    An exception shows nothing: the student's code may need an attribute or a message format that
+    the template's version lacks.
+    """
+    if retest.outcome is Outcome.FAILED:
+        return retest.expected != NO_FAILURE
+    return retest.outcome is Outcome.NOT_YET_IMPLEMENTED

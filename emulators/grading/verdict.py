@@ -39,6 +39,8 @@ class Verdict:
     place: SourceLocation | None = field(default=None, compare=False)
     blocker: str = field(default="", compare=False)
     only_rule: bool = False
+    harness_misfits: bool = False
+    """Whether the submission's changed harness was used, because the template's does not fit it."""
 
     def __post_init__(self) -> None:
         for name in ("happened", "expected", "hint", "looked_at", "gist"):

@@ -62,8 +62,8 @@ class RunConfig(ConfigOptions):
     `RunConfig(42, "Largest", "async", 3, seed=1)`.
 
     It also takes these options of `run` as keywords: `latency`, `fifo`, `load`, `mix`,
-    `thread_switches`, `separate`, `max_rounds`, `max_time` and `max_messages`. Limits that you omit
-    default to the lecture's limits.
+    `thread_switches`, `separate`, `provided_harness`, `max_rounds`, `max_time` and `max_messages`.
+    Limits that you omit default to the lecture's limits.
     """
 
     lecture: int

@@ -39,7 +39,7 @@ from emulators.grading.batch.sandbox import Confinement, Limits, close
 from emulators.grading.error_verdicts import verdict_of_error
 from emulators.grading.grader import Judging, judged
 from emulators.grading.outcome import Outcome
-from emulators.grading.provided_changes import note_on_changes
+from emulators.grading.provided_changes import note_on_changes, with_misfits
 from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
@@ -120,7 +120,8 @@ def main() -> int:
 
     confinement.begin()
     tell("begun", None)
-    tell("note", note_on_changes(submission, cases, job["solution_edits"]))
+    note = note_on_changes(submission, cases, job["solution_edits"])
+    tell("note", note)
     told, hindrances = 0, []
     judging = Judging(cases, submission, judge, job["full"])
     tell("remark", judging.submission.remark)
@@ -137,6 +138,7 @@ def main() -> int:
         if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
             hindrances += confinement.hindrances
         confinement.hindrances.clear()
+    tell("note", with_misfits(note, judging.known.values()))
     if hindrances:
         tell("hindered", hindrances[-1])
     tell("uses", _within_the_course(used))

@@ -1,16 +1,24 @@
 """Changes to provided code are noted, and a declared harness cannot be edited to demand less."""
 
+import ast
 import json
 
 import pytest
 
 from emulators.course.catalog import LECTURES, using_course
+from emulators.course.harness import changed_harness, with_provided_harness
 from emulators.course.provided_code import EARLIER_PARTS
-from emulators.grading import Submission
+from emulators.feedback.checklist import Checklist
+from emulators.grading import Submission, case
+from emulators.grading.grader import Judging, Report, judged
+from emulators.grading.outcome import Outcome
 from emulators.grading.provided_changes import note_on_changes
-from emulators.grading.suites import suite
+from emulators.grading.reports import html_page
+from emulators.grading.reports.text_and_json import as_json
+from emulators.grading.suites import cases_of, suite
 from emulators.inspection.file_parts import parts_of
 from tests.contract.make_earlier_parts import fingerprints
+from tests.framework.commands import command
 
 TEMPLATE = '''
 import random
@@ -70,6 +78,7 @@ SERVE = """value = None
             self.medium.send(Note(0, message.source, value))"""
 RIGHT = TEMPLATE.replace(TODO, SERVE.format("message.value or value"))
 FORGETFUL = TEMPLATE.replace(TODO, SERVE.format("None"))
+HARNESS = "harness=('Client',)"
 STORE = "class Store(System):"
 ASK = "    def ask(self, value):"
 SHORTEN = """def shorten():
@@ -207,6 +216,95 @@ def test_a_file_that_does_not_parse_gets_no_note(hand_in):
     assert changes(hand_in(RIGHT + "def")) == ""
 
 
+def graded(submission):
+    judging = Judging(suite(42), submission)
+    (verdict,) = judging.verdicts()
+    return verdict, judging.note
+
+
+def without_writes(program):
+    return edited(*DEMANDS_LESS["method"][:2], program)
+
+
+def test_without_a_declared_harness_a_change_costs_nothing(hand_in):
+    verdict, note = graded(hand_in(without_writes(FORGETFUL)))
+    assert (verdict.points, note) == (1, "Provided code was changed: Client.run")
+
+
+@pytest.mark.parametrize("way", DEMANDS_LESS)
+def test_a_harness_that_demands_less_hides_no_bug(hand_in, way):
+    old, new, _ = DEMANDS_LESS[way]
+    verdict, _ = graded(hand_in(edited(old, new, FORGETFUL), HARNESS))
+    assert verdict.outcome is Outcome.FAILED
+    assert verdict.happened.startswith("it passes only because provided code was changed (")
+
+
+@pytest.mark.parametrize("way", DEMANDS_LESS)
+def test_a_correct_program_keeps_its_points_with_a_changed_harness(hand_in, way):
+    old, new, _ = DEMANDS_LESS[way]
+    verdict, _ = graded(hand_in(edited(old, new), HARNESS))
+    assert (verdict.points, verdict.harness_misfits) == (1, False)
+
+
+def test_a_search_is_repeated_with_the_templates_harness(hand_in):
+    @case("Store")
+    def test_every_schedule(submission):
+        """The register is linearizable in every schedule."""
+        submission.schedules(devices=2).satisfy("linearizable")
+
+    (search,) = cases_of(test_every_schedule)
+    verdict = judged(search, hand_in(without_writes(FORGETFUL), HARNESS))
+    assert verdict.happened.startswith("it passes only because provided code was changed")
+
+
+def test_a_finished_checklist_has_the_note(hand_in, tmp_path):
+    checklist = Checklist(hand_in(without_writes(RIGHT)))
+    cases = list(checklist.cases.values())
+    checklist.check(cases, lambda news: None, tmp_path)
+    assert "Provided code was changed: Client.run" in checklist.all_pass(cases).hint
+
+
+def test_the_harness_gets_back_the_imports_that_it_needs(hand_in):
+    text = edited("import random\n", "", edited("random.choice([0])", "0", FORGETFUL))
+    verdict, _ = graded(hand_in(without_writes(text), HARNESS))
+    assert verdict.outcome is Outcome.FAILED
+
+
+def test_a_harness_cannot_be_edited_to_avoid_a_todo(hand_in):
+    text = TEMPLATE.replace(TODO, SERVE.format("message.value and todo('write')"))
+    verdict, _ = graded(hand_in(without_writes(text), HARNESS))
+    assert verdict.outcome is Outcome.FAILED
+
+
+def test_the_points_stay_if_the_templates_harness_does_not_fit(hand_in):
+    text = edited("random.choice([0]), value)", "0, [value])")
+    verdict, note = graded(hand_in(edited(".value or", ".value[0] or", text), HARNESS))
+    assert verdict.points == 1
+    assert "the template's version does not fit" in note
+
+
+def test_the_run_that_fails_with_the_templates_harness_replays(hand_in, tmp_path):
+    verdict, _ = graded(hand_in(without_writes(FORGETFUL), HARNESS))
+    recording = verdict.evidence.recording
+    answer = command("--replay", recording, "--exercises", tmp_path / "class" / "dan")
+    assert answer.status == 1
+    assert "linearizable is violated" in answer.out
+
+
+@pytest.mark.parametrize("form", [as_json, html_page.text])
+def test_a_written_report_has_the_note(hand_in, form):
+    report = Report(hand_in(RIGHT), (), note="Provided code was changed: Client.run")
+    assert report.note in form(report)
+
+
+@pytest.mark.slow
+def test_the_gradebook_has_the_note(hand_in, tmp_path):
+    hand_in(without_writes(FORGETFUL))
+    gradebook = tmp_path / "grades.csv"
+    command("grade", "--lecture", 42, "--submissions", tmp_path / "class", "--gradebook", gradebook)
+    assert "Provided code was changed: Client.run" in gradebook.read_text("utf-8")
+
+
 @pytest.mark.parametrize("lecture", range(1, 21))
 def test_a_reference_solution_gets_no_note_even_where_it_is_not_known(lecture):
     submission = Submission(lecture, LECTURES.solution(lecture).parent)
@@ -219,3 +317,18 @@ def test_a_declaration_names_only_parts_that_its_template_has(lecture):
     parts = parts_of(template.read_bytes(), template.stem).bindings
     declaration = LECTURES[lecture]
     assert [name for name in declaration.harness + declaration.editable if name not in parts] == []
+
+
+@pytest.mark.parametrize("lecture", [number for number in LECTURES if LECTURES[number].harness])
+def test_the_harness_of_each_lecture_is_restored(lecture, tmp_path):
+    template = LECTURES.template(lecture)
+    file = tmp_path / template.name
+    patches = [f"{name}.run = None" for name in LECTURES[lecture].harness if "." not in name]
+    patches += [f"{name} = None" for name in LECTURES[lecture].harness]
+    file.write_text("\n".join([template.read_text("utf-8"), *patches]), encoding="utf-8")
+    assert changed_harness(lecture, file)
+    tree = with_provided_harness(lecture, file)
+    restored = parts_of(ast.unparse(tree).encode(), template.stem)
+    given = parts_of(template.read_bytes(), template.stem)
+    for name in LECTURES[lecture].harness:
+        assert restored.bindings[name][-1].fingerprint == given.bindings[name][-1].fingerprint
