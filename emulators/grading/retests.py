@@ -58,6 +58,7 @@ def with_separate_memory(
         outcome=Outcome.FAILED,
         happened=f"{cause}; when each has its own copy, {failure.happened}",
         gist=cause,
+        shortcut=cause,
         hint=_USE_MESSAGES,
     )
 
@@ -90,6 +91,7 @@ def with_provided_harness(verdict: Verdict, submission: Submission, test: Test) 
         outcome=Outcome.FAILED,
         happened=f"{cause}; with the template's version, {retest.happened}",
         gist=cause,
+        shortcut=cause,
         hint=_UNDO_CHANGES,
     )
 

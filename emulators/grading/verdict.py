@@ -39,6 +39,8 @@ class Verdict:
     place: SourceLocation | None = field(default=None, compare=False)
     blocker: str = field(default="", compare=False)
     only_rule: bool = False
+    shortcut: str = ""
+    """Why the case passed at first and failed when tested again, such as a shared variable."""
     harness_misfits: bool = False
     """Whether the submission's changed harness was used, because the template's does not fit it."""
 

@@ -90,6 +90,7 @@ class Record:
             float(known["seconds"]),
             str(known.get("looked_at", "")),
             place=SourceLocation(named.file, named.line, named.function) if named else None,
+            shortcut=str(known.get("shortcut", "")),
             blocker=str(known.get("follows", "")),
             only_rule=outcome is Outcome.FAILED and bool(known.get("only_rule")),
         )

@@ -65,7 +65,9 @@ def note(record: Record) -> str:
         return f"{status}: {record.trouble or problem}"
     cause = record.problem or _cause(record)
     tried = [f"not allowed: {offence}" for offence in record.offences[:5] if offence not in cause]
-    return "; ".join(filter(None, [cause, record.remark, record.note, _template(record), *tried]))
+    shortcuts = dict.fromkeys(str(verdict.get("shortcut", "")) for verdict in record.verdicts)
+    remarks = [cause, *shortcuts, record.remark, record.note, _template(record), *tried]
+    return "; ".join(filter(None, remarks))
 
 
 def _template(record: Record) -> str:

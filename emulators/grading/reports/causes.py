@@ -63,6 +63,8 @@ def identity(verdict: Verdict) -> tuple[object, ...]:
     """Return a value that is equal for the verdicts on one submission that show one mistake."""
     if verdict.outcome is not Outcome.FAILED:
         return verdict.outcome, verdict.happened
+    if verdict.shortcut:
+        return (verdict.shortcut,)
     if is_exception(verdict):
         return kind_of(verdict.happened), _PLACE.findall(verdict.happened)[-1]
     return verdict.only_rule, marked_lines(verdict.why) or (verdict.expected, verdict.happened)

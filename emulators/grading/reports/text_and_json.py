@@ -282,6 +282,7 @@ def as_case(verdict: Verdict) -> dict[str, Any]:
         "given": case.given,
         **({"hidden": True} if case.hidden else {}),
         **({"only_rule": True} if verdict.only_rule else {}),
+        **({"shortcut": verdict.shortcut} if verdict.shortcut else {}),
         **({"follows": verdict.blocker} if verdict.blocker else {}),
         "expected": verdict.expected,
         "happened": verdict.happened,

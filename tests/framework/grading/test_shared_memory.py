@@ -5,11 +5,15 @@ import pytest
 from emulators.api.scripts import run
 from emulators.base.errors import UsageError
 from emulators.grading import Submission, case
+from emulators.grading.batch.record import Record
+from emulators.grading.gradebook.rows import note
 from emulators.grading.grader import judged
 from emulators.grading.outcome import Outcome
+from emulators.grading.reports.causes import causes
+from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.suites import cases_of
 from emulators.runs.shared_memory.detection import changed_variables
-from tests.framework.grading.submitting import handed_in
+from tests.framework.grading.submitting import handed_in, verdicts
 
 PROGRAM = """
 import collections, functools, itertools, logging, queue, random, threading, types
@@ -180,6 +184,15 @@ def test_harmless_sharing_costs_nothing(sharing, tmp_path):
 def test_a_harmless_counter_beside_the_guilty_variable_is_not_named(tmp_path):
     source = through("BOARD", top="BOARD = []", attribute="built = 0", init="Node.built += 1")
     assert "share BOARD;" in verdict_on(source, tmp_path, evidence=False).happened
+
+
+def test_a_shared_variable_is_one_failure_and_is_named_in_the_gradebook(tmp_path):
+    source = through("BOARD", top="BOARD = []", after="assert len(BOARD) > 1; self.largest = 1000")
+    cases = [*cases_of(knows_under_stress), *cases_of(knows_in_every_order)]
+    found = verdicts(handed_in(tmp_path, source=source, evidence=False), cases)
+    record = Record("ann", "", 0, "", [as_case(verdict) for verdict in found], done=True)
+    assert len(causes(found)) == 1
+    assert note(record) == "it works only because the devices share BOARD"
 
 
 def test_a_variable_that_ends_as_it_began_is_noticed(tmp_path):
