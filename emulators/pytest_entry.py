@@ -1,20 +1,16 @@
 """Entry point for pytest: makes it grade the exercises of a course.
 
-The `conftest.py` of a course calls `register`. An installed framework needs no such file: pytest
-loads this module in every project, and outside of a course it adds nothing.
+The `conftest.py` of a course calls `register`. An installed framework needs no such file,
+because `exercise_runner_pytest.py` calls it in a course. `pytest -p emulators.pytest_entry` calls
+it anywhere.
 """
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 
-from emulators.start.course_folders import SETTINGS, SUITES
-from emulators.start.file_locations import PROJECT, SCRIPT
 from emulators.start.required_packages import KNOWN, missing
 
-_OF_A_COURSE = (SCRIPT, SETTINGS, SUITES, ".given.json")
 _OLDEST_PYTEST = (8, 3)
 
 
@@ -34,14 +30,6 @@ def register(plugins: pytest.PytestPluginManager) -> None:
     pytest_plugin.pytest_addoption(plugins)
 
 
-def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
-    """Let pytest grade if it was started in a course, or in a folder from `new`."""
-    folder = Path(PROJECT)
-    if (folder / "exercises").is_dir() and any((folder / name).exists() for name in _OF_A_COURSE):
-        register(early_config.pluginmanager)
-
-
-def pytest_collectstart(collector: pytest.Collector) -> None:
-    """Let pytest grade if it meets a suite anywhere else."""
-    if collector.path.match("tests/lectures/test_lecture*.py"):
-        register(collector.config.pluginmanager)
+def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
+    """Turn on grading when this module is named as a plugin."""
+    register(pluginmanager)

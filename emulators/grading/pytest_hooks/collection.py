@@ -15,6 +15,8 @@ from emulators.grading.pytest_hooks.options import option
 from emulators.grading.suites import Case, cases_of, known_suites, lecture_of, lectures, suite
 from emulators.start.course_folders import brings_lectures
 
+_named_elsewhere = pytest.StashKey[set[Path]]()
+
 
 def in_course_of(file: Path) -> AbstractContextManager[object]:
     """Return a context manager for the course in which a suite lies."""
@@ -66,9 +68,39 @@ def _suites_elsewhere(session: pytest.Session) -> Iterator[pytest.Module]:
         is_taught = course.is_own(number) or not brings_lectures(course.folder)
         is_asked = is_taught or wanted == number or Path(folder, f"{lecture.file}.py").is_file()
         if is_asked and file.resolve().parents[2] not in _named_folders(config):
-            yield pytest.Module.from_parent(
-                session, path=file, nodeid=f"tests/lectures/{file.name}"
-            )
+            yield _suite_node(session, file)
+
+
+def _suite_node(parent: pytest.Collector, file: Path) -> pytest.Module:
+    """Return the node for a suite that lies elsewhere, named as if it were in the course."""
+    return pytest.Module.from_parent(parent, path=file, nodeid=f"tests/lectures/{file.name}")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection(session: pytest.Session) -> None:
+    """Accept the names that pytest prints for suites that lie elsewhere."""
+    config = session.config
+    suites = config.stash[_named_elsewhere] = set()
+    for position, argument in enumerate(config.args):
+        name, separator, case = argument.partition("::")
+        path = Path(config.invocation_params.dir, name)
+        lecture = lecture_of(path)
+        if lecture is None or path.exists() or not path.match("tests/lectures/*"):
+            continue
+        file = current_course().suite(lecture)
+        if file.is_file():
+            config.args[position] = f"{file}{separator}{case}"
+            suites.add(file)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pycollect_makemodule(
+    module_path: Path, parent: pytest.Collector
+) -> pytest.Module | None:
+    """Let a suite that was asked for by such a name keep it."""
+    if module_path in parent.config.stash.get(_named_elsewhere, set()):
+        return _suite_node(parent, module_path)
+    return None
 
 
 @pytest.hookimpl(wrapper=True)

@@ -142,3 +142,18 @@ def test_pytest_grades_in_a_folder_from_new(student):
     assert "Lecture 2: 0 of 8 points" in undone
     listed = student.run(*pytest_, "--collect-only", "-q", at="exercises")
     assert len({*re.findall(r"tests/lectures/test_lecture(\d+).py::", listed)}) == 20
+
+
+@pytest.mark.parametrize("folder", [".", "exercises"])
+def test_pytest_accepts_the_name_that_it_prints_for_a_case(student, folder):
+    collect = ("python", "-m", "pytest", "--collect-only", "-q")
+    name = student.run(*collect, "--lecture=1", at=folder).splitlines()[0]
+    assert student.run(*collect, name, at=folder).splitlines()[:2] == [name, ""]
+
+
+def test_pytest_imports_the_exercises_of_another_project(student, tmp_path):
+    (tmp_path / "exercises").mkdir()
+    (tmp_path / "exercises" / "exercise1.py").write_text("ANSWER = 42\n")
+    test = "from exercises.exercise1 import ANSWER\n\ndef test_it():\n    assert ANSWER == 42\n"
+    (tmp_path / "test_answer.py").write_text(test)
+    assert "1 passed" in student.run("python", "-m", "pytest", at=tmp_path)
