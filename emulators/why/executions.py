@@ -258,14 +258,6 @@ class Call:
         self.now = self.now.outer or self.now
         return outcome
 
-    def without_hooks(self, variables: Any) -> Any:
-        """Return the result of ``locals()`` without the variables that hooks need."""
-        if type(variables) is not dict:
-            return variables
-        return {
-            name: value for name, value in variables.items() if not str(name).startswith("__call")
-        }
-
     # -- reads
 
     def value(self, part: int, value: Any) -> Any:

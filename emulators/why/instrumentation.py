@@ -18,6 +18,7 @@ from emulators.inspection.attributes import mangled
 from emulators.inspection.source import decoded, syntax_tree
 from emulators.inspection.syntax import called_name
 from emulators.stdlib.catch_all import compile_tree
+from emulators.why.scope_functions import hook_variable
 from emulators.why.statements import (
     MUTATING_FUNCTIONS,
     MUTATORS,
@@ -122,7 +123,9 @@ class _Rewriter:
     @property
     def _call(self) -> str:
         """The variable that has the `Call` of the function at hand."""
-        return f"__call{self._depth}__"
+        if self._depth == 0:
+            return f"__call of {self._function.file}__"
+        return hook_variable(self._depth)
 
     def _begin(
         self, kind: Kind, nodes: Sequence[ast.AST], lines: range, controls: tuple[Statement, ...]
@@ -152,9 +155,12 @@ class _Rewriter:
     def _entered(self, at: ast.AST, number: int, outer: ast.expr, names: Sequence[str]) -> ast.stmt:
         arguments = (_name(name, at) for name in names)
         call = self._hook("enter", at, self._function.file, number, outer, *arguments, owner=TRACER)
-        return _new(
-            ast.Assign, at, targets=[_name(self._call, at, _STORE)], value=call, type_comment=None
-        )
+        target = _name(self._call, at, _STORE)
+        if self._depth == 0:  # among the built-in names, `globals()` does not show it
+            built_ins = _name("__builtins__", at)
+            key = _constant(self._call, at)
+            target = _new(ast.Subscript, at, value=built_ins, slice=key, ctx=_STORE)
+        return _new(ast.Assign, at, targets=[target], value=call, type_comment=None)
 
     def _scope(self, name: str, node: ast.AST, within: Function | None = None) -> int:
         """Begin a function or a class; return its number."""
@@ -200,9 +206,14 @@ class _Rewriter:
         self._depth += 1
         start = self._hook("at", node, self._begin(Kind.RETURN, [node.body], _lines(node.body), ()))
         result = _new(ast.BoolOp, node, op=ast.Or(), values=[start, self._noted(node.body)])
-        call = _new(ast.arg, node, arg=self._call, annotation=None, type_comment=None)
-        only_call = ast.arguments([], [call], None, [], [], None, [])
-        body = _new(ast.Lambda, node, args=only_call, body=result)
+        # The body moves into an inner lambda. That needs the same parameters in the same order,
+        # or `locals`, `eval`, `super` and `:=` would not find them.
+        parameters = [
+            _new(ast.arg, node, arg=name, annotation=None, type_comment=None)
+            for name in (*self._function.parameters, self._call)
+        ]
+        signature = ast.arguments([], parameters, None, [], [], None, [])
+        body = _new(ast.Lambda, node, args=signature, body=result)
         given = [_name(name, node) for name in self._function.parameters]
         file = self._function.file
         (self._function, self._statement), self._depth = outer, self._depth - 1
@@ -495,9 +506,7 @@ class _Rewriter:
         if name in MUTATING_FUNCTIONS and first:
             given.append(self._access("update_item", node, first, None))
         arguments = [*given, *self._field(node.args[len(given) :])]
-        call = _like(node, func=function, args=arguments, keywords=self._field(node.keywords))
-        is_locals = isinstance(function, ast.Name) and name in ("locals", "vars") and not arguments
-        return self._hook("without_hooks", node, call) if is_locals else call
+        return _like(node, func=function, args=arguments, keywords=self._field(node.keywords))
 
     def _comprehension(self, node: Any) -> ast.expr:
         """Return a comprehension in which each condition is a statement of its own."""

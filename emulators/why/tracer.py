@@ -37,6 +37,7 @@ from emulators.why.executions import (
 )
 from emulators.why.history import Happening, History
 from emulators.why.instrumentation import TRACER, instrumented
+from emulators.why.scope_functions import SCOPE_FUNCTIONS
 from emulators.why.snapshots import part_of, snapshot
 from emulators.why.watched_values import Change
 
@@ -56,7 +57,7 @@ class Tracer(History, Observer):
 
     def __init__(self, about: Iterable[Subject]) -> None:
         super().__init__(about)
-        self.program = RewrittenProgram(self._compile, {TRACER: self})
+        self.program = RewrittenProgram(self._compile, {TRACER: self, **SCOPE_FUNCTIONS})
         self.limit = MOST_EXECUTIONS
         self.is_enough: Callable[[Happening | None], bool] = lambda happening: False
         self.may_stop: Callable[[], bool] = lambda: True
@@ -151,11 +152,11 @@ class Tracer(History, Observer):
         self.calls.setdefault(function.name, []).append(call)
         return call
 
-    def apply(self, body: Callable[[Call], Any], *entry: Any) -> Any:
+    def apply(self, body: Callable[..., Any], *entry: Any) -> Any:
         """Make a call of a lambda."""
         call = self.enter(*entry)
         try:
-            return body(call)
+            return body(*call.arguments, call)
         finally:
             call.leave()
 

@@ -42,7 +42,7 @@ _HANDLING = frozenset({"SETUP_FINALLY", "SETUP_WITH", "SETUP_ASYNC_WITH"})
 """Instructions that name an exception handler, until 3.10."""
 _DELEGATES = frozenset({"SEND", "YIELD_FROM"})
 """Instructions of ``yield from``."""
-_READS_ALL = frozenset({"locals", "eval", "exec", "vars", "dir"})
+_READS_ALL = frozenset({"locals", "eval", "exec", "vars", "dir", "f_locals"})
 _NARROW = frozenset(
     {"CALL_FUNCTION", "CALL_FUNCTION_KW", *["CALL_FUNCTION_EX"] * (sys.version_info < (3, 11))}
 )

@@ -114,6 +114,39 @@ CONSTRUCTS = {
                     found.append("other")
         return found
     """,
+    "the scope of a lambda": """
+        class Base:
+            def name(self):
+                return "base"
+        class Derived(Base):
+            name = lambda self: super().name()
+        label = lambda n, *more, sign="-", **named: "{n}{sign}{more}{named}".format(**locals())
+        return (
+            label(1, 2, x=3),
+            (lambda n: eval("n + 1"))(1),
+            (lambda n: (n := n + 1) * n)(2),
+            (lambda a, b: (dir(), vars()))(1, 2),
+            Derived().name(),
+        )
+    """,
+    "the scope of a function": """
+        __caller = 1
+        show = locals
+        exec("added = 2")
+        inner = [sorted(locals()) for n in (1,)]
+        return sorted(show()), dir(), sorted(eval("vars()")), inner, vars(Note(0, 1, 5))["number"]
+    """,
+    "the scope of a class": """
+        class Table:
+            for name in ("a", "b"):
+                locals()[name] = name.upper()
+            vars().update(c="C")
+            names = dir()
+        return Table.a, Table.b, Table.c, Table.names
+    """,
+    "the scope of a file": """
+        return sorted(globals())
+    """,
 }
 
 

@@ -1,0 +1,50 @@
+"""Stand-ins for `locals`, `vars` and `dir` in a traced program.
+
+An instrumented function has one more local variable, which holds its hooks. A program that lists
+its variables must not see it, or the traced run would differ from the run that it explains.
+"""
+
+from __future__ import annotations
+
+import re
+import sys
+from types import FrameType
+from typing import Any
+
+_HOOK_VARIABLE = re.compile(r"__call\d+__")
+
+
+def hook_variable(depth: int) -> str:
+    """Return the name of that variable in a function that is nested to some depth."""
+    return f"__call{depth}__"
+
+
+def _is_hook_variable(name: object) -> bool:
+    return isinstance(name, str) and _HOOK_VARIABLE.fullmatch(name) is not None
+
+
+def _variables_of(frame: FrameType) -> Any:
+    variables: Any = frame.f_locals
+    if type(variables).__name__ == "FrameLocalsProxy":  # since 3.13, `locals` returns a copy of it
+        variables = dict(variables)
+    # Otherwise the program needs the very same dictionary, because it may write to it.
+    if type(variables) is dict:
+        for name in list(filter(_is_hook_variable, variables)):
+            del variables[name]
+    return variables
+
+
+def _locals() -> Any:
+    return _variables_of(sys._getframe(1))
+
+
+def _vars(*objects: object) -> Any:
+    return vars(*objects) if objects else _variables_of(sys._getframe(1))
+
+
+def _dir(*objects: object) -> list[str]:
+    return dir(*objects) if objects else sorted(_variables_of(sys._getframe(1)))
+
+
+SCOPE_FUNCTIONS = {"locals": _locals, "vars": _vars, "dir": _dir}
+"""They replace the built-in names, so they also work under an alias and inside `eval`."""
