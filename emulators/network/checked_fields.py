@@ -131,8 +131,8 @@ def read_flag(value: Any) -> bool:
 
 
 def read_string(value: Any) -> str:
-    """Check that a value is a text that is not empty, and return it."""
-    if not isinstance(value, str) or not value:
+    """Check that a value is a string, and return it."""
+    if not isinstance(value, str):
         raise InvalidValue("a string in quotes")
     return value
 

@@ -96,6 +96,8 @@ class Network(ConfigTable):
         table = input_limits.read_toml(file, "network")
         shape = table.get("topology")
         if isinstance(shape, dict) and set(shape) == {"file"}:
+            if shape["file"] == "":
+                raise UsageError(f"{path}, topology: file is empty; name a file with the edges")
             table["topology"] = read_edges(file.parent / str(shape["file"]))
         return cls.parse(table, str(path))
 

@@ -99,7 +99,8 @@ def probability(text: object) -> float:
 
 def time_range(text: object) -> tuple[float, float]:
     """Return two numbers of seconds from `"LOW:HIGH"`, a pair, or a single number."""
-    low, colon, high = text_of(several(text), is_interval=True).partition(":")
+    interval = text if isinstance(text, str) else text_of(several(text), is_interval=True)
+    low, colon, high = interval.partition(":")
     pair = (seconds(low), seconds(high if colon else low))
     if pair[0] > pair[1]:
         raise BadValue(f"{text!r}: the lower value must come first, as in 0.1:0.5")
@@ -144,6 +145,8 @@ def output_path(text: object) -> Path:
 
 def python_file(text: object) -> Path:
     """Return the path of an existing Python file."""
+    if text == "":
+        raise BadValue("the name of the file is empty")
     file = path(text)
     if not file.is_file():
         raise BadValue(f"there is no file {text}")

@@ -5,6 +5,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.network.byzantine import Liar
 from emulators.network.scenario import SCENARIOS, Network, scenario_names
+from tests.framework.commands import PING, refusal
 from tests.manual.pages import blocks_of
 
 PROJECT = Path(__file__).resolve().parents[3]
@@ -42,7 +43,27 @@ MISTAKES = [
     ('latency = { model = "constant", value = 1, mean = 2 }', "the model constant has no key mean"),
     ('latency = { model = "uniform", low = 3, high = 1 }', "low is above high"),
     ("latency = { mean = 3 }", "the key model is missing"),
+    ('topology = { file = "" }', "topology: file is empty"),
+    ("title = 3", "title: 3 is not a string in quotes"),
 ]
+
+
+def test_an_empty_title_is_no_title():
+    assert Network.parse({"title": "", "loss": 0.1}) == Network.parse({"loss": 0.1})
+
+
+@pytest.mark.parametrize("key", ["message", "field"])
+def test_an_empty_name_in_a_corruption_is_the_default(key):
+    with_name = Network.parse({"corrupt": [{"probability": 1, key: ""}]})
+    assert with_name == Network.parse({"corrupt": [{"probability": 1}]})
+
+
+@pytest.mark.parametrize(
+    ("option", "complaint"),
+    [("--file", "is empty"), ("--latency", "'' is not a number")],
+)
+def test_an_empty_option_is_called_empty(option, complaint):
+    assert complaint in refusal(*PING, option, "")
 
 
 @pytest.mark.parametrize(("text", "complaint"), MISTAKES, ids=range(len(MISTAKES)))
