@@ -21,6 +21,8 @@ from mdit_py_plugins.dollarmath import dollarmath_plugin
 from mdit_py_plugins.footnote import footnote_plugin
 from mdit_py_plugins.front_matter import front_matter_plugin
 
+ATTRIBUTES = r"""(?:\s(?:[^<>"']|"[^"]*"|'[^']*')*)?"""
+"""A pattern for what may follow the name in an HTML tag."""
 _Rule = Callable[[StateInline, bool], bool]
 _SPAN = "span"
 """The key of where a link is in its paragraph: its first bracket, the end of its words, its end."""

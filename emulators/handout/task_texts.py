@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from emulators.handout.markdown import parsed
+from emulators.handout.markdown import ATTRIBUTES, parsed
 
 _FLAGS = re.MULTILINE | re.DOTALL
 _HIDING = r"<pre\b.*?</pre>|<!--.*?-->"
@@ -17,7 +17,12 @@ _SECTION = r"^## +Tasks *$"
 _NEXT_SECTION = r"^##? "
 _HEADING = rf"^### +(?:Task +)?{_LABEL}(?P<title>[^\n]*)"
 _ITEM = rf"^{_LABEL}"
-_HINT = r" *<details>\s*<summary>\s*Hint[^<]*</summary>(?P<hint>.*?)</details> *\n?"
+_UP_TO_DETAILS = r"(?:(?!</?details\b).)*"
+_INNER_DETAILS = rf"<details\b{_UP_TO_DETAILS}</details\s*>"
+_HINT = (
+    rf"(?i: *<details{ATTRIBUTES}>\s*<summary{ATTRIBUTES}>\s*Hint[^<]*</summary\s*>"
+    rf"(?P<hint>{_UP_TO_DETAILS}(?:{_INNER_DETAILS}{_UP_TO_DETAILS})*)</details\s*> *\n?)"
+)
 _LEVEL = re.compile(
     r"\s*\((?=\w)(?P<bonus>bonus(?:, *)?)?(?P<level>easy|medium|hard)?\)$", re.MULTILINE
 )

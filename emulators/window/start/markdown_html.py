@@ -7,14 +7,14 @@ import shlex
 from collections.abc import Collection, Sequence
 from functools import cache
 from html import escape
-from itertools import count
 from typing import Any
 from urllib.parse import quote
 
-from markdown_it import MarkdownIt
+from markdown_it import MarkdownIt, rules_block
+from markdown_it.rules_block import StateBlock
 from markdown_it.token import Token
 
-from emulators.handout.markdown import anchors_of_headings
+from emulators.handout.markdown import ATTRIBUTES, anchors_of_headings
 
 COMMAND, FOLD = "command", "fold"
 """The schemes of links that do a command, and that open or close the details with a number."""
@@ -27,24 +27,63 @@ _OFFERED = {
     "explore": "Explore",
     "sweep": "Measure",
 }
-_DETAILS = re.compile(r"(?:<p>)?<details>\s*<summary>(.*?)</summary>(.*?)</details>", re.DOTALL)
+_TAGS = (
+    "a|abbr|b|blockquote|br|caption|code|dd|del|details|div|dl|dt|em|figcaption|figure|h[1-6]|hr|i|"
+    "img|ins|kbd|li|mark|ol|p|pre|q|s|samp|small|span|strong|sub|summary|sup|table|tbody|td|tfoot|"
+    "th|thead|tr|tt|u|ul|var"
+)
+"""The HTML that a text may use, as on the site. Qt would drop other tags, so they stay text."""
+_NEED_NO_END_TAG = ("br", "hr", "img", "li", "dd", "dt", "td", "th", "tr")
+_HTML = re.compile(rf"<(?:!--|/?(?P<name>{_TAGS})(?=[\s/>]|$))", re.IGNORECASE)
+_COMMENT = re.compile(r"<!--.*?-->", re.DOTALL)
+_DETAILS_TAG = re.compile(
+    rf"(?:<p>)?<details{ATTRIBUTES}>"
+    rf"(?:(?:\s|</?p>)*<summary{ATTRIBUTES}>(?P<summary>.*?)</summary\s*>)?"
+    r"|(?P<end></details\s*>)",
+    re.DOTALL | re.IGNORECASE,
+)
 
 
 def html_of(markdown: str, unfolded: Collection[int] = (), is_task: bool = False) -> str:
     """Return a text with some of its details open. A task leaves out the commands that grade it."""
-    parser, numbers = _parser(), count()
+    parser = _parser()
     tokens = parser.parse(markdown)
     headings = (token for token in tokens if token.type == "heading_open")
     for heading, anchor in zip(headings, [*anchors_of_headings(tokens)], strict=True):
         heading.attrSet("id", anchor)
+    context = {"is_task": is_task, "source": markdown.lower()}
+    html = _COMMENT.sub("", parser.renderer.render(tokens, parser.options, context))
+    return _fold(html, unfolded).replace("<table>", "<table class='data' cellpadding='4'>")
 
-    def folded(details: re.Match[str]) -> str:
-        is_open = (number := next(numbers)) in unfolded
-        summary = f"<p><a href='{FOLD}:{number}'>{'▾' if is_open else '▸'} {details[1]}</a></p>"
-        return summary + f"<blockquote>{details[2]}</blockquote>" * is_open
 
-    html = parser.renderer.render(tokens, parser.options, {"is_task": is_task})
-    return _DETAILS.sub(folded, html).replace("<table>", "<table class='data' cellpadding='4'>")
+def _fold(html: str, unfolded: Collection[int]) -> str:
+    """Turn each `<details>` element into a link, followed by its content if it is unfolded."""
+    parts = []
+    enclosing: list[bool] = []  # for each element around the position, whether it is unfolded
+    position = 0
+    number = 0
+    for tag in _DETAILS_TAG.finditer(html):
+        if all(enclosing):
+            parts.append(html[position : tag.start()])
+        position = tag.end()
+        if tag["end"]:
+            if enclosing and all(enclosing):
+                parts.append("</blockquote>")
+            del enclosing[-1:]
+            continue
+        if all(enclosing):
+            parts.append(_summary_link(number, tag["summary"] or "Details", number in unfolded))
+        enclosing.append(number in unfolded)
+        number += 1
+    if all(enclosing):
+        parts.append(html[position:])
+    return "".join(parts)
+
+
+def _summary_link(number: int, summary: str, is_unfolded: bool) -> str:
+    if is_unfolded:
+        return f"<p><a href='{FOLD}:{number}'>▾ {summary}</a></p><blockquote>"
+    return f"<p><a href='{FOLD}:{number}'>▸ {summary}</a></p>"
 
 
 def details(summary: str, markdown: str) -> str:
@@ -91,9 +130,39 @@ def _span(_: Any, tokens: Sequence[Token], index: int, options: Any, context: An
     return f"{_link(tokens[index].content)}<code>{escape(tokens[index].content)}</code>"
 
 
+def _inline_tag(_: Any, tokens: Sequence[Token], index: int, options: Any, context: Any) -> str:
+    """Render a tag within a paragraph. One that is never closed, as in ``Set<P>``, is text."""
+    tag = tokens[index].content
+    match = _HTML.match(tag)
+    if match is None:
+        return escape(tag)
+    name = (match["name"] or "").lower()
+    if not name or name in _NEED_NO_END_TAG or re.search(rf"</{name}\s*>", context["source"]):
+        return tag
+    return escape(tag)
+
+
+def _html_block(_: Any, tokens: Sequence[Token], index: int, options: Any, context: Any) -> str:
+    html = tokens[index].content
+    return re.sub("<", lambda sign: "<" if _HTML.match(html, sign.start()) else "&lt;", html)
+
+
+def _parse_html_block(state: StateBlock, line: int, end: int, is_silent: bool) -> bool:
+    """Parse a block of HTML. A line that starts with, say, ``<address>`` remains Markdown."""
+    start = state.bMarks[line] + state.tShift[line]
+    if not _HTML.match(state.src, start):
+        return False
+    return rules_block.html_block(state, line, end, is_silent)
+
+
 @cache
 def _parser() -> MarkdownIt:
     parser = MarkdownIt("commonmark").enable("table")
-    for kind, rule in (("fence", _block), ("code_block", _block), ("code_inline", _span)):
-        parser.add_render_rule(kind, rule)
+    interrupts = ["paragraph", "reference", "blockquote"]
+    parser.block.ruler.at("html_block", _parse_html_block, {"alt": interrupts})
+    parser.add_render_rule("fence", _block)
+    parser.add_render_rule("code_block", _block)
+    parser.add_render_rule("code_inline", _span)
+    parser.add_render_rule("html_inline", _inline_tag)
+    parser.add_render_rule("html_block", _html_block)
     return parser
