@@ -67,7 +67,9 @@ def all_imports_of(name: str, file: Path, homes: Sequence[Path]) -> Iterator[Imp
 @lru_cache(maxsize=512)
 def import_statements(source: bytes) -> list[ast.Import | ast.ImportFrom]:
     """Return the imports in a source, also those inside functions. Raises SyntaxError."""
-    nodes = ast.walk(parse(source))
+    nodes: list[ast.AST] = [parse(source)]
+    for node in nodes:  # like `ast.walk`, but faster, since an expression contains no import
+        nodes += [child for child in ast.iter_child_nodes(node) if not isinstance(child, ast.expr)]
     return [node for node in nodes if isinstance(node, (ast.Import, ast.ImportFrom))]
 
 

@@ -11,6 +11,7 @@ from PyQt6.QtCore import QObject, QTimer
 from emulators.check.judgement import BAD
 from emulators.course.catalog import current_course
 from emulators.feedback.job import Concluded, Explanation, News, PassedAhead
+from emulators.feedback.lecture_version import lecture_digest
 from emulators.feedback.program_version import ProgramVersion
 from emulators.feedback.results import CaseNews, CaseResult, Place, Verdict
 from emulators.start.bootstrap import calling_main
@@ -46,7 +47,9 @@ class Checker(QObject):
         self._others: Sequence[str] = ()
         self._has_failed = False
         self._errors = ""
-        self._lecture: int | None = None
+        self._next_work: StudentWork | None = None
+        self._preloaded: dict[StudentWork, str] = {}
+        """The works whose lectures the spare process has imported, with their digests then."""
         self._origin: Origin
         self._process: JobProcess | None = None
         self._spare: JobProcess | None = None
@@ -59,9 +62,9 @@ class Checker(QObject):
         """Whether a check goes on."""
         return self._process is not None
 
-    def prepare(self, lecture: int) -> None:
-        """Have a process ready for a lecture soon."""
-        self._lecture = lecture
+    def prepare(self, work: StudentWork) -> None:
+        """Have a process ready for the lecture of a work soon."""
+        self._next_work = work
         self._pause.start(_PAUSE)
 
     def check(self, work: StudentWork, cases: Sequence[str], others: Sequence[str] = ()) -> None:
@@ -69,7 +72,7 @@ class Checker(QObject):
         self._end()
         self._process = process = self._ready()
         self._spare, self.work, work.problem = None, work, None
-        self._origin = Origin(work.program, work.version, process.folder)
+        self._origin = Origin(work.program, work.version, process.folder, work.digest)
         self.waiting, self.total, self._others = {*cases}, len(cases), others
         self._has_failed, self._errors = False, ""
         process.told.connect(self._on_news)
@@ -79,7 +82,7 @@ class Checker(QObject):
         process.job.ask({"lecture": number, "program": program, "cases": cases, "others": others})
         process.write("")
         process.listen()
-        self.prepare(number)
+        self.prepare(work)
         if not process.is_running:
             self._on_ended(2)
         self.changed.emit()
@@ -97,16 +100,27 @@ class Checker(QObject):
         self._spare = None
 
     def _ready(self) -> JobProcess:
-        if self._spare is None or not self._spare.is_running:
+        if self._spare is None or not self._spare.is_running or self._is_spare_outdated():
             _discard(self._spare)
+            self._preloaded = {}
             self._spare = JobProcess(self)
             self._spare.start(
                 ["-c", calling_main("emulators.feedback.check_process"), str(PROJECT)]
             )
         return self._spare
 
+    def _is_spare_outdated(self) -> bool:
+        return any(
+            lecture_digest(work.lecture, work.file) != digest
+            for work, digest in self._preloaded.items()
+        )
+
     def _warm_up(self) -> None:
-        self._ready().write(str(self._lecture))
+        work = self._next_work
+        assert work is not None
+        spare = self._ready()
+        self._preloaded[work] = lecture_digest(work.lecture, work.file)
+        spare.write(str(work.lecture.number))
 
     def _end(self) -> None:
         _discard(self._process)

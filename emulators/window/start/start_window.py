@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
-from PyQt6.QtCore import QByteArray, QEvent, Qt, QUrl
+from PyQt6.QtCore import QByteArray, QEvent, Qt, QTimer, QUrl
 from PyQt6.QtGui import QCloseEvent, QDesktopServices, QKeyEvent, QKeySequence, QShortcut
 from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu
 
@@ -30,6 +30,8 @@ from emulators.window.widgets.basic import fit_to_screen
 from emulators.window.widgets.theme import settings
 
 _RUNS = "Runs (*.jsonl);;All files (*)"
+_LECTURE_POLL = 1_000
+"""Milliseconds between two checks of whether the files of the chosen lecture have changed."""
 
 
 class StartWindow(WindowLayout):
@@ -45,6 +47,8 @@ class StartWindow(WindowLayout):
         self._files: dict[int, Path] = {}
         self._works: dict[tuple[int, Path], StudentWork] = {}
         self._watcher = FileWatcher(self)
+        self._lecture_timer = QTimer(self)
+        self._lecture_timer.start(_LECTURE_POLL)
         self._editor = editor.Editor(self)
         self._connect()
         self._add_keys()
@@ -78,6 +82,7 @@ class StartWindow(WindowLayout):
         self.page.run_asked.connect(self.tabs.open_run)
         self.checker.changed.connect(self._refresh)
         self._watcher.saved.connect(self._on_saved)
+        self._lecture_timer.timeout.connect(self._poll_lecture)
         for text in (self.page.text, self.text):
             text.followed.connect(self._follow)
             text.command.connect(self._do_as_typed)
@@ -189,7 +194,7 @@ class StartWindow(WindowLayout):
         self.form.begin(work)
         self._watcher.watch(work.version if work.lecture.file else None)
         if work.outline.cases:
-            self.checker.prepare(work.lecture.number)
+            self.checker.prepare(work)
         if self.pages.currentWidget() is self.text:
             self._show_text()
         else:
@@ -203,6 +208,11 @@ class StartWindow(WindowLayout):
             self.show_work(self.work)
         for row, work in enumerate(map(self._work_on, self.lectures.lectures)):
             self.show_score(row, work)
+
+    def _poll_lecture(self) -> None:
+        if self.work is not None and self.work.refresh_lecture():
+            self.checker.prepare(self.work)
+            self._show_scores()  # other lectures may use the same file
 
     def _show_scores(self) -> None:
         """Show the points of all lectures, whose files may have been edited meanwhile."""
@@ -461,6 +471,7 @@ class StartWindow(WindowLayout):
         """End all processes when the window is closed."""
         self._keep()
         self._watcher.watch(None)
+        self._lecture_timer.stop()
         self.checker.close()
         for view in self.tabs.views:
             view.end_now()

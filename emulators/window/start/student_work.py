@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -11,9 +12,12 @@ from typing import NamedTuple
 
 import msgspec
 
-from emulators.course.catalog import current_course
+from emulators.base.usage_error import UsageError
+from emulators.course.catalog import current_course, using_course
 from emulators.course.declaration import Lecture
+from emulators.course.importing import forget_modules_in
 from emulators.feedback.job import Explanation
+from emulators.feedback.lecture_version import lecture_digest
 from emulators.feedback.outline import Outline, outline_of
 from emulators.feedback.program_version import ProgramVersion
 from emulators.feedback.results import CaseResult, Verdict
@@ -23,11 +27,15 @@ from emulators.window.widgets.theme import settings
 
 
 class Origin(NamedTuple):
-    """Where a result comes from: a `version` of a `program`, and the `folder` of its job."""
+    """Where a result comes from: a `version` of a `program`, and the `folder` of its job.
+
+    `digest` is that of the work when a check began, since the lecture may change while it runs.
+    """
 
     program: Path
     version: ProgramVersion
     folder: JobFolder | None = None
+    digest: str = ""
 
     def is_outdated(self) -> bool:
         """Return whether the program has been edited since."""
@@ -84,6 +92,7 @@ class StudentWork:
         self.explanations: dict[str, Explanation] = {}
         self.origins: dict[str, Origin] = {}
         self.problem: Verdict | None = None
+        self._lecture_digest = ""
         place = ascii((current_course().folder, str(program))).encode()
         self._key = f"work/{hashlib.sha256(place).hexdigest()[:16]}-{lecture.number}"
         try:
@@ -98,17 +107,35 @@ class StudentWork:
         """The program as it was last seen."""
         return ProgramVersion.of(self.file)
 
+    @property
+    def lecture_digest(self) -> str:
+        """A hash of the lecture's files as they were last seen."""
+        if not self._lecture_digest:
+            self._lecture_digest = lecture_digest(self.lecture, self.file)
+        return self._lecture_digest
+
     @cached_property
     def digest(self) -> str:
-        """A hash of all that results rest on: that version, and the suite."""
-        suite = ProgramVersion.of(current_course().suite(self.lecture.number))
-        return f"{self.version.digest}-{suite.digest}"
+        """A hash of all that results rest on: the program and the lecture."""
+        return f"{self.version.digest}-{self.lecture_digest}"
+
+    def refresh_lecture(self) -> bool:
+        """Read the lecture again if one of its files has changed; return whether one has."""
+        latest = lecture_digest(self.lecture, self.file)
+        if latest == self.lecture_digest:
+            return False
+        self._lecture_digest = latest
+        self.problem = None
+        vars(self).pop("digest", None)
+        self.outline = self._adopt(self._reload_outline())
+        return True
 
     def look_again(self) -> bool:
-        """Read the program anew; return whether it has changed."""
+        """Read the program and the lecture anew; return whether the program has changed."""
         before = self.version
         del self.version
         vars(self).pop("digest", None)
+        self.refresh_lecture()
         if self.version != before:
             self.problem = None
         return self.version != before
@@ -117,8 +144,26 @@ class StudentWork:
 
     @cached_property
     def outline(self) -> Outline:
-        """The text and the tasks. Results of cases that the suite has lost are forgotten."""
+        """The text and the tasks."""
         outline = outline_of(self.lecture, self.version)
+        if outline.remark and not outline.cases:  # it may need a newer declaration than we imported
+            outline = self._reload_outline()
+        return self._adopt(outline)
+
+    def _reload_outline(self) -> Outline:
+        """Return the outline after importing the lecture's code afresh.
+
+        The window's own course stays as it is, so a mistake in a file affects only this lecture.
+        """
+        folder = current_course().folder
+        forget_modules_in(folder)
+        with using_course(folder, may_be_new=True) as course:
+            with suppress(UsageError):  # the outline has a remark about it
+                self.lecture = course.lecture(self.lecture.number)
+            return outline_of(self.lecture, self.version)
+
+    def _adopt(self, outline: Outline) -> Outline:
+        """Take over the points of an outline, and forget the results of cases that it has lost."""
         if cases := outline.cases:
             self._kept.most = sum(case.points for case in cases.values() if not case.bonus)
             self._kept.cases = {
@@ -180,13 +225,14 @@ class StudentWork:
         return Score(points, round(self._kept.most, 2), bonus, is_stale)
 
     def enter(self, name: str, result: CaseResult, origin: Origin, is_first_failure: bool) -> None:
-        """Keep the result of a case for the present version."""
+        """Keep the result of a case for the version that was checked."""
         if name not in self.outline.cases:
             return
         if self.origins.get(name) is not origin:
             self.explanations.pop(name, None)
         self.origins[name] = origin
-        self._kept.cases[name] = Checked(result, self.digest, self.outline.cases[name].bonus)
+        digest = origin.digest or self.digest
+        self._kept.cases[name] = Checked(result, digest, self.outline.cases[name].bonus)
         self._kept.failure = name if is_first_failure else self._kept.failure
         self._keep()
 
