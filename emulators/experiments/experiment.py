@@ -14,11 +14,12 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
 from emulators.base.files import write_whole
-from emulators.base.usage_error import UsageError, write_text
+from emulators.base.usage_error import UsageError, warn, write_text
 from emulators.experiments import data_files, report
 from emulators.experiments.findings import Finding, finding_of
 from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS
 from emulators.experiments.results import Results
+from emulators.picture.missing_glyphs import glyph_warning
 from emulators.start.bootstrap import install
 from emulators.start.required_packages import SetupError
 
@@ -91,12 +92,14 @@ class Experiment:
         elif kind == "json":
             write_text(path, json.dumps(self.as_dict(), indent=2) + "\n")
         elif kind in ("svg", "png", "pdf"):
-            content = self._picture(kind)
+            content, missing = self._picture(kind)
             try:
                 path.parent.mkdir(parents=True, exist_ok=True)
                 write_whole(path, content)
             except OSError as error:
                 raise UsageError(f"cannot write {path}: {error.strerror}") from None
+            if missing:
+                warn(glyph_warning(path.name, missing, "save the figure as .svg to keep them"))
         else:
             raise UsageError(f"{path} must end in .svg, .png, .pdf, .csv or .json")
 
@@ -121,7 +124,7 @@ class Experiment:
             *report.bad_run_lines(results),
         ]
         try:
-            picture = base64.b64encode(self._picture("png")).decode()
+            picture = base64.b64encode(self._picture("png")[0]).decode()
             about, width = html.escape(results.heading), round(96 * self.figure.get_figwidth())
             figure = f'<img alt="{about}" width="{width}" src="data:image/png;base64,{picture}">'
         except UsageError as error:
@@ -134,11 +137,11 @@ class Experiment:
         )
         return "{}<pre>{}</pre>{}".format(figure, html.escape("\n".join(words)), table)
 
-    def _picture(self, kind: str) -> bytes:
+    def _picture(self, kind: str) -> tuple[bytes, list[str]]:
         figure = self.figure
-        from emulators.experiments.figure import as_bytes
+        from emulators.experiments.figure import render
 
-        return as_bytes(figure, kind)
+        return render(figure, kind)
 
 
 def provide_figures() -> None:

@@ -9,6 +9,7 @@ import contextlib
 import io
 import logging
 import math
+import re
 import textwrap
 import warnings
 from collections.abc import Iterator, Sequence
@@ -54,6 +55,7 @@ _TICK_LETTERS = 30
 _WIDE_RANGE = 100
 """Values that differ by this factor get a logarithmic scale."""
 _THEORY_POINTS = 200
+_MISSING_GLYPH = re.compile(r"Glyph (\d+) .*missing from")
 
 
 class _Figure(Figure):
@@ -88,15 +90,25 @@ def draw(results: Results, findings: Sequence[Finding]) -> Figure:
 
 def as_bytes(figure: Figure, kind: str) -> bytes:
     """Return a figure as a file of the kind ``png``, ``svg`` or ``pdf``; each time the same."""
+    return render(figure, kind)[0]
+
+
+def render(figure: Figure, kind: str) -> tuple[bytes, list[str]]:
+    """Return the content of such a file, and the characters that it shows as boxes."""
     file = io.BytesIO()
-    with _styled():
+    with _styled(), warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
         figure.savefig(file, format=kind, dpi=200, metadata=_UNDATED.get(kind))
-    return file.getvalue()
+    if kind == "svg":  # it keeps text as text, for the viewer's fonts
+        return file.getvalue(), []
+    matches = (_MISSING_GLYPH.match(str(warning.message)) for warning in caught)
+    missing = dict.fromkeys(chr(int(match[1])) for match in matches if match)
+    return file.getvalue(), list(missing)
 
 
 @contextlib.contextmanager
 def _styled() -> Iterator[None]:
-    """Context manager: draw in our style, not the user's; say nothing of a missing letter."""
+    """Context manager: draw in our style, not the user's, and without matplotlib's warnings."""
     logging.getLogger("matplotlib").setLevel(logging.ERROR)
     with style_context(["default", _STYLE]), warnings.catch_warnings():
         warnings.simplefilter("ignore")

@@ -30,6 +30,7 @@ from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 from emulators.window.slides import write_slides
 from emulators.window.widgets import theme as themes
+from emulators.window.widgets.font_coverage import font_warning, text_in_svg
 from emulators.window.widgets.theme import settings
 
 _LAST_PATIENCE = 15.0
@@ -147,8 +148,8 @@ _WIDEST, _SMALLEST = 32_000, 0.5
 def write_png(svg: str, path: Path) -> str:
     """Write an SVG picture as PNG, in twice its size or as large as the limit allows.
 
-    Returns a warning if it was made smaller. Raises `OSError`, and `UsageError` if nothing could be
-    read in it.
+    Returns a warning if it was made smaller, or if a font is missing. Raises `OSError`, and
+    `UsageError` if nothing could be read in it.
     """
     application()
     picture = QSvgRenderer(svg.encode())
@@ -165,7 +166,10 @@ def write_png(svg: str, path: Path) -> str:
     content = QBuffer()
     image.save(content, "PNG")
     write_whole(path, content.data().data())
-    return f"{path} is drawn at {scale:.0%} of its size; .svg keeps all detail" if scale < 1 else ""
+    warnings = [font_warning(path.name, text_in_svg(svg))]
+    if scale < 1:
+        warnings.append(f"{path} is drawn at {scale:.0%} of its size; .svg keeps all detail")
+    return "; also, ".join(filter(None, warnings))
 
 
 def write_story(story: Story, path: Path) -> str:

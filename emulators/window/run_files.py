@@ -23,6 +23,7 @@ from emulators.window.model.session import Session
 from emulators.window.slides import install_for_animations, write_slides
 from emulators.window.views.caption import CaptionEditor
 from emulators.window.widgets.basic import signal
+from emulators.window.widgets.font_coverage import font_warning, text_painted_by
 
 _EXPORTS = {
     ".pdf": "Slides of the bookmarks (*.pdf)",
@@ -173,8 +174,15 @@ class RunFiles(QObject):
             self._session.request("export", path)
         elif problem := _write_picture(*self._diagrams, path):
             self._session.failed.emit(problem)
+        elif warning := self._font_warning(Path(path)):
+            self._session.noted.emit(f"Saved, but {warning}")
         else:
             self._session.noted.emit(f"Saved as {path}")
+
+    def _font_warning(self, picture: Path) -> str:
+        if picture.suffix.lower() == ".svg":  # it keeps text as text, for the viewer's fonts
+            return ""
+        return font_warning(picture.name, "".join(map(text_painted_by, self._diagrams)))
 
     def _write_slides(self, story: Story, path: Path) -> None:
         paint = partial(self._paint_slides, story, path)

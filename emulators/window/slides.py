@@ -24,6 +24,7 @@ from emulators.window.views.network_view import NetworkView
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.strips import FailureStrip
 from emulators.window.widgets.basic import Card
+from emulators.window.widgets.font_coverage import font_warning, text_painted_by
 from emulators.window.widgets.indexed_image import bytes_of, in_few_colors
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, PRESENTATION, palette, sized
 
@@ -126,16 +127,18 @@ def write_slides(story: Story, path: Path, theme: str = "light") -> str:
     with closing(Slide(story, theme)) as slide:
         slide.deleteLater()
         content = _animation(slide) if is_animation else _document(slide, story)
+        text = "".join(text_painted_by(slide) for _ in slide.each())
     try:
         write_whole(path, content)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
-    if story.captions:
-        return ""
-    return (
-        f"the run has no bookmarks, so {path.name} shows {len(_moments(story))} of its steps, "
-        "from the first to the last; bookmark steps to choose them yourself"
-    )
+    remarks = [font_warning(path.name, text)]
+    if not story.captions:
+        remarks.append(
+            f"the run has no bookmarks, so {path.name} shows {len(_moments(story))} of its steps, "
+            "from the first to the last; bookmark steps to choose them yourself"
+        )
+    return "; also, ".join(filter(None, remarks))
 
 
 def _document(slide: Slide, story: Story) -> bytes:

@@ -23,7 +23,9 @@ def test_a_figure_is_written_in_each_kind_and_keeps_text_as_text(program, tmp_pa
     files = [tmp_path / "new" / f"figure.{kind}" for kind in ("svg", "PNG", "pdf")]
     words = ("--devices", "3,4", "--set", r"TEXT='$\\x$ <b>','_二'", "--measures", "messages")
     answer = sweep(*program("Copies"), *words, "--seeds", 1, *(f"--plot={file}" for file in files))
-    assert (answer.status, answer.err) == (0, "")
+    assert answer.status == 0
+    warned = [line.split()[1] for line in answer.err.splitlines() if "二 (U+4E8C)" in line]
+    assert (warned, answer.err.count("\n")) == (["figure.PNG", "figure.pdf"], 2)
     texts = {text.strip() for text in ET.parse(files[0]).getroot().itertext()}
     assert {r"TEXT $\x$ <b>", "TEXT _二", "devices (n)", "messages"} <= texts
     assert [file.read_bytes()[:4] for file in files[1:]] == [b"\x89PNG", b"%PDF"]
