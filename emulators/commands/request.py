@@ -119,6 +119,14 @@ class ProgramRequest(Request, RunOptions):
         given = self.file or self.exercises
         return Path(given) if given else None
 
+    def with_lecture_of_file(self) -> Self:
+        """Return the request with the lecture that its `file` belongs to, unless it names one."""
+        if self.lecture is not None or self.file is None:
+            return self
+        from emulators.commands.lecture_of_file import lecture_of_file  # slow to import
+
+        return replace(self, lecture=lecture_of_file(Path(self.file)))
+
     def run_options(self) -> dict[str, Any]:
         """Return the options of a run that it has, by their names."""
         return {name: getattr(self, name) for name in options_of(RunOptions)}

@@ -242,7 +242,10 @@ def _given_run(request: StressRequest) -> RunConfig:
 
 def _models(request: StressRequest) -> list[Model]:
     """Return the models in which to attack the algorithm. Raises `UsageError`."""
-    config = config_for(request, timing=lambda run: "sync" if run.declared.in_rounds else "async")
+    config = config_for(
+        request.with_lecture_of_file(),
+        timing=lambda run: "sync" if run.declared.in_rounds else "async",
+    )
     prepare_data(config)
     models = models_of(config, devices=request.sizes, types=[config.type], **request.bounds())
     most, last = models[-1].config.devices, max(request.victims or [0])

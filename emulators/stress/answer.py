@@ -33,7 +33,13 @@ def verdict_of(answer: Answer) -> str:
         return BROKEN
     tally = answer.tally
     is_idle = bool(_checks(answer)) and not tally.judged
-    return UNKNOWN if tally.todos or not tally.runs or is_idle else UNBROKEN
+    return UNKNOWN if tally.todos or not tally.runs or is_idle or _is_empty(answer) else UNBROKEN
+
+
+def _is_empty(answer: Answer) -> bool:
+    """Return whether the search had no property and no fault, and nobody said ``--check none``."""
+    model = answer.models[0]
+    return not model.config.checks and not model.faults
 
 
 def tone_of(answer: Answer) -> str:
@@ -59,16 +65,26 @@ def last_line(answer: Answer) -> str:
         return f"Broken: a run does not finish, even on a second try: {lost}."
     if tally.todos:
         return f"Not implemented yet: {'; '.join(tally.todos)}"
-    if not tally.runs:
-        return "Cannot tell: there was no time for a single run."
     if verdict == UNKNOWN:
-        return f"Cannot tell: in {_runs(tally.runs)} no property had anything to judge."
+        return f"Cannot tell: {_why_unknown(answer)}."
     notes = ["That proves nothing: other runs may fail."]
     if not _checks(answer):
         notes.append("Only failures and deadlocks were checked.")
     elif unjudged := _unjudged(answer):
         notes.append(f"Never checked: {listed(unjudged)}.")
     return " ".join([f"Not broken in {_runs(tally.runs)}.", *notes])
+
+
+def _why_unknown(answer: Answer) -> str:
+    runs = answer.tally.runs
+    if not runs:
+        return "there was no time for a single run"
+    if _is_empty(answer):
+        return (
+            f"no property was checked, and no fault was tried, in {_runs(runs)}. Choose some with "
+            "--check and --faults, or give the --lecture that the file belongs to"
+        )
+    return f"in {_runs(runs)} no property had anything to judge"
 
 
 def found_line(found: Found) -> str:

@@ -105,13 +105,19 @@ class Template(Program):
                 found.add(name)
         return found
 
+    def is_namesake(self, name: str) -> bool:
+        """Return whether a file name is like this template's, as in ``Exercise_01 (2).py``."""
+        if numbered := NUMBERED.search(name):
+            return f"exercise{numbered[1]}" == self.path.stem or name == self.path.name
+        return self.path.stem in name.lower()
+
     def fit(self, program: Program) -> Fit:
         """Return how well a program fits the lecture of this template."""
-        name, stem = program.path.name, self.path.stem
+        name = program.path.name
         if name == self.path.name:
             return Fit.NAME
         numbered, devices = NUMBERED.search(name), self.devices_in(program.text)
-        is_like = f"exercise{numbered[1]}" == stem if numbered else stem in name.lower()
+        is_like = self.is_namesake(name)
         other = None if is_like else _given(f"exercise{numbered[1]}.py" if numbered else name)
         if (program.classes - other.classes if other else program.classes) & self.algorithms:
             return Fit.CLASSES

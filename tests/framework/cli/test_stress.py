@@ -246,9 +246,16 @@ def test_without_a_find_the_answer_says_what_was_tried():
 
 def test_without_faults_and_promises_the_answer_says_so():
     status, out, _ = command("stress", *RUN, "Ballot", "--runs", 2)
-    assert status == 0
+    assert status == 3
     assert "not declared to survive any fault" in out
     assert "promises nothing" in out
+    assert "Cannot tell: no property was checked, and no fault was tried" in out
+
+
+@pytest.mark.parametrize("asked", [("--check", "none"), ("--faults", "delay")])
+def test_a_search_for_failures_alone_says_that_it_checked_nothing_else(asked):
+    status, out, _ = command("stress", *RUN, "Ballot", "--runs", 2, *asked)
+    assert status == 0
     assert out.endswith("Only failures and deadlocks were checked.\n")
 
 

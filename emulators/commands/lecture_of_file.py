@@ -1,0 +1,34 @@
+"""Finds the lecture of a file that a command was given without ``--lecture``."""
+
+from __future__ import annotations
+
+from pathlib import Path, PurePosixPath
+
+from emulators.course.catalog import current_course
+from emulators.grading.downloads.programs import Program, template_named
+
+
+def lecture_of_file(file: Path) -> int | None:
+    """Return the lecture whose exercise a file solves, or None if that is not clear.
+
+    The file has to define a device class of the lecture. It also has to be named like the template,
+    perhaps with a suffix, or else define all of the template's classes. A user's own program
+    that just happens to share a name with ours belongs to no lecture.
+    """
+    try:
+        program = Program(PurePosixPath(file.name), file.read_bytes())
+    except OSError:  # reported when the file is loaded
+        return None
+
+    by_name: list[int] = []
+    by_classes: list[int] = []
+    for lecture in current_course().usable():
+        template = template_named(f"{lecture.file}.py")
+        if not program.classes & template.algorithms:
+            continue
+        if template.is_namesake(file.name):
+            by_name.append(lecture.number)
+        elif len(template.classes) > 1 and template.classes <= program.classes:
+            by_classes.append(lecture.number)
+    candidates = by_name or by_classes
+    return candidates[0] if len(candidates) == 1 else None

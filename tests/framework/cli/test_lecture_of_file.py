@@ -1,0 +1,28 @@
+"""A search finds the lecture of an exercise file that it is given without --lecture."""
+
+import pytest
+
+from emulators.commands.lecture_of_file import lecture_of_file
+from tests.exercises.pasting import pasted
+from tests.framework.commands import command
+
+
+@pytest.mark.parametrize("name", ["exercise18.py", "Exercise_18 (1).py", "anna.py"])
+def test_a_solution_belongs_to_its_lecture_under_any_name(name, tmp_path):
+    (tmp_path / name).write_text(pasted("exercise18"), "utf-8")
+    assert lecture_of_file(tmp_path / name) == 18
+
+
+@pytest.mark.parametrize(("name", "device"), [("exercise1.py", "Mine"), ("mine.py", "Gossip")])
+def test_a_program_that_shares_only_one_name_with_a_lecture_has_none(name, device, tmp_path):
+    (tmp_path / name).write_text(f"class {device}(Device): pass\n")
+    assert lecture_of_file(tmp_path / name) is None
+
+
+@pytest.mark.parametrize("search", [("stress", "--runs", 5, "--jobs", 1), ("explore",)])
+def test_a_search_checks_what_the_lecture_promises(search, tmp_path):
+    forgets = pasted("exercise1").replace("self.tell(0)\n            self.listen()", "self.tell(0)")
+    (file := tmp_path / "exercise1.py").write_text(forgets, "utf-8")
+    status, out, _ = command(*search, "--file", file, "--algorithm", "ImprovedGossip")
+    assert status == 1
+    assert "Lecture 1" in out
