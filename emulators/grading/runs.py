@@ -152,7 +152,9 @@ class Runs:
             run.violations.append(_silence(run))
             if missing := _missing(run, [], self.case, self.repair):
                 raise _not_yet(missing)
-            raise self.blame(run, "nor in any other run", share=(len(self), len(self)))
+            has_failure = run.violations[0].property == FAILS
+            context = "no run sends a message" if has_failure else "nor in any other run"
+            raise self.blame(run, context, share=(len(self), len(self)))
         idle = [reason for name, reason in unjudged.items() if name not in judged]
         if idle and (each or not judged):
             raise CouldNotRun(f"nothing to judge: {idle[0]}")
@@ -322,7 +324,13 @@ def _name_of(judgement: Judgement) -> str:
 
 
 def _silence(run: GradedRun) -> Violation:
-    """Return what is wrong with a run in which no device sends a message."""
+    """Return what is wrong with a run in which no device sends a message.
+
+    If a device has failed, that comes first, since it may be the one that was to begin.
+    """
+    for failure in run.failures:
+        if failure.fatal and failure.device is not None and _counts(failure, run, ""):
+            return _as_violation(failure, run)
     hint = "the only way from one device to another is self.medium.send(message)"
     if any(one.problem.startswith(_DEADLOCK) for one in run.failures):
         hint = (

@@ -55,6 +55,22 @@ PINGPONG = "class PingPong(Device):\n    "
 PRINTS = "    def print_result(self): print(self.index)\n"
 
 
+@pytest.mark.parametrize("parts", [(), ("PingPong.print_result",)])
+def test_an_exception_comes_before_the_silence_that_it_causes(parts, tmp_path):
+    def answered(run):
+        """Somebody answers."""
+        return run.wrong("nobody has answered", next(iter(run.trace)))
+
+    @case("PingPong", parts=parts)
+    def test_it(submission):
+        """Somebody answers."""
+        submission.runs(seeds=1).satisfy(*([] if parts else [answered]))
+
+    fails = f"{PINGPONG}def run(self): open('no/such/folder')\n{PRINTS}"
+    (verdict,) = verdicts(handed_in(tmp_path, source=fails), cases_of(test_it))
+    assert "FileNotFoundError" in verdict.happened
+
+
 def test_who_waits_before_anybody_has_sent_is_told_so(tmp_path):
     waits = f"{PINGPONG}def run(self): self.medium.wait_for_message()\n{PRINTS}"
     (verdict, _) = verdicts(handed_in(tmp_path, source=waits))
