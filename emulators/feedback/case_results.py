@@ -17,7 +17,13 @@ _FAULTS = {Outcome.SUITE_ERROR: OF_COURSE, Outcome.FRAMEWORK_ERROR: _OF_FRAMEWOR
 
 
 def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
-    """Return the result that a verdict is, as yet without a run."""
+    """Return the result that a verdict is, as yet without a run. Its notes end the hint."""
+    result = _result_without_notes(verdict, judging)
+    result.hint = " ".join([result.hint, *map(sentence, verdict.notes)]).strip()
+    return result
+
+
+def _result_without_notes(verdict: Verdict, judging: Judging) -> CaseResult:
     happened = sentence(verdict.gist or verdict.happened)
     if verdict.earns:
         return CaseResult("passed", verdict.points, happened, looked_at=verdict.looked_at)

@@ -8,9 +8,10 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial
+from pathlib import Path
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.base.errors import Unresponsive, location_of_error
+from emulators.base.errors import SourceLocation, Unresponsive, location_of_error
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
@@ -36,6 +37,7 @@ from emulators.grading.verdict import Verdict
 from emulators.runs.many_runs import many_runs
 from emulators.runs.shared_memory.detection import changed_variables
 from emulators.simulation.watchdog import SuiteWatchdog
+from emulators.stdlib.debuggers import skipping_debuggers
 
 
 @dataclass(frozen=True)
@@ -72,6 +74,11 @@ class Report:
     def counts(self) -> Counter[Outcome]:
         """The number of cases with each outcome."""
         return Counter(verdict.outcome for verdict in self.verdicts)
+
+    @property
+    def notes(self) -> list[str]:
+        """The notes of all verdicts, each only once."""
+        return list(dict.fromkeys(note for verdict in self.verdicts for note in verdict.notes))
 
     @property
     def status(self) -> int:
@@ -302,7 +309,10 @@ def prepare_data(lecture: int) -> None:
 def judged(case: Case, submission: Submission) -> Verdict:
     """Test one case, whatever the result of the cases that it depends on."""
     test = partial(_test_without_sharing, case)
-    verdict = with_provided_harness(test(submission), submission, test)
+    with skipping_debuggers() as skipped:
+        verdict = with_provided_harness(test(submission), submission, test)
+    if skipped:
+        verdict = replace(verdict, notes=(*verdict.notes, *map(_debugger_note, skipped)))
     evidence = verdict.evidence
     if evidence and evidence.trace and submission.evidence and submission.traces:
         verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
@@ -321,6 +331,10 @@ def _test_once(case: Case, submission: Submission) -> Verdict:
     verdict = _verdict(case, submission)
     has_runs = verdict.outcome in (Outcome.PASSED, Outcome.FAILED)
     return replace(verdict, looked_at=str(submission.coverage)) if has_runs else verdict
+
+
+def _debugger_note(place: SourceLocation) -> str:
+    return f"the call to a debugger in {Path(place.file).name}, line {place.line} was skipped"
 
 
 def _as_asked(case: Case, submission: Submission) -> Case:

@@ -23,7 +23,8 @@ class Verdict:
     `looked_at` says which runs were made, and who or what was not judged in them.
     `gist` and `place` are those of `NotPassed`. `blocker` names the earlier case that is the cause
     of this outcome, and has no blocker itself. `only_rule` says that the case failed by a rule of
-    the lecture's text, while the guarantees that it checks held.
+    the lecture's text, while the guarantees that it checks held. `notes` are remarks about the
+    program that cost no points. Several cases may make the same remark.
     """
 
     case: Case
@@ -43,11 +44,13 @@ class Verdict:
     """Why the case passed at first and failed when tested again, such as a shared variable."""
     harness_misfits: bool = False
     """Whether the submission's changed harness was used, because the template's does not fit it."""
+    notes: tuple[str, ...] = ()
 
     def __post_init__(self) -> None:
         for name in ("happened", "expected", "hint", "looked_at", "gist"):
             object.__setattr__(self, name, shown_text(getattr(self, name)))
         object.__setattr__(self, "details", tuple(map(legible, self.details)))
+        object.__setattr__(self, "notes", tuple(map(legible, self.notes)))
 
     @property
     def why(self) -> Why | None:

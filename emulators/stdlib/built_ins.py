@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import builtins
-import io
 import os
 import sys
 from typing import Any
 
 from emulators.EmulatorStub import active_emulator
+from emulators.stdlib import debuggers
 from emulators.stdlib.wide_hash import wide_hash
 
 
@@ -30,9 +30,10 @@ class BuiltIns:
     def breakpoint(cls, *arguments: Any, **options: Any) -> None:
         """Replacement for ``breakpoint``: its prompt names the device, and ``q`` ends the run.
 
-        Where nobody can answer, as in a search, it does nothing. An editor's debugger is kept.
+        Where nobody can answer, as in a search, it is skipped. An editor's debugger is kept.
         """
-        if isinstance(sys.stdin, io.StringIO):
+        if debuggers.is_unattended():
+            debuggers.skip()
             return
         if sys.breakpointhook is not sys.__breakpointhook__ or os.environ.get("PYTHONBREAKPOINT"):
             builtins.breakpoint(*arguments, **options)  # noqa: T100

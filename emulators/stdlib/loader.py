@@ -24,7 +24,14 @@ from emulators.base.errors import is_library_file
 from emulators.base.remembered import remembered
 from emulators.start import file_locations as place
 from emulators.start.course_folders import homes
-from emulators.stdlib import UNAVAILABLE, StandInModules, catch_all, from_source, module_with
+from emulators.stdlib import (
+    UNAVAILABLE,
+    StandInModules,
+    catch_all,
+    debuggers,
+    from_source,
+    module_with,
+)
 from emulators.stdlib.built_ins import BuiltIns
 from emulators.stdlib.generated_code import generated_code_kept
 from emulators.stdlib.given_programs import give_stand_ins
@@ -255,6 +262,8 @@ class Loader:
         """Return the replacement for a module of the standard library, or None if it needs none."""
         if name in self._stand_ins:
             return self._stand_ins[name]
+        if debugger := debuggers.stand_in(name):
+            return debugger
         if name == "pdb" and place.IN_BROWSER:
             debugger = ModuleType(name)
             vars(debugger).update(set_trace=BuiltIns.breakpoint)

@@ -37,6 +37,7 @@ class Grade(TypedDict):
     happened: str
     cause: str
     follows: bool
+    notes: list[str]
     only_rule: bool
 
 
@@ -59,6 +60,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         happened="",
         cause="",
         follows=False,
+        notes=[],
         only_rule=False,
     )
     with in_course_of(pyfuncitem.path), last_words(partial(_say_past_capture, config)):
@@ -76,6 +78,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         verdict = judging.verdict(case)
         grade["outcome"], grade["happened"] = str(verdict.outcome), verdict.happened
         grade["only_rule"] = verdict.only_rule
+        grade["notes"] = list(verdict.notes)
         if verdict.outcome is Outcome.PASSED:
             return True
         if not verdict.fails(option(config, "--require-all")):

@@ -78,7 +78,11 @@ class Score:
         cases = suite(lecture)
         verdicts = tuple(
             Verdict(
-                case, Outcome(grade["outcome"]), grade["happened"], only_rule=grade["only_rule"]
+                case,
+                Outcome(grade["outcome"]),
+                grade["happened"],
+                notes=tuple(grade["notes"]),
+                only_rule=grade["only_rule"],
             )
             for case in cases
             if (grade := grades.get(case.name)) and grade["outcome"]
@@ -94,6 +98,7 @@ class Score:
         if len(self._grades) == 1:
             undone = Outcome.NOT_YET_IMPLEMENTED
             yield from terminal.by_cause(v for v in report.verdicts if v.outcome is undone)
+        yield from terminal.note_lines(report)
         if words := terminal.not_judged(report):
             yield f"  {words}"
         if note := note_on_changes(report.submission, suite(lecture)):

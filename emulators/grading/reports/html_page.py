@@ -91,6 +91,8 @@ def _sum(report: Report, points: str) -> Iterator[str]:
 def _remarks(report: Report) -> Iterator[str]:
     for words in filter(None, (about_template(report.template), report.note, not_judged(report))):
         yield f"<p>{escaped(words)}</p>"
+    for note in report.notes:
+        yield f"<p>Note: {escaped(note)}</p>"
 
 
 # -- the cases

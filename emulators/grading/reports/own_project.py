@@ -104,6 +104,7 @@ class OwnProject:
             hint=self.text(verdict.hint),
             looked_at=self.text(verdict.looked_at),
             details=tuple(map(self.text, verdict.details)),
+            notes=tuple(map(self.text, verdict.notes)),
             evidence=evidence,
         )
 

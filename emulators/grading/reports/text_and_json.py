@@ -183,6 +183,9 @@ def rest(report: Report, stream: TextIO, in_full: bool = False) -> Iterator[str]
         yield from _one_by_one([*(repeated if in_full else ()), cause.verdict], stream)
         yield from _consequences(cause, in_full)
     yield from _sections(others, _AFTER_FAILURES, stream)
+    if report.notes:
+        yield ""
+        yield from note_lines(report)
     yield ""
     yield colored(summary(report), "bold", stream)
     if undone := sum(v.fails(report.require_all) > v.fails() for v in report.verdicts):
@@ -191,6 +194,12 @@ def rest(report: Report, stream: TextIO, in_full: bool = False) -> Iterator[str]
     if words := not_judged(report):
         yield words
     yield from wrapped(report.note, "", "  ")
+
+
+def note_lines(report: Report) -> Iterator[str]:
+    """Return the lines that show the notes of a report."""
+    for note in report.notes:
+        yield from wrapped(note, "Note: ", "  ")
 
 
 def _sections(
@@ -290,6 +299,7 @@ def as_case(verdict: Verdict) -> dict[str, Any]:
         "looked_at": verdict.looked_at,
         "evidence": _evidence(verdict.evidence),
         "details": list(verdict.details),
+        **({"notes": list(verdict.notes)} if verdict.notes else {}),
         **({"why": why.as_dict()} if (why := verdict.why) else {}),
     }
 

@@ -60,6 +60,14 @@ def handout(untouched, tmp_path):
     return shutil.copytree(untouched, tmp_path / "handout")
 
 
+@slow
+def test_a_forgotten_debugger_is_named_below_the_points(handout):
+    solve(handout, 1, "import pdb; pdb.set_trace()")
+    status, lines = typed(handout, "--lecture", 1, "--algorithm", "RingGossip", SEEDS)
+    assert status == 0
+    assert sum(line.startswith("Note: the call to a debugger in") for line in lines) == 1
+
+
 @pytest.fixture
 def wrong(handout):
     """A handout in which lecture 2 has one mistake, that several cases depend on."""

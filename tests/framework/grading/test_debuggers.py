@@ -1,0 +1,50 @@
+"""A forgotten call to a debugger costs nothing, and the report names its line."""
+
+import pytest
+
+from emulators.feedback.case_results import result_of
+from emulators.grading.grader import Judging
+from emulators.grading.outcome import Outcome
+from tests.framework.commands import command
+from tests.framework.grading.many.attacking import RIGHT
+from tests.framework.grading.submitting import handed_in, verdicts
+
+NOTE = "the call to a debugger in {}, line {} was skipped"
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        "breakpoint()",
+        "import pdb; pdb.set_trace()",
+        "from pdb import set_trace as stop; stop()",
+        "__import__('pdb').Pdb().set_trace()",
+        "import ipdb; ipdb.set_trace()",
+        "import code; code.interact(local=locals())",
+        "from IPython import embed; embed()",
+        "import sys; sys.breakpointhook()",
+    ],
+)
+def test_a_debugger_in_a_device_is_skipped_and_named(call, tmp_path):
+    first, _ = verdicts(handed_in(tmp_path, call, seeds=1))
+    assert first.outcome is Outcome.PASSED
+    assert first.notes == (NOTE.format("demo.py", 11),)
+
+
+def test_a_debugger_that_is_never_called_gets_no_note(tmp_path):
+    first, _ = verdicts(handed_in(tmp_path, "import pdb; assert pdb.Restart", seeds=1))
+    assert (first.outcome, first.notes) == (Outcome.PASSED, ())
+
+
+def test_a_checklist_shows_the_note(tmp_path):
+    submission = handed_in(tmp_path, "breakpoint()", seeds=1)
+    first, _ = verdicts(submission)
+    assert "line 11 was skipped" in result_of(first, Judging([first.case], submission)).hint
+
+
+def test_a_debugger_at_the_top_of_the_file_is_named_once(tmp_path):
+    (tmp_path / "exercise1.py").write_text(f"import pdb; pdb.set_trace()\n{RIGHT}", "utf-8")
+    options = ("--lecture", 1, "--algorithm", "RingGossip", "--seeds", 1, "--jobs", 1)
+    status, out, _ = command("grade", *options, "--exercises", tmp_path)
+    assert status == 0
+    assert out.count(NOTE.format("exercise1.py", 1)) == 1
