@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from emulators.base.errors import listed
@@ -12,7 +12,7 @@ from emulators.commands.grade_request import ClassRequest
 from emulators.grading.downloads.file_names import portable
 from emulators.grading.gradebook.decisions import table_header
 from emulators.grading.gradebook.table import write_gradebook
-from emulators.grading.grades import Grade, Status, System
+from emulators.grading.grades import Concern, Grade, Status, System
 from emulators.grading.sheets import Filled, write_feedback
 
 _MOST_COPIES = 5
@@ -96,8 +96,16 @@ def _write_gradebook(given: ClassInput, grades: Sequence[Grade], lecture: int) -
         about_copy,
         f"Grades: {places.gradebook}; a report for each student: {places.results}; class "
         f"overview: {places.overview}",
+        *_concern_lines(grades),
         summary_of(grades, given.download.system),
     )
+
+
+def _concern_lines(grades: Sequence[Grade]) -> Iterator[str]:
+    """Return a line for each `Concern`, with the submissions that it applies to."""
+    for concern in Concern:
+        if names := [grade.student.submission for grade in grades if concern in grade.concerns]:
+            yield f"{concern.value} ({len(names)}): {listed(names)}"
 
 
 def _write_sheet(given: ClassInput, filled: Filled, path: Path) -> None:

@@ -58,6 +58,14 @@ class Status(Enum):
         return self.value
 
 
+class Concern(Enum):
+    """A reason to check a grade. The value is its heading in an overview."""
+
+    ZERO = "No points"
+    DOES_NOT_LOAD = "The file does not load"
+    UNGRADED_CLASSES = "Classes that were not graded"
+
+
 @dataclass(frozen=True)
 class Grade:
     """One row of a gradebook.
@@ -65,7 +73,8 @@ class Grade:
     `points` and `bonus` are what the cases gave, and `most` is the maximum without bonus. `total`
     is what counts: their sum, or what a person made of it, as `decision` says with the reason. It
     is None where there is no grade. `deducted` is what that person took off.
-    `note` is for the instructor, `comment` for the student.
+    `note` is for the instructor, `comment` for the student. `concerns` has the reason for each
+    `Concern` that applies.
     """
 
     student: Student
@@ -80,3 +89,4 @@ class Grade:
     deducted: float = 0
     counts: Mapping[Outcome, int] = field(default_factory=dict)
     by_case: Mapping[str, float] = field(default_factory=dict)
+    concerns: Mapping[Concern, str] = field(default_factory=dict)

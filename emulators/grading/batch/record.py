@@ -36,7 +36,9 @@ class Record:
     record is no grade. Nor is one that is `undecided`: its problem is a question for a person.
     `file` is the path of the graded file among those handed in; it is empty if there was none.
     `template` and `note` are as in a `Report`. `uses` has the fingerprints of the files that the
-    suite has used, by their paths, which are relative within the course.
+    suite has used, by their paths, which are relative within the course. `load_error` says why the
+    file does not load. `ungraded_classes` are the student's own device classes that no case has
+    tested, although the file lacks the `missing_classes` that the cases ask for.
     """
 
     name: str
@@ -55,6 +57,9 @@ class Record:
     undecided: bool = False
     uses: dict[str, str] = field(default_factory=dict)
     note: str = ""
+    load_error: str = ""
+    ungraded_classes: list[str] = field(default_factory=list)
+    missing_classes: list[str] = field(default_factory=list)
 
     def save(self, path: Path, key: str) -> None:
         """Write the result to a file, with the `key` for which it is valid."""
@@ -91,6 +96,7 @@ class Record:
             str(known.get("looked_at", "")),
             place=SourceLocation(named.file, named.line, named.function) if named else None,
             shortcut=str(known.get("shortcut", "")),
+            notes=tuple(map(str, known.get("notes", ()))),
             blocker=str(known.get("follows", "")),
             only_rule=outcome is Outcome.FAILED and bool(known.get("only_rule")),
         )

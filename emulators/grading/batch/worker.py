@@ -33,7 +33,7 @@ from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import properties_of
 from emulators.course.used_files import UsedFiles
-from emulators.grading.batch import suite_time_file
+from emulators.grading.batch import diagnosis, suite_time_file
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits, close
 from emulators.grading.error_verdicts import verdict_of_error
@@ -126,6 +126,7 @@ def main() -> int:
     judging = Judging(cases, submission, judge, job["full"])
     tell("remark", judging.submission.remark)
     tell("template", judging.template)
+    tell("classes", diagnosis.ungraded_classes(judging))
     for verdict in judging.verdicts():
         touched = guard.changed(before)
         if touched:
@@ -138,6 +139,8 @@ def main() -> int:
         if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
             hindrances += confinement.hindrances
         confinement.hindrances.clear()
+    else:
+        tell("load_error", diagnosis.load_error(judging, judge))
     tell("note", with_misfits(note, judging.known.values()))
     if hindrances:
         tell("hindered", hindrances[-1])

@@ -131,6 +131,16 @@ def _note(record: Record, value: str) -> None:
     record.note = legible(value)
 
 
+def _classes(record: Record, value: list[list[str]]) -> None:
+    ungraded, missing = value
+    record.ungraded_classes = list(map(legible, ungraded))
+    record.missing_classes = missing
+
+
+def _load_error(record: Record, value: str) -> None:
+    record.load_error = value
+
+
 def _uses(record: Record, value: dict[str, str]) -> None:
     record.uses = value
 
@@ -157,6 +167,8 @@ _TAKE: dict[str, Callable[[Record, Any], None]] = {
     "remark": _remark,
     "template": _template,
     "note": _note,
+    "classes": _classes,
+    "load_error": _load_error,
     "unloadable": _unloadable,
     "uses": _uses,
     "done": _done,

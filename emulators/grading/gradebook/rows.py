@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import textwrap
+from collections.abc import Mapping
 from dataclasses import replace
 
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading.batch.record import Record
+from emulators.grading.gradebook.concerns import concerns_about
 from emulators.grading.gradebook.decisions import Decision
 from emulators.grading.grader import Report
-from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.grades import Concern, Grade, Status, Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.own_project import OwnProject
@@ -35,11 +37,14 @@ def grade_of(
             counts=report.counts,
             by_case={verdict.case.name: verdict.points for verdict in report.verdicts},
         )
+    if grade.status is Status.GRADED:
+        concerns = concerns_about(record, report)
+        grade = replace(grade, concerns=concerns, note=_note_of_graded(record, report, concerns))
     if decision is None:
         return grade
     if decision.total is not None:
         words = grade.note.removeprefix(f"{grade.status}: ")
-        grade = replace(grade, status=Status.GRADED, note=words, comment="")
+        grade = replace(grade, status=Status.GRADED, note=words, comment="", concerns={})
     return replace(
         grade,
         total=decision.applied_to(grade.total),
@@ -68,6 +73,21 @@ def note(record: Record) -> str:
     shortcuts = dict.fromkeys(str(verdict.get("shortcut", "")) for verdict in record.verdicts)
     remarks = [cause, *shortcuts, record.remark, record.note, _template(record), *tried]
     return "; ".join(filter(None, remarks))
+
+
+def _note_of_graded(record: Record, report: Report, concerns: Mapping[Concern, str]) -> str:
+    """Return the `note` on a submission, after its gravest concern and before its cases' notes."""
+    remarks = note(record)
+    lead = ""
+    for concern in (Concern.DOES_NOT_LOAD, Concern.ZERO):
+        if concern in concerns:
+            # The remarks begin with the reason if it has kept every case from running.
+            reason = concerns[concern]
+            lead = f"{concern.value.lower()}: {reason}"
+            remarks = remarks.removeprefix(reason).removeprefix("; ")
+            break
+    project = OwnProject(record.lecture, record.file)
+    return "; ".join(filter(None, [lead, remarks, *map(project.text, report.notes)]))
 
 
 def _template(record: Record) -> str:

@@ -1,4 +1,4 @@
-"""The instructor's page about a class: points, cases, groups that fail alike, and equal files."""
+"""The instructor's page about a class: points, cases, groups by symptom, and equal files."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading.grader import Report
-from emulators.grading.grades import Grade, Status
+from emulators.grading.grades import Concern, Grade, Status
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.equal_files import EqualFiles
 from emulators.grading.reports.failure_groups import FailureGroups, Group, Member
@@ -53,6 +53,10 @@ class Overview:
         self._notes: dict[Status, list[tuple[Member, str]]] = {
             status: [] for status in (Status.NEEDS_A_LOOK, Status.NOT_GRADED, Status.NO_PROGRAM)
         }
+        self._concerns: dict[Concern, list[tuple[Member, str]]] = {
+            concern: [] for concern in Concern
+        }
+        self._noted: list[tuple[Member, str]] = []
         self._namesakes: Counter[str] = Counter()
         self._totals: list[float] = []
         self._outcomes: dict[str, Counter[Outcome]] = {case.name: Counter() for case in cases}
@@ -69,8 +73,12 @@ class Overview:
             self._totals.append(grade.total)
         if grade.status is not Status.GRADED:
             self._notes[grade.status].append((member, grade.note.removeprefix(f"{grade.status}: ")))
+        for concern, reason in grade.concerns.items():
+            self._concerns[concern].append((member, reason))
         if grade.status is not Status.GRADED or grade.points is None:
             return
+        if notes := "; ".join(filter(None, [report.note, *report.notes])):
+            self._noted.append((member, notes))
         for verdict in report.verdicts:
             self._outcomes[verdict.case.name][verdict.outcome] += 1
         self._groups.add(member, report)
@@ -83,8 +91,14 @@ class Overview:
             f"{self._statuses[status]} {status}" for status in Status if self._statuses[status]
         )
         header = [f"<p><strong>{' · '.join(counts)}</strong></p>"]
+        if concerns := [
+            f"{concern.value.lower()}: {len(reasons)}"
+            for concern, reasons in self._concerns.items()
+            if reasons
+        ]:
+            header.append(f"<p>Check before you publish the grades — {' · '.join(concerns)}</p>")
         body = [
-            *self._without_grade(),
+            *self._lists_of_students(),
             *self._distribution(),
             *self._table_of_cases(),
             *self._failures(),
@@ -93,15 +107,28 @@ class Overview:
         ]
         return page(self._lecture, counted(self._statuses.total(), "submission"), header, body)
 
-    def _without_grade(self) -> Iterator[str]:
+    def _lists_of_students(self) -> Iterator[str]:
+        """Return those who have no grade, and then those whose grade should be checked."""
         for status, notes in self._notes.items():
-            if notes:
-                is_open = status is Status.NEEDS_A_LOOK or len(notes) <= _FEW
-                title = f"<h2>{str(status).capitalize()}: {len(notes)}</h2>"
-                yield f'<details{" open" * is_open}><summary>{title}</summary><ul class="card">'
-                for member, note in notes:
-                    yield f"<li>{self._link(member)} <small>{escaped(note)}</small></li>"
-                yield "</ul></details>"
+            is_urgent = status is Status.NEEDS_A_LOOK
+            yield from self._list(str(status).capitalize(), notes, is_urgent)
+        for concern, reasons in self._concerns.items():
+            yield from self._list(concern.value, reasons)
+        yield from self._list("Graded with a note", self._noted)
+
+    def _list(
+        self, title: str, entries: list[tuple[Member, str]], is_urgent: bool = False
+    ) -> Iterator[str]:
+        if not entries:
+            return
+        yield "<details open>" if is_urgent or len(entries) <= _FEW else "<details>"
+        yield f'<summary><h2>{title}: {len(entries)}</h2></summary><ul class="card">'
+        for member, text in entries:
+            yield f"<li>{self._entry(member, text)}</li>"
+        yield "</ul></details>"
+
+    def _entry(self, member: Member, text: str) -> str:
+        return f"{self._link(member)} <small>{escaped(text)}</small>"
 
     def _distribution(self) -> Iterator[str]:
         if not self._totals:
@@ -157,14 +184,15 @@ class Overview:
         mistakes = [group for group in groups if group.outcome is not Outcome.NOT_YET_IMPLEMENTED]
         shared = [group for group in mistakes if len(group.members) > 1]
         if mistakes:
-            yield "<h2>Submissions that fail in the same way</h2>"
-            yield "<p>Grouped by root cause, not by its consequences. A student may have several; "
-            yield "“…” stands for what differs.</p>"
+            yield "<h2>Submissions with the same symptom</h2>"
+            yield "<p>Grouped by the case that fails and the wording of its failure, or by the "
+            yield "exception, ignoring numbers. <strong>The mistakes behind one symptom may "
+            yield "differ.</strong> A student can be in several groups.</p>"
         for group in shared:
             yield from self._group(group, is_open=group is shared[0])
         if single := mistakes[len(shared) :]:
             yield f'<details class="fold"{" open" * (not shared)}>'
-            yield f"<summary>{counted(len(single), 'cause')} that only one student has</summary>"
+            yield f"<summary>{counted(len(single), 'symptom')} that only one student has</summary>"
             yield from (line for group in single for line in self._group(group))
             yield "</details>"
         if open_parts:
@@ -193,11 +221,12 @@ class Overview:
 
     def _group(self, group: Group, is_open: bool = False) -> Iterator[str]:
         size = counted(len(group.members), "student")
-        head = row(group.outcome, group.reason, group.sentence, size)
+        title = group.reason if group.is_uniform else f"For example: {group.reason}"
+        head = row(group.outcome, title, group.sentence, size)
         yield f'<details class="case {style_of(group.outcome)}"{" open" * is_open}>'
         yield f'<summary>{head}</summary><div class="about">'
         comment = f'<span>{escaped(group.comment)}</span>\n<button class="copy">Copy</button>'
-        parts = {"who": self._names(group.members), "comment": comment}
+        parts = {"who": self._members(group), "comment": comment}
         example, evidence = group.example, group.example.evidence if group.example else None
         if example and evidence and group.shown:
             parts["example"] = f"{self._link(group.shown)}: {escaped(example.happened)}"
@@ -208,18 +237,30 @@ class Overview:
             yield from run(evidence, is_open=not is_open)  # what is open at first stays short
         yield "</div></details>"
 
+    def _members(self, group: Group) -> str:
+        """Return the names in a group, each with what sets that student's failure apart."""
+        details = {member: group.details_of(member) for member in sorted(group.members)}
+        if not any(details.values()):
+            return self._names(details)
+        return _folded([self._entry(member, text) for member, text in details.items()], "<br>")
+
     def _names(self, members: Iterable[Member]) -> str:
-        links = [self._link(member) for member in sorted(members)]
-        if len(links) <= _FEW:
-            return " · ".join(links)
-        more = f"<summary>and {len(links) - _FEW} more</summary>{' · '.join(links[_FEW:])}"
-        return f'{" · ".join(links[:_FEW])}<details class="fold">{more}</details>'
+        return _folded([self._link(member) for member in sorted(members)], " · ")
 
     def _link(self, member: Member) -> str:
         is_shared = self._namesakes[member.name] > 1
         name = escaped(f"{member.name} ({member.submission})" if is_shared else member.name)
         address = quote(member.page, errors="replace")
         return f'<a href="{address}">{name}</a>' if address else name
+
+
+def _folded(items: list[str], separator: str) -> str:
+    """Join pieces of HTML, and fold all but the first few away."""
+    shown = separator.join(items[:_FEW])
+    if len(items) <= _FEW:
+        return shown
+    more = f"<summary>and {len(items) - _FEW} more</summary>{separator.join(items[_FEW:])}"
+    return f'{shown}<details class="fold">{more}</details>'
 
 
 def _step(width: float) -> int:

@@ -1,4 +1,4 @@
-"""Groups of submissions that fail in the same way, so that one comment serves all members."""
+"""Groups of submissions with the same symptom, so that one comment serves all members."""
 
 from __future__ import annotations
 
@@ -6,11 +6,13 @@ import re
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
+from emulators.base.errors import listed
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes, is_exception, kind_of, without_place
 from emulators.grading.reports.own_project import OwnProject
 from emulators.grading.verdict import Verdict
+from emulators.why.reporting import marked_lines
 
 MOST_RUNS = 40
 """So many groups keep a run: the largest."""
@@ -27,27 +29,78 @@ class Member(NamedTuple):
     page: str
 
 
+class Symptom(NamedTuple):
+    """What happened to one student, and the lines that the student's report points at."""
+
+    reason: str
+    lines: str
+
+
 @dataclass
 class Group:
-    """Submissions that have one kind of cause.
+    """Submissions whose failures read alike. The mistakes behind them may differ.
 
-    `sentence` is that of the case, if the cause belongs to one. `reason` and `hint` have only what
-    is true of all members. `example` is a verdict on the member `shown`, with its run.
+    `sentence` is that of the case, if the failure belongs to one. `hint` is empty unless all
+    members have the same. `example` is a verdict on the member `shown`, with its run.
     """
 
     outcome: Outcome
     sentence: str
-    reason: str
     hint: str
-    members: list[Member] = field(default_factory=list)
+    members: dict[Member, Symptom] = field(default_factory=dict)
+    is_uniform: bool = True
+    """Whether all members have exactly the same reason."""
     example: Verdict | None = None
     shown: Member | None = None
 
     @property
+    def reason(self) -> str:
+        """What happened to the first member."""
+        return next(iter(self.members.values())).reason
+
+    def add(self, member: Member, symptom: Symptom, hint: str) -> None:
+        """Add a student, who may be a member already because of another failure."""
+        self.members.setdefault(member, symptom)
+        if symptom.reason != self.reason:
+            self.is_uniform = False
+        if hint != self.hint:
+            self.hint = ""
+
+    def details_of(self, member: Member) -> str:
+        """Return what the group's heading does not say about a member."""
+        reason, lines = self.members[member]
+        if self.is_uniform:
+            return lines
+        return f"{reason} ({lines})" if lines else reason
+
+    @property
     def comment(self) -> str:
-        """A text for all members."""
-        parts = {"case": self.sentence, str(self.outcome): self.reason, "look at": self.hint}
-        return "\n".join(f"{name.capitalize()}: {words}" for name, words in parts.items() if words)
+        """Whole sentences that are true of every member."""
+        sentences = [self._opening()]
+        if self.is_uniform and len(self.reason) < _MOST_TEXT:
+            sentences.append(_with_full_stop(f"The grader reports: {self.reason}"))
+        else:
+            sentences.append("Your report has the details.")
+        if self.hint:
+            sentences.append(_with_full_stop(f"Hint: {self.hint}"))
+        return "\n".join(sentences)
+
+    def _opening(self) -> str:
+        if self.sentence:
+            return f"Your program fails the case “{self.sentence.rstrip('.')}”."
+        if self.outcome is Outcome.NOT_YET_IMPLEMENTED:
+            return "A part of the exercise is not implemented."
+        if self.outcome is not Outcome.FAILED:
+            return "Some cases could not be run on your program."
+        exception, colon, _ = self.reason.partition(":")
+        if colon and exception.isidentifier():
+            return f"Your program raises {exception}."
+        return "Your program fails while it runs."
+
+
+def _with_full_stop(text: str) -> str:
+    text = text.rstrip(" :;,")
+    return text if text.endswith((".", "?", "!")) else f"{text}."
 
 
 class FailureGroups:
@@ -68,15 +121,9 @@ class FailureGroups:
             hint = self._project.text(verdict.hint) if verdict.outcome is Outcome.FAILED else ""
             group = self._groups.setdefault(
                 (verdict.outcome, case, kind_of(reason)),
-                Group(verdict.outcome, verdict.case.sentence if case else "", reason, hint),
+                Group(verdict.outcome, verdict.case.sentence if case else "", hint),
             )
-            if reason != group.reason:
-                group.reason = kind_of(reason)
-            if hint != group.hint:
-                is_alike = kind_of(hint) == kind_of(group.hint)
-                group.hint = kind_of(hint) if is_alike else ""
-            if not group.members or group.members[-1] is not member:
-                group.members.append(member)
+            group.add(member, Symptom(reason, _lines(verdict)), hint)
             self._offer(group, member, verdict)
 
     def largest_first(self) -> list[Group]:
@@ -104,3 +151,13 @@ def _reason(verdict: Verdict) -> str:
     if not own.isidentifier():
         return reason
     return re.sub(rf"\b{own}\b", lambda _: verdict.case.algorithm, reason)
+
+
+def _lines(verdict: Verdict) -> str:
+    """Return the lines that a report marks, or else the line of its exception, in words."""
+    numbers = [number for _, number in marked_lines(verdict.why)]
+    if not numbers and verdict.place is not None:
+        numbers = [verdict.place.line]
+    if not numbers:
+        return ""
+    return f"line {numbers[0]}" if len(numbers) == 1 else f"lines {listed(numbers)}"

@@ -169,22 +169,31 @@ def overview_of(*reports):
 def test_reasons_that_differ_in_numbers_and_devices_are_one_group_with_one_run():
     reasons = ("nobody sends", "device 0 lacks {1, 2}", "devices 3, 4 and 11 lacks {5}")
     page = overview_of(*(report_of(failed(FIRST, text, "why?")) for text in reasons)).text()
-    comment = "Case: The first holds. Failed: device … lacks … Look at: why?"
-    assert re.search(f"2 students who S1 · S2 comment {comment}.*nobody sends", read(page))
+    who = "S1 device 0 lacks {1, 2} S2 devices 3, 4 and 11 lacks {5}"
+    comment = (
+        "Your program fails the case “The first holds”. Your report has the details. Hint: why?"
+    )
+    assert f"2 students who {who} comment {comment}" in read(page)
     assert (page.count('class="run"'), page.count('id="player"')) == (2, 1)
     assert 'href="S%20%231.html"' in page
 
 
 def test_an_exception_is_one_group_in_whatever_case_and_line():
     verdicts = failed(FIRST, RAISED.format(0, 1, 20)), failed(THIRD, RAISED.format(3, 4, 77))
-    assert "who S0 · S1 comment Failed: KeyError: …" in read(
-        overview_of(*map(report_of, verdicts)).text()
-    )
+    text = read(overview_of(*map(report_of, verdicts)).text())
+    assert "who S0 KeyError: 1 S1 KeyError: 4 comment Your program raises KeyError." in text
+
+
+def test_a_comment_quotes_a_reason_that_all_members_share():
+    reports = [report_of(failed(FIRST, "device 0 lacks 1"))] * 2
+    text = read(overview_of(*reports).text())
+    assert "“The first holds”. The grader reports: device 0 lacks 1. Copy" in text
+    assert "The mistakes behind one symptom may differ" in text
 
 
 def test_a_comment_has_no_hint_that_fits_only_some():
     verdicts = failed(FIRST, "silence", "is it sent?"), failed(FIRST, "silence", "is it read?")
-    assert "Look at:" not in read(overview_of(*map(report_of, verdicts)).text())
+    assert "Hint:" not in read(overview_of(*map(report_of, verdicts)).text())
 
 
 def test_who_needs_a_look_is_named_and_is_in_no_figure():
@@ -201,7 +210,7 @@ def test_only_the_largest_groups_keep_a_run():
     overview, runs = class_page.Overview(1, CASES), []
     for reason in [*("x" * length for length in range(1, 100)), "common", "common"]:
         report = report_of(failed(FIRST, reason))
-        overview.add(grade_of(report), report, b"", "")
+        overview.add(grade_of(report, f"S{len(runs)}"), report, b"", "")
         runs.append(weakref.ref(report.verdicts[0].evidence))
     assert sum(run() is not None for run in runs) == 40
     assert '"pool":["common",' in overview.text()
