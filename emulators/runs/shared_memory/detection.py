@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from types import FunctionType
 
 from emulators.runs.loaded_run import Attach, on_load
-from emulators.runs.shared_memory.provided import provided_names
+from emulators.runs.shared_memory.provided import TemplateVariables, template_variables
 from emulators.runs.shared_memory.values import Snapshot, captures_state
 from emulators.runs.shared_memory.variables import ProgramVariables, Variable
 from emulators.simulation.simulation import Simulation
@@ -33,12 +33,12 @@ def changed_variables(lecture: int) -> Iterator[set[str]]:
     The variables that the lecture's template shares are left out.
     """
     changed: set[str] = set()
-    provided: dict[str, frozenset[str]] = {}
+    templates: dict[str, list[TemplateVariables]] = {}
 
     def is_provided(variable: Variable) -> bool:
-        if variable.file not in provided:
-            provided[variable.file] = provided_names(lecture, variable.file)
-        return variable.short_name in provided[variable.file]
+        if variable.file not in templates:
+            templates[variable.file] = template_variables(lecture, variable.file)
+        return any(variable in template for template in templates[variable.file])
 
     def watch(loader: Loader) -> Attach:
         return _Watcher(ProgramVariables(loader), is_provided, changed).attach_to
@@ -71,6 +71,7 @@ class _Watcher(Observer):
             for variable in variables.existing
             if variable.name not in changed and not is_provided(variable)
         ]
+        # Between steps, skip constants that no code assigns to. Most variables are of that kind.
         self._likely = [
             watched
             for watched in self._watched
@@ -78,7 +79,9 @@ class _Watcher(Observer):
         ]
         size = sum(watched.snapshot.size for watched in self._likely)
         self._interval = 1 + size // _SIZE_PER_STEP
-        self._steps = self._next_check = self._messages = 0
+        self._steps = 0
+        self._next_check = 0
+        self._messages = 0
 
     def attach_to(self, run: Simulation) -> None:
         """Watch a run whose devices have been constructed."""

@@ -1,49 +1,83 @@
-"""The variables through which a template's own code shares memory, which is no student's fault.
-
-They are known by their short names, because students copy provided classes under other names.
-"""
+"""The variables through which a template's own code shares memory, which is no student's fault."""
 
 from __future__ import annotations
 
 import ast
 import os
+from collections.abc import Iterator
 from functools import lru_cache
+from types import ModuleType
 
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_text
+from emulators.inspection.attributes import mangled
 from emulators.inspection.source import tree_or_empty
 from emulators.inspection.syntax import all_of
+from emulators.runs.shared_memory.variables import Attribute, Variable
+
+_OWN_CLASS = ("cls", "type(self)", "self.__class__")
 
 
-def provided_names(lecture: int, file: str) -> frozenset[str]:
-    """Return the names of the variables that the template of a program's file shares."""
+class TemplateVariables:
+    """The globals and class variables that the functions of a template may change."""
+
+    def __init__(self, source: bytes) -> None:
+        tree = tree_or_empty(source)
+        functions = all_of(ast.FunctionDef, tree)
+        used = {node.id for node in all_of(ast.Name, *functions)}
+        used |= {node.attr for node in all_of(ast.Attribute, *functions)}
+
+        self._globals = used & _names_of_objects(tree.body)
+        self._globals |= {name for node in all_of(ast.Global, tree) for name in node.names}
+        self._globals |= {node.asname or node.name for node in all_of(ast.alias, tree)}
+
+        classes = all_of(ast.ClassDef, tree)
+        self._of_class = {node.name: used & _names_of_objects(node.body) for node in classes}
+        self._of_any_class: set[str] = set()
+        for owner, name in _assigned_attributes(functions):
+            if owner in self._of_class:
+                self._of_class[owner].add(name)
+            elif owner in _OWN_CLASS:  # it may be any subclass
+                self._of_any_class.add(name)
+
+    def __contains__(self, variable: Variable) -> bool:
+        if not isinstance(variable, Attribute):
+            return False
+        if isinstance(variable.holder, ModuleType):
+            return variable.attribute in self._globals
+        if not isinstance(variable.holder, type):
+            return False
+        owner = variable.holder.__name__
+        names = self._of_any_class | self._class_variables(owner)
+        return any(variable.attribute == mangled(name, owner) for name in names)
+
+    def _class_variables(self, owner: str) -> set[str]:
+        if owner in self._of_class:
+            return self._of_class[owner]
+        # Students copy provided classes under other names.
+        return {name for names in self._of_class.values() for name in names}
+
+
+def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
+    """Return the variables of the templates on which a file of the program may rest."""
     course = current_course()
     templates = {os.path.basename(file)}
     if lecture in course:
         templates.add(f"{course[lecture].file}.py")
-    texts = (given_text(template, file, course.homes) for template in templates)
-    return frozenset(name for text in texts if text for name in _shared_in(text))
+    sources = (given_text(template, file, course.homes) for template in templates)
+    return [_variables_in(source) for source in sources if source]
 
 
 @lru_cache(maxsize=16)
-def _shared_in(template: bytes) -> frozenset[str]:
-    tree = tree_or_empty(template)
-    functions = all_of(ast.FunctionDef, tree)
-    classes = all_of(ast.ClassDef, tree)
-    used = {node.id for node in all_of(ast.Name, *functions)}
-    used |= {node.attr for node in all_of(ast.Attribute, *functions)}
+def _variables_in(source: bytes) -> TemplateVariables:
+    return TemplateVariables(source)
 
-    shared = {name for node in all_of(ast.Global, tree) for name in node.names}
-    shared |= {node.asname or node.name for node in all_of(ast.alias, tree)}
-    for body in (tree.body, *(node.body for node in classes)):
-        shared |= used & _names_of_objects(body)
-    class_references = {"cls", "type(self)", "self.__class__", *(node.name for node in classes)}
+
+def _assigned_attributes(functions: list[ast.FunctionDef]) -> Iterator[tuple[str, str]]:
+    """Return the owner and the name of each assignment such as `Node.count = 0`."""
     for node in all_of(ast.Attribute, *functions):
-        if isinstance(node.ctx, ast.Store) and ast.unparse(node.value) in class_references:
-            shared.add(node.attr)
-    private = {name for name in shared if name.startswith("__")}
-    shared |= {f"_{node.name.lstrip('_')}{name}" for node in classes for name in private}
-    return frozenset(shared)
+        if isinstance(node.ctx, ast.Store):
+            yield ast.unparse(node.value), node.attr
 
 
 def _names_of_objects(statements: list[ast.stmt]) -> set[str]:
@@ -56,6 +90,12 @@ def _names_of_objects(statements: list[ast.stmt]) -> set[str]:
             targets = [statement.target]
         else:
             continue
-        if statement.value is not None and not isinstance(statement.value, ast.Constant):
+        if statement.value is not None and not _is_constant(statement.value):
             names.update(target.id for target in targets if isinstance(target, ast.Name))
     return names
+
+
+def _is_constant(value: ast.expr) -> bool:
+    if isinstance(value, ast.UnaryOp):  # a negative number
+        value = value.operand
+    return isinstance(value, ast.Constant)

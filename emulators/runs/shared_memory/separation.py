@@ -4,7 +4,8 @@ The program is loaded once, so that its classes stay the same for messages and c
 scheduler turns to another device, the variables are set to the values of that device.
 
 A factory that builds the devices may fill in variables such as a table of roles. Every process
-would do the same for itself, so these are copied only after all devices have been built.
+would do the same for itself, so these are copied only after all devices have been built. For the
+same reason, every device gets the whole of a list in which constructors enter their own index.
 """
 
 from __future__ import annotations
@@ -12,15 +13,16 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
-from types import FunctionType, MethodType
+from types import MethodType
 from typing import Any
 
 from emulators.base.blame import calls_program
 from emulators.base.errors import StudentError, UsageError
 from emulators.Device import Device
 from emulators.kernel.scheduler import Scheduler
+from emulators.runs.shared_memory.factories import complete_member_list, names_used_by_factory
 from emulators.runs.shared_memory.values import captures_state, private_copy
-from emulators.runs.shared_memory.variables import MISSING, ProgramVariables, Variable
+from emulators.runs.shared_memory.variables import ProgramVariables, Variable
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader
@@ -44,8 +46,10 @@ class SeparateMemory(Observer):
         self._names = names
         self._scheduler = scheduler
         self._module_names = {module.__name__ for module in loader.modules()}
-        variables = _find(names, ProgramVariables(loader))
-        of_factory = _names_used_by_factory(kind)
+        program = ProgramVariables(loader)
+        variables = _find(names, program)
+        self._constants = _constants(program, variables)
+        of_factory = names_used_by_factory(kind, self._module_names)
         self._set_up = [variable for variable in variables if variable.short_name in of_factory]
         self._variables = [variable for variable in variables if variable not in self._set_up]
         self._initial = _values_of(self._variables)
@@ -61,6 +65,9 @@ class SeparateMemory(Observer):
         run.observe(self)
         self._first_devices = list(run.devices)  # keeps their ids from being reused
         self._remote_devices = {id(device): _RemoteDevice(device) for device in run.devices}
+        for name, initial in self._initial.items():
+            copies = {index: values[name] for index, values in self._of_device.items()}
+            complete_member_list(initial, copies)
         set_up = _values_of(self._set_up)
         self._variables += self._set_up
         self._initial |= set_up
@@ -149,11 +156,9 @@ class SeparateMemory(Observer):
 
     def _new_memo(self, keep: Device | None = None) -> Memo:
         """Return a memo with which a copy refers to no device, except to the one to `keep`."""
-        memo = dict(self._remote_devices)
+        memo = self._constants | self._remote_devices
         if keep is not None:
             memo[id(keep)] = keep
-        memo[id(MISSING)] = MISSING
-        memo[id(self._scheduler)] = self._scheduler
         return memo
 
     def _redirect(self, container: Any, memo: Memo, seen: set[int]) -> None:
@@ -209,20 +214,13 @@ def _copies(values: Values, memo: Memo) -> Values:
     return {name: private_copy(value, memo) for name, value in values.items()}
 
 
-def _names_used_by_factory(kind: Any) -> set[str]:
-    """Return the global and attribute names in the code that decides which devices to build."""
-    if not isinstance(kind, type):
-        pending = [kind]
-    elif issubclass(kind, Device):
-        pending = [vars(base).get("__new__") for base in kind.__mro__]
-    else:
-        pending = [member for base in kind.__mro__ for member in vars(base).values()]
-    names: set[str] = set()
-    while pending:
-        member = pending.pop()
-        function = getattr(member, "__func__", member)
-        if isinstance(function, FunctionType):
-            new_names = set(function.__code__.co_names) - names
-            names |= new_names
-            pending += [function.__globals__.get(name) for name in new_names]
-    return names
+def _constants(program: ProgramVariables, separated: Sequence[Variable]) -> Memo:
+    """Return a memo that keeps objects such as ``LEADER = Role()`` from being copied.
+
+    A copy would no longer be equal to the constant.
+    """
+    values = [variable.get() for variable in program.existing]
+    constants = {id(value): value for value in values if type(value).__eq__ is object.__eq__}
+    for variable in separated:
+        constants.pop(id(variable.get()), None)
+    return constants

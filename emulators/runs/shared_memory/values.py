@@ -9,10 +9,15 @@ import itertools
 from collections import deque
 from enum import Enum
 from random import Random
-from types import FunctionType, ModuleType
+from types import FunctionType, MethodType, ModuleType, SimpleNamespace
 from typing import Any
 
-from emulators.inspection.attributes import IMMUTABLE, attributes_of, is_written_in_python
+from emulators.inspection.attributes import (
+    IMMUTABLE,
+    attributes_of,
+    is_written_in_python,
+    set_attributes,
+)
 from emulators.kernel.scheduler import Scheduler
 from emulators.trace.copies import Memo
 
@@ -22,6 +27,8 @@ _NOT_DATA = (type, ModuleType, FunctionType, Enum, Scheduler, Random)
 which generators in separate processes do not."""
 _MACHINERY = ("logging", "typing", "typing_extensions", "pathlib")
 """Modules whose objects change only to cache something."""
+_PLAIN_CONTAINERS = frozenset({dict, list, set})
+"""These have no attributes, unlike their subclasses."""
 
 
 class Snapshot:
@@ -29,7 +36,7 @@ class Snapshot:
 
     def __init__(self, value: Any) -> None:
         self._objects: list[Any] = []
-        self._states: list[Any] = []
+        self._states: list[list[Any]] = []
         seen: set[int] = set()
         pending = [value]
         while pending:
@@ -42,7 +49,7 @@ class Snapshot:
             elif (state := _state_of(part)) is not None:
                 self._objects.append(part)
                 self._states.append(state)
-                pending.extend(state.values() if isinstance(state, dict) else state)
+                pending.extend(state)
         self.size = sum(len(state) + 1 for state in self._states)
         """A measure of the work of one comparison; 0 for a value that cannot change."""
 
@@ -54,35 +61,92 @@ class Snapshot:
             return True
 
 
-def _state_of(value: Any) -> list[Any] | dict[Any, Any] | None:
-    """Return a shallow copy of what may change in an object, or None if nothing can."""
-    if isinstance(value, dict):
-        return dict(value)
-    if isinstance(value, (list, set, deque, bytearray)):
-        return list(value)
+def _state_of(value: Any) -> list[Any] | None:
+    """Return the parts of an object that may be replaced, or None if it cannot change."""
     if isinstance(value, itertools.count):
         return [repr(value)]
     if isinstance(value, _CachedFunction):
         return [value.cache_info().currsize]
-    kind = type(value)
-    if isinstance(value, _NOT_DATA) or kind.__module__.partition(".")[0] in _MACHINERY:
+    if hasattr(type(value), "tobytes"):  # an array of the standard library or of NumPy
+        return [value.tobytes()]
+    if isinstance(value, dict):
+        state = [*dict.keys(value), *dict.values(value)]
+    elif isinstance(value, (list, set, deque, bytearray)):
+        state = list(value)
+    elif _is_record(value):
+        state = []
+    else:
         return None
-    if is_written_in_python(kind) or kind.__name__ == "SimpleNamespace":
-        return dict(attributes_of(value))
-    return None
+    if type(value) not in _PLAIN_CONTAINERS:
+        attributes = attributes_of(value)
+        state += [*attributes.keys(), *attributes.values()]
+    return state
+
+
+def _is_record(value: object) -> bool:
+    """Return whether a value is data that consists of nothing but its attributes."""
+    kind = type(value)
+    if _is_machinery(value) or kind is object:
+        return False
+    return is_written_in_python(kind) or kind is SimpleNamespace
+
+
+def _is_machinery(value: object) -> bool:
+    return isinstance(value, _NOT_DATA) or type(value).__module__.partition(".")[0] in _MACHINERY
 
 
 def private_copy(value: Any, memo: Memo) -> Any:
-    """Return a deep copy of a value, or the value itself if Python cannot copy it."""
+    """Return a deep copy of a value. Parts that cannot be copied, such as a file, stay shared.
+
+    `copy.deepcopy` will not do. It gives up on the whole value if one part resists, and it calls
+    the program's `__new__`, with which a singleton returns the original.
+    """
+    if id(value) in memo:
+        return memo[id(value)]
+    if type(value) in IMMUTABLE or type(value) is object or _is_machinery(value):
+        return value
+    if type(value) in (tuple, frozenset):
+        return type(value)(private_copy(item, memo) for item in value)
+    if isinstance(value, MethodType):
+        return MethodType(value.__func__, private_copy(value.__self__, memo))
+    try:
+        if _is_record(value) or isinstance(value, (dict, list, set, deque)):
+            return _copy_of_parts(value, memo)
+        memo[id(value)] = _copy_of_library_object(value, memo)
+    except Exception:  # copying may run any code of the program or of a library
+        memo[id(value)] = value
+    return memo[id(value)]
+
+
+def _copy_of_parts(value: Any, memo: Memo) -> Any:
+    """Return a copy of a container or a record, with copies of its items and attributes."""
+    is_own_class = is_written_in_python(type(value))
+    duplicate: Any = object.__new__(type(value)) if is_own_class else copy.copy(value)
+    memo[id(value)] = duplicate
+    attributes = attributes_of(value)
+    if attributes:
+        copies = {name: private_copy(part, memo) for name, part in attributes.items()}
+        set_attributes(duplicate, copies)
+    if isinstance(value, dict):
+        duplicate.clear()
+        for key, item in value.items():
+            duplicate[private_copy(key, memo)] = private_copy(item, memo)
+    elif isinstance(value, set):
+        duplicate.clear()
+        duplicate.update(private_copy(item, memo) for item in value)
+    elif isinstance(value, (list, deque)):
+        duplicate.clear()
+        duplicate.extend(private_copy(item, memo) for item in value)
+    return duplicate
+
+
+def _copy_of_library_object(value: Any, memo: Memo) -> Any:
     if isinstance(value, itertools.count):  # Python 3.14 no longer copies these
         arguments = repr(value).removeprefix("count(").removesuffix(")")
         return itertools.count(*ast.literal_eval(f"[{arguments}]"))
     if isinstance(value, _CachedFunction):
         return functools.lru_cache(**value.cache_parameters())(value.__wrapped__)
-    try:
-        return copy.deepcopy(value, memo)
-    except (TypeError, copy.Error, RecursionError):
-        return value
+    return copy.deepcopy(value, memo)
 
 
 def captures_state(value: object) -> bool:

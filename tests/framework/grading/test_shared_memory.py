@@ -16,7 +16,7 @@ from emulators.runs.shared_memory.detection import changed_variables
 from tests.framework.grading.submitting import handed_in, verdicts
 
 PROGRAM = """
-import collections, functools, itertools, logging, queue, random, threading, types
+import array, collections, functools, itertools, logging, queue, random, threading, types
 
 class Number(MessageStub):
     def __init__(self, source, destination, number):
@@ -101,7 +101,29 @@ class PingPong:
         {}
         return node
 """
+SINGLETON = """
+class Board:
+    instance = None
+    def __new__(cls):
+        if cls.instance is None:
+            cls.instance = super().__new__(cls)
+            cls.instance.items = []
+        return cls.instance
+SINGLETON = Board()
+"""
+ROLES = """
+class Roles:
+    servers = []
+    @classmethod
+    def add(cls, index):
+        cls.servers.append(index)
+"""
 SHORTCUTS = {
+    "SINGLETON": through("SINGLETON.items", top=SINGLETON),
+    "UNCOPYABLE": through("UNCOPYABLE[0]", top="UNCOPYABLE = [[], random, (n for n in [])]"),
+    "TABLE": through("TABLE.rows", top="class Table(dict): pass\nTABLE = Table(); TABLE.rows = []"),
+    "INPUTS": through("INPUTS", top="INPUTS = []", init="INPUTS.append(self.number)", before=""),
+    "ARRAY": through("ARRAY", top="ARRAY = array.array('i')"),
     "BOARD": through("BOARD", top="BOARD = []"),
     "Node.board": through("self.board", attribute="board = []"),
     "Node.__init__.board": through("self.board", init="self.board = board"),
@@ -149,6 +171,25 @@ SHORTCUTS = {
     ),
 }
 HARMLESS = {
+    "constants in a table of statistics": program(
+        top="class Role: pass\nIDLE = Role(); UNSET = object(); STATS = [0, IDLE, UNSET]",
+        before="STATS[0] += 1; assert STATS[1:] == [IDLE, UNSET]",
+    ),
+    "a dictionary with attribute access": program(
+        top="class Stats(dict): __getattr__ = dict.__getitem__\nSTATS = Stats(runs=0)",
+        before="STATS['runs'] += 1; assert STATS.runs",
+    ),
+    "a random generator beside a counter": program(
+        top="TOOLS = {'rng': random.Random(), 'calls': 0}",
+        before="TOOLS['calls'] += 1",
+        sent="(self.number, TOOLS['rng'].random())",
+        after="assert len({nonce for _, nonce in heard}) == 3; self.largest = max(heard)[0]",
+    ),
+    "roles that a helper of the factory fills in": program(
+        top=ROLES,
+        factory=FACTORY.format("Roles.add(index)"),
+        before="assert Roles.servers == [0, 1, 2]",
+    ),
     "a constant": program(top="NAMES = {0: ['a']}", before="NAMES[0]"),
     "a counter": program(attribute="sent = 0", before="Node.sent += 1"),
     "serial numbers": program(top="SERIAL = itertools.count(1)", before="next(SERIAL)"),
@@ -160,6 +201,14 @@ HARMLESS = {
         top="STATE = {}",
         attribute="largest = property(lambda self: STATE[self.index])",
         after="STATE[self.index] = max(heard)",
+    ),
+    "a list in which constructors enter their index": program(
+        attribute="servers = []",
+        init="self.servers = Node.servers; index and Node.servers.append(index)",
+        before="assert self.servers == Node.servers == [1, 2]",
+    ),
+    "a set in which constructors enter their index": program(
+        top="MEMBERS = set()", init="MEMBERS.add(index)", before="assert MEMBERS == {0, 1, 2}"
     ),
     "a table of roles": program(
         factory=FACTORY.format("cls.nodes.append(node)") + "    nodes = []",
@@ -193,6 +242,31 @@ def test_a_shared_variable_is_one_failure_and_is_named_in_the_gradebook(tmp_path
     record = Record("ann", "", 0, "", [as_case(verdict) for verdict in found], done=True)
     assert len(causes(found)) == 1
     assert note(record) == "it works only because the devices share BOARD"
+
+
+@pytest.mark.parametrize(
+    ("lecture", "algorithm", "variable"),
+    [
+        (5, "BasicMulticast", "BasicMulticast.time"),  # the template imports `time`
+        (6, "King", "King._consensus"),  # `SimpleRequester._consensus` is provided
+        (7, "Bully", "FAILED"),
+    ],
+)
+def test_a_name_that_the_template_uses_for_something_else_is_no_excuse(
+    lecture, algorithm, variable, tmp_path, pytestconfig
+):
+    file = f"exercise{lecture}.py"
+    source = (pytestconfig.rootpath / "exercises" / file).read_text(encoding="utf-8")
+    source += f"""
+def run(self):
+    global FAILED
+    {variable} = 99
+{algorithm}.run = run
+"""
+    (tmp_path / file).write_text(source, encoding="utf-8")
+    with changed_variables(lecture) as changed:
+        list(Submission(lecture, tmp_path).runs(algorithm, devices=(5,), seeds=1, types=("sync",)))
+    assert variable in changed
 
 
 def test_a_variable_that_ends_as_it_began_is_noticed(tmp_path):
