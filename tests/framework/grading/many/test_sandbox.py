@@ -13,6 +13,7 @@ from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.sandbox import NONE, Limits, strongest, walls, weakness
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.supervision import Ending, _is_starved
+from emulators.grading.batch.worker import STUCK
 from emulators.grading.mutants import MUTANTS, SOLUTIONS
 from emulators.grading.suites import SUITES, suite
 from tests.framework.commands import ROOT
@@ -278,3 +279,20 @@ def test_packages_that_were_installed_for_the_user_are_found_in_isolation(tmp_pa
         [python, ROOT / "exercise_runner.py", *grade], env=home, cwd=tmp_path, capture_output=True
     )
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(
+    ("errors", "is_the_suites"),
+    [
+        (f"{STUCK}/course/tests/lectures/test_lecture1.py, line 3, in story", True),
+        (f"{STUCK}/tmp/submission/exercise1.py, line 3, in run", False),
+        ('Timeout!\n File "/course/tests/lectures/a.py"\n File "/tmp/submission/b.py"', True),
+        ('Timeout!\n File "/tmp/submission/b.py"\n File "/course/tests/lectures/a.py"', False),
+    ],
+)
+def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
+    errors, is_the_suites, tmp_path
+):
+    (tmp_path / "errors.txt").write_text(errors)
+    ended = Ending(b"begun", 1, too_slow=False, used=5.0, starved=False)
+    assert ended.trouble(tmp_path, Limits()).startswith("your suite") is is_the_suites
