@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import TypeVar
 
+from emulators.check.property import Property
 from emulators.grading.graded_run import FAILS, Judgement
 from emulators.grading.outcome import Failed
 from emulators.runs.config import NO_CHECKS, RunConfig
@@ -70,7 +71,8 @@ def _names_of(check: Judgement, config: RunConfig) -> list[str]:
     """Return the names that the violations of a check carry."""
     if isinstance(check, str):
         return [factory.kind.name for factory, _ in config.chosen_properties([check])]
-    return [getattr(check, "name", "") or getattr(check, "__name__", "")]
+    is_property = isinstance(check, (Property, type))
+    return [getattr(check, "name" if is_property else "__name__", "")]
 
 
 def _without(rule_names: set[str], checks: Sequence[Check], config: RunConfig) -> list[Check | str]:

@@ -4,6 +4,7 @@ import io
 
 import pytest
 
+from emulators.api.lectures import Property
 from emulators.grading import case
 from emulators.grading.batch.record import Record
 from emulators.grading.outcome import Outcome
@@ -134,3 +135,16 @@ def test_a_platform_with_whole_points_gets_the_exact_share(tmp_path):
         report(handed_in(tmp_path), suite_of(checking(holds, rules=[rule])))
     )
     assert (values["score"], values["max-score"]) == (3, 4)
+
+
+class NeverFollowed(Property):
+    """The rule is followed."""
+
+    def end(self, run):
+        self.violated("the rule is not followed")
+
+
+@pytest.mark.parametrize("check", [NeverFollowed, NeverFollowed(), lambda run: "not followed"])
+def test_any_kind_of_check_can_be_a_rule(check, tmp_path):
+    (verdict,) = graded(tmp_path, checking(holds, rules=[check]))
+    assert verdict.only_rule
