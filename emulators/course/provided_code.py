@@ -22,6 +22,7 @@ from emulators.inspection.class_source import Function, methods_of
 from emulators.inspection.file_parts import Binding, FileParts, names_read, parts_of
 from emulators.inspection.lineage import classes_in_lineage, lineage
 from emulators.inspection.source import source_of_file
+from emulators.inspection.syntax import all_of
 from emulators.System import System
 
 EARLIER_PARTS = "earlier_parts.json"
@@ -69,8 +70,19 @@ class ProvidedCode:
         """Return the statements of a part that no template has."""
         known = {binding.fingerprint for binding in self.template.bindings.get(part, ())}
         known.update(self._earlier.get(part, ()))
-        bindings = file.bindings.get(part, ())
-        return [binding for binding in bindings if binding.fingerprint not in known]
+        printers = file.printers - self._names_in_template
+        return [
+            binding
+            for binding in file.bindings.get(part, ())
+            if binding.fingerprint_without(printers) not in known
+        ]
+
+    @cached_property
+    def _names_in_template(self) -> set[str]:
+        """All names that the template uses. Its own calls count, whatever a student defines."""
+        tree = self.template.tree
+        names = {node.id for node in all_of(ast.Name, tree)}
+        return names | {node.attr for node in all_of(ast.Attribute, tree)}
 
     def _affects_provided_code(self, part: str, file: FileParts) -> bool:
         """Return whether a part replaces something provided, rather than being a new helper."""

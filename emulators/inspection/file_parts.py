@@ -10,11 +10,11 @@ from __future__ import annotations
 import ast
 import sys
 from collections.abc import Iterable, Iterator
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 from emulators.inspection.class_source import Function
-from emulators.inspection.fingerprints import exact_fingerprint
+from emulators.inspection.fingerprints import exact_fingerprint, only_reports
 from emulators.inspection.source import syntax_tree
 
 _LIBRARIES = frozenset({"emulators", "lectures", *sys.stdlib_module_names})
@@ -37,6 +37,10 @@ class Binding(NamedTuple):
     def fingerprint(self) -> str:
         """A value that is equal for statements that differ only in form, or in what they print."""
         return _fingerprint(self.statement)
+
+    def fingerprint_without(self, printers: frozenset[str]) -> str:
+        """Return the `fingerprint` that it would have without its calls to some functions."""
+        return _fingerprint(self.statement, printers)
 
 
 class FileParts:
@@ -76,6 +80,13 @@ class FileParts:
                 if (base_name := self._resolve(base)) not in names:
                     names.append(base_name)
         return names[1:]
+
+    @cached_property
+    def printers(self) -> frozenset[str]:
+        """The names of the functions and methods that do no more than print or log."""
+        functions = [node for node in ast.walk(self.tree) if isinstance(node, Function)]
+        working = {node.name for node in functions if not all(map(only_reports, node.body))}
+        return frozenset(node.name for node in functions) - working
 
     def _bind(self, part: str, binding: Binding) -> None:
         self.bindings.setdefault(part, []).append(binding)
@@ -173,13 +184,13 @@ def _without_members(statement: ast.stmt) -> ast.stmt:
 
 
 @lru_cache(maxsize=2048)
-def _fingerprint(statement: ast.stmt) -> str:
+def _fingerprint(statement: ast.stmt, printers: frozenset[str] = frozenset()) -> str:
     if isinstance(statement, (ast.Import, ast.ImportFrom)):
         # The framework offers most names in several modules, so all libraries count as one.
         module = getattr(statement, "module", None) or statement.names[0].name
         source = "" if module.partition(".")[0] in _LIBRARIES else module.rpartition(".")[2]
         return f"import:{source}"
-    return exact_fingerprint(_without_members(statement), ignore_output=True)
+    return exact_fingerprint(_without_members(statement), ignore_output=True, printers=printers)
 
 
 def _executed(block: Iterable[ast.AST]) -> Iterator[ast.stmt]:

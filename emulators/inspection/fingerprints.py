@@ -3,20 +3,26 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Callable, Iterable
-from functools import lru_cache
+from collections.abc import Callable, Collection, Iterable
+from functools import lru_cache, partial
 
 _NO_EFFECT = ("annotation", "returns", "type_comment")
-_LOG_METHODS = frozenset({"log", "debug", "info", "warning", "error", "pprint"})
+_LOG_METHODS = frozenset(
+    {"log", "debug", "info", "warning", "error", "exception", "critical", "pprint"}
+)
 
 
-def exact_fingerprint(code: ast.AST, ignore_output: bool = False) -> str:
+def exact_fingerprint(
+    code: ast.AST, ignore_output: bool = False, printers: Collection[str] = ()
+) -> str:
     """Return a value that changes with every name, value and indentation level in some code.
 
     Comments, docstrings and type hints make no difference, nor does the version of Python. With
-    `ignore_output`, neither do statements that only print or log.
+    `ignore_output`, neither do statements that only print or log, or that call one of the functions
+    and methods named in `printers`.
     """
-    return _digest(_exact_words(code, _only_reports if ignore_output else _is_docstring))
+    is_left_out = partial(only_reports, printers=printers) if ignore_output else _is_docstring
+    return _digest(_exact_words(code, is_left_out))
 
 
 def _exact_words(node: object, is_left_out: Callable[[ast.AST], bool]) -> list[str]:
@@ -42,15 +48,19 @@ def _is_docstring(statement: ast.AST) -> bool:
     return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
-def _only_reports(statement: ast.AST) -> bool:
-    """Whether a statement does no more than print or log, perhaps in a branch or a loop."""
+def only_reports(statement: ast.AST, printers: Collection[str] = ()) -> bool:
+    """Return whether a statement does no more than print or log, perhaps in a branch or a loop."""
     match statement:
-        case ast.Expr(ast.Call(ast.Name("print" | "pprint"))) | ast.Pass():
+        case ast.Pass():
+            return True
+        case ast.Expr(ast.Call(ast.Name(function))):
+            return function in ("print", "pprint") or function in printers
+        case ast.Expr(ast.Call(ast.Attribute(ast.Attribute(attr="stdout" | "stderr")))):
             return True
         case ast.Expr(ast.Call(ast.Attribute(attr=method))):
-            return method in _LOG_METHODS
+            return method in _LOG_METHODS or method in printers
         case ast.If(body=body, orelse=otherwise) | ast.For(body=body, orelse=otherwise):
-            return all(map(_only_reports, body + otherwise))
+            return all(only_reports(inner, printers) for inner in body + otherwise)
     return _is_docstring(statement)
 
 
