@@ -192,6 +192,8 @@ class Runs:
         guilty = run.violations[0]
         warned = [
             f"the run also warned: {warning.problem} ({warning.place}): {warning.hint}"
+            if warning.place
+            else f"the run also warned: {warning.problem}: {warning.hint}"
             for warning in run.warnings[:1]
         ]
         shown = None

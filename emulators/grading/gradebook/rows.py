@@ -85,6 +85,8 @@ def _note_of_graded(record: Record, report: Report, concerns: Mapping[Concern, s
             reason = concerns[concern]
             lead = f"{concern.value.lower()}: {reason}"
             remarks = remarks.removeprefix(reason).removeprefix("; ")
+            # The reason for a zero may already name the shortcut.
+            remarks = "; ".join(part for part in remarks.split("; ") if part not in reason)
             break
     project = OwnProject(record.lecture, record.file)
     return "; ".join(filter(None, [lead, remarks, *map(project.text, report.notes)]))

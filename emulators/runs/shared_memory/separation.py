@@ -19,6 +19,7 @@ from typing import Any
 from emulators.base.blame import calls_program
 from emulators.base.errors import StudentError, UsageError
 from emulators.Device import Device
+from emulators.inspection.attributes import class_attribute
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.shared_memory.factories import complete_member_list, names_used_by_factory
 from emulators.runs.shared_memory.values import captures_state, private_copy
@@ -220,7 +221,11 @@ def _constants(program: ProgramVariables, separated: Sequence[Variable]) -> Memo
     A copy would no longer be equal to the constant.
     """
     values = [variable.get() for variable in program.existing]
-    constants = {id(value): value for value in values if type(value).__eq__ is object.__eq__}
+    constants = {id(value): value for value in values if _equals_only_itself(value)}
     for variable in separated:
         constants.pop(id(variable.get()), None)
     return constants
+
+
+def _equals_only_itself(value: object) -> bool:
+    return class_attribute(type(value), "__eq__") is object.__eq__

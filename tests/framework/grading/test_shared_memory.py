@@ -6,8 +6,9 @@ from emulators.api.scripts import run
 from emulators.base.errors import UsageError
 from emulators.grading import Submission, case
 from emulators.grading.batch.record import Record
-from emulators.grading.gradebook.rows import note
-from emulators.grading.grader import judged
+from emulators.grading.gradebook.rows import grade_of, note
+from emulators.grading.grader import Report, judged
+from emulators.grading.grades import Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.text_and_json import as_case
@@ -61,7 +62,8 @@ def program(**parts):
 
 def through(board, **parts):
     """A program whose messages are for show: the numbers travel through a list."""
-    before, after = f"{board}.append(self.number)", f"self.largest = max({board})"
+    before = f"{board}.append(self.number)"
+    after = f"self.largest = max({board})"
     return program(**{"before": before, "sent": "0", "after": after, **parts})
 
 
@@ -242,6 +244,14 @@ def test_a_shared_variable_is_one_failure_and_is_named_in_the_gradebook(tmp_path
     record = Record("ann", "", 0, "", [as_case(verdict) for verdict in found], done=True)
     assert len(causes(found)) == 1
     assert note(record) == "it works only because the devices share BOARD"
+
+
+def test_the_note_on_a_zero_names_the_variable_once(tmp_path):
+    submission = handed_in(tmp_path, source=SHORTCUTS["BOARD"], evidence=False)
+    verdict = judged(cases_of(knows)[0], submission)
+    record = Record("ann", "", 0, "", [as_case(verdict)], done=True, file="demo.py")
+    grade = grade_of(Student("ann"), record, Report(submission, (verdict,)))
+    assert grade.note.count("share BOARD") == 1
 
 
 @pytest.mark.parametrize(
