@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     from emulators.api.lectures import PropertyFactory, textbook
-    from lectures.lecture01_gossip.properties import EveryoneKnowsAll, told
+    from lectures.lecture01_gossip.properties import EveryoneKnowsAll, secrets_carried
 
     class EveryoneKnowsOrHasHeard(EveryoneKnowsAll):
         """Property of gossip for which a device knows what it has sent and received, too."""
@@ -29,7 +29,10 @@ def _properties() -> Sequence[Declared]:
 
         def on_send(self, event: Event) -> None:
             """Note which secrets a device has."""
-            self.passed.setdefault(event.device, set()).update(told(event))
+            secrets = secrets_carried(event)
+            if secrets is None:  # an opaque message may contain any of them
+                secrets = set(range(self.number_of_devices))
+            self.passed.setdefault(event.device, set()).update(secrets)
 
         on_receive = on_send
 
@@ -84,6 +87,12 @@ def kept(run: GradedRun, index: int, secrets: set[Hashable]) -> set[Hashable]:
         return secrets
     sent = [event for event in run.trace.of("send") if event.device == index]
     return held.union(*map(told, sent[-1:]))
+
+
+def keeps_enough(run: GradedRun, index: int) -> bool:
+    """Return whether a device may hold all secrets, when the messages do not show what they are."""
+    held = _held(run.devices[index], set(range(run.config.devices)))
+    return held is None or len(held) >= run.config.devices
 
 
 def _least_calls(size: int) -> int:

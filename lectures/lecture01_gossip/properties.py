@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
-from enum import Enum
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import (
@@ -113,7 +112,11 @@ class EveryoneKnowsAll(Property):
 
 
 class NothingInvented(Property):
-    """Property of gossip that a device passes on only its own secret and those received."""
+    """Property of gossip that a device passes on only its own secret and those received.
+
+    Only the field `secrets` of a `GossipMessage` is read. A device that has received a message in
+    another form is exempt, because that message may have told it anything.
+    """
 
     name = "no_secret_invented"
     sentence = "No device passes on a secret that it does not know."
@@ -124,18 +127,25 @@ class NothingInvented(Property):
         super().__init__()
         self.heard: dict[int, set[Hashable]] = {}
         self.own: dict[int, Hashable] = {}
+        self.unknown: set[int] = set()  # the devices that have received an opaque message
         self._messages = 0
 
     def on_receive(self, event: Event) -> None:
         """Note which secrets a device receives."""
-        heard = self.heard.setdefault(event.device, set())
-        heard |= _news(event, heard)
+        secrets = secrets_carried(event)
+        if secrets is None:
+            self.unknown.add(event.device)
+        else:
+            self.heard.setdefault(event.device, set()).update(secrets)
 
     def on_send(self, event: Event) -> None:
         """Report a secret that the device has not received and that is not its own."""
-        device, heard = event.device, self.heard.get(event.device, set())
-        unheard = _news(event, heard)
-        self._messages += bool(unheard) or _tells_any(event, heard)
+        device = event.device
+        secrets = secrets_carried(event)
+        if not secrets or device in self.unknown:
+            return
+        self._messages += 1
+        unheard = secrets - self.heard.get(device, set())
         if device not in self.own and unheard:
             self.own[device] = device if device in unheard else min(unheard, key=repr)
         invented = unheard - {self.own.get(device)}
@@ -152,49 +162,36 @@ class NothingInvented(Property):
         """Return how many messages had secrets."""
         return counted(self._messages, "message")
 
-
-def _news(event: Event, heard: set[Hashable]) -> set[Hashable]:
-    """Return the secrets in a message that are not among some. Of a set, only those are read."""
-    found = event.envelope.field("secrets")
-    if type(found) is not set:
-        return told(event) - heard
-    unheard = found - heard
-    return unheard and secrets_in(unheard) - heard
+    def exempt(self) -> dict[int, str]:
+        """Return the devices of which the check cannot tell what they know."""
+        return dict.fromkeys(self.unknown, "it has received a message of the program's own design")
 
 
-def _tells_any(event: Event, heard: set[Hashable]) -> bool:
-    """Return whether a message contains one of some secrets."""
-    found = event.envelope.field("secrets")
-    return not heard.isdisjoint(found if type(found) is set else told(event))
+_ADDRESSES = frozenset({"_source", "_destination"})
+_PLAIN = frozenset({int, str, bool, float, bytes, type(None)})
+
+
+def secrets_carried(event: Event) -> set[Hashable] | None:
+    """Return the secrets in a message, or None if the message is opaque.
+
+    Only the template's format is read: a `GossipMessage` whose `secrets` is a flat collection. What
+    the fields of any other message mean is known only to the program, unless it has no fields.
+    """
+    envelope = event.envelope
+    contents = envelope.fields.keys() - _ADDRESSES
+    if not contents:
+        return set()
+    secrets = envelope.field("secrets") if envelope.is_a("GossipMessage") else None
+    if not isinstance(secrets, (set, frozenset, list, tuple)):
+        return None
+    if not secrets:
+        return set() if len(contents) == 1 else None
+    return secrets_in(secrets) if _PLAIN.issuperset(map(type, secrets)) else None
 
 
 def told(event: Event) -> set[Hashable]:
-    """Return the secrets that a message contains.
-
-    These are in its field `secrets`, or else in its collections, or in a text with numbers. A bare
-    number may be anything: it counts for who receives it, and never against who sends it.
-    """
-    found = event.envelope.field("secrets")
-    if found is not None:
-        return secrets_in(found)
-    values = [
-        value
-        for name, value in event.envelope.fields.items()
-        if name not in ("_source", "_destination")
-    ]
-    several = [value for value in values if isinstance(value, (set, frozenset, list, tuple, dict))]
-    texts = [text for text in values if isinstance(text, str) and re.search(r"\d", text)]
-    if several or texts:
-        return set().union(*map(secrets_in, several or texts))
-    numbers: set[Hashable] = {value for value in values if _is_number(value)}
-    return numbers if event.kind == "receive" else numbers & {event.device}
-
-
-def _is_number(value: object) -> bool:
-    return isinstance(value, int) and not isinstance(value, (bool, Enum))
-
-
-_PLAIN = frozenset({int, str, bool, float, bytes, type(None)})
+    """Return the secrets that a message is known to contain."""
+    return secrets_carried(event) or set()
 
 
 def secrets_in(found: Any) -> set[Hashable]:

@@ -4,6 +4,7 @@ from itertools import combinations, permutations
 
 import pytest
 
+from tests.framework.grading.suites import judging
 from tests.running import run
 from tests.solutions.exercise1 import telephone_calls
 
@@ -96,3 +97,28 @@ def test_no_plan_needs_fewer_than_2n_minus_2_messages(size):
 def test_no_plan_needs_fewer_calls_than_the_telephones(size):
     pairs = list(combinations(range(size), 2))
     assert fewest(pairs, two_ways=True) == len(telephone_calls(size))
+
+
+# -- the suite
+
+KNOCKING = """
+from emulators.MessageStub import MessageStub
+from exercises.exercise1 import Gossip as Template
+
+class Knock(MessageStub):
+    def __init__(self, sender, destination):
+        super().__init__(sender, destination)
+        self.loudness = sender
+
+class Gossip(Template):
+    def run(self):
+        self.medium.send(Knock(self.index, 1 - self.index))
+        self.medium.wait_for_message()
+"""
+
+
+def test_a_number_in_a_message_of_the_students_design_is_not_called_a_secret(tmp_path):
+    (tmp_path / "exercise1.py").write_text(KNOCKING, encoding="utf-8")
+    graded = judging(1, tmp_path, seeds=1, evidence=False)
+    verdict = graded.verdict(graded.cases["everybody_knows_everything"])
+    assert verdict.happened == "device 0 has only 1 of 2 secrets in _secrets"

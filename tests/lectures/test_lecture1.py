@@ -2,10 +2,15 @@
 
 from dataclasses import replace
 
-from emulators.api.lectures import Limits, about, textbook, ticks, words
+from emulators.api.lectures import Limits, Property, about, attribute, textbook, ticks, words
 from emulators.api.suites import Failed, case
 from lectures.lecture01_gossip import original
-from lectures.lecture01_gossip.properties import NothingInvented, required_secrets, told
+from lectures.lecture01_gossip.properties import (
+    NothingInvented,
+    required_secrets,
+    secrets_carried,
+    told,
+)
 
 CHATTY = 300  # messages among 10 devices: task 1 allows that, but 50 devices would take too long
 BRIEF = {"max_time": 20, "max_messages": 3_000}
@@ -74,19 +79,52 @@ def termination(submission, *before):
 # -- what is learnt
 
 
-def secrets(run):
-    """The secret of each device, and what it has received in the end.
+def own_secrets(run):
+    """The secret of each device, as a set that is empty if no GossipMessage shows it.
 
     Its secret is what it passes on first, without having heard of it: its index, or anything else.
     """
     own = [set() for _ in run.devices]
     heard = [set() for _ in run.devices]
+    unknown = set()  # the devices that an opaque message may have told anything
     for event in run.trace.of("send", "receive"):
+        device = event.device
+        if own[device]:
+            continue
+        secrets = secrets_carried(event)
+        if secrets is None:
+            if event.kind == "receive":
+                unknown.add(device)
+        elif event.kind == "receive":
+            heard[device] |= secrets
+        elif device in secrets - heard[device]:
+            own[device] = {device}
+        elif device not in unknown:
+            own[device] = secrets - heard[device]
+    return own
+
+
+def origins(run, own):
+    """For each device, the devices whose secrets a chain of messages can have brought to it.
+
+    An opaque message counts as carrying everything that its sender can know.
+    """
+    reached = [{index} for index in range(len(own))]
+    carried = {}
+    for event in run.trace.of("send", "receive"):
+        serial = event.envelope.original
         if event.kind == "receive":
-            heard[event.device] |= told(event)
+            reached[event.device] |= carried[serial]
+            continue
+        secrets = secrets_carried(event)
+        owners = reached[event.device]
+        if secrets is None:
+            carried[serial] = set(owners)
+        elif secrets:
+            carried[serial] = {owner for owner in owners if not own[owner] or own[owner] & secrets}
         else:
-            own[event.device] = own[event.device] or told(event) - heard[event.device]
-    return own, heard
+            carried[serial] = set()
+    return reached
 
 
 def carrying(run, kind, secret):
@@ -116,42 +154,107 @@ def untold(run, index, owner, secret):
     ]
 
 
+def never_received(run, index, missing, secret):
+    """The violation of a device that the secrets of some devices have not reached."""
+    reason = f"device {index} never received the secret of {words.devices(missing)}"
+    for event, message in run.messages("undeliverable"):
+        why = f"device {event.device} sends to a device that does not exist:"
+        return run.wrong(
+            f"{reason}; {why} {message.destination!r}",
+            event,
+            at_end=True,
+            about=about.message(event, "destination"),
+        )
+    listens = any(event.device == index for event, _ in run.messages("receive"))
+    is_told = any(message.destination == index for _, message in run.messages())
+    why = "does not receive what is sent to it" if is_told else "is never sent a message"
+    hint = "" if listens else f"device {index} {why}"
+    return run.wrong(reason, hint=hint, at_end=True, about=untold(run, index, missing[0], secret))
+
+
+def every_secret_arrives(run):
+    """Messages bring the secret of every device to every other device."""
+    own = own_secrets(run)
+    for index, owners in enumerate(origins(run, own)):
+        if missing := [other for other in range(len(own)) if other not in owners]:
+            return never_received(run, index, missing, own[missing[0]])
+    return None
+
+
+def not_kept(run, index, lost, secret):
+    """The violation of a device that lacks the secrets of some devices in the end."""
+    brought = [event for event in carrying(run, "receive", secret) if event.device == index]
+    whose = f"the secret of {words.devices(lost)}"
+    if brought:
+        reason = f"device {index} received {whose} but did not keep it in _secrets"
+    else:
+        reason = f"device {index} does not have {whose} in _secrets"
+    subjects = [about.value(index, "secrets", lost[0]), *map(about.ignored, brought[-1:])]
+    return run.wrong(reason, about=subjects)
+
+
 def everybody_learns_everything(run):
     """Every device receives the secret of every other device and keeps it."""
-    own, heard = secrets(run)
-    for index, known in enumerate(heard):
-        others = (other for other in range(len(own)) if other != index)
-        missing = [other for other in others if not own[other] or own[other] - known]
-        if missing:
-            reason = f"device {index} never received the secret of {words.devices(missing)}"
-            for event, message in run.messages("undeliverable"):
-                why = f"device {event.device} sends to a device that does not exist:"
-                return run.wrong(
-                    f"{reason}; {why} {message.destination!r}",
-                    event,
-                    at_end=True,
-                    about=about.message(event, "destination"),
-                )
-            listens = any(event.device == index for event, _ in run.messages("receive"))
-            is_told = any(message.destination == index for _, message in run.messages())
-            why = "does not receive what is sent to it" if is_told else "is never sent a message"
-            hint = "" if listens else f"device {index} {why}"
-            stopped = untold(run, index, missing[0], own[missing[0]] - known)
-            return run.wrong(reason, hint=hint, at_end=True, about=stopped)
+    if violation := every_secret_arrives(run):
+        return violation
+    own = own_secrets(run)
     for index, device in enumerate(run.devices):
-        if run.is_original:
+        if not run.is_original:
+            known = required_secrets(device)
+        elif all(own):
             known = original.kept(run, index, set().union(*own)) | own[index]
+        elif original.keeps_enough(run, index):
+            continue
         else:
             known = required_secrets(device)
         if lost := [other for other, secret in enumerate(own) if secret - known]:
-            arrivals = carrying(run, "receive", own[lost[0]])
-            brought = [event for event in arrivals if event.device == index][-1:]
-            return run.wrong(
-                f"device {index} received the secret of {words.devices(lost)} "
-                "but did not keep it in _secrets",
-                about=[about.value(index, "secrets", lost[0]), *map(about.ignored, brought)],
-            )
+            return not_kept(run, index, lost, own[lost[0]])
+        if len(known) < len(own):
+            reason = f"device {index} has only {len(known)} of {len(own)} secrets in _secrets"
+            return run.wrong(reason, about=about.value(index, "secrets"))
     return None
+
+
+class NothingKnownInAdvance(Property):
+    """A device knows no more secrets than messages can have brought to it."""
+
+    def __init__(self):
+        super().__init__()
+        self.origins = {}  # by device: the devices from which a chain of messages leads to it
+        self.in_transit = {}  # by message: the origins of its sender
+
+    def on_send(self, event):
+        self.check(event)
+        self.in_transit[event.envelope.original] = set(self.origins[event.device])
+
+    def on_receive(self, event):
+        self.check(event)
+        self.origins[event.device] |= self.in_transit[event.envelope.original]
+
+    def check(self, event):
+        index = event.device
+        possible = len(self.origins.setdefault(index, {index}))
+        secrets = attribute(self.device[index], "secrets")
+        if not isinstance(secrets, (set, frozenset)):  # a list or a table may have placeholders
+            return
+        known = len(secrets.intersection(range(self.number_of_devices)))
+        if known > possible:
+            self.violated(
+                f"device {index} has {known} secrets in _secrets when it can know only {possible}",
+                event,
+                hint="a device starts with its own secret, and learns the others from messages",
+                about=about.value(index, "secrets"),
+            )
+
+
+def require_learning(submission):
+    """Fail a program that computes the secrets. One run is enough, and inspecting it is slow."""
+    submission.runs(devices=(5,), seeds=1, types=("async",), **BRIEF).satisfy(NothingKnownInAdvance)
+
+
+def between_devices(run):
+    """The send events of a run, except those in which a device sends to itself."""
+    return [event for event in run.trace.of("send") if event.envelope.destination != event.device]
 
 
 def only_neighbors_talk(run):
@@ -159,17 +262,17 @@ def only_neighbors_talk(run):
     for event in run.trace.of("undeliverable"):
         reason = f"device {event.device} sends to a device that does not exist"
         return run.wrong(reason, event, about=about.message(event, "destination"))
-    for number, (event, message) in enumerate(run.messages()):
-        apart = (message.destination - event.device) % run.config.devices
-        starts_itself = apart == number == 0
-        if apart not in (1, run.config.devices - 1) and not starts_itself:
+    sends = between_devices(run)
+    for event in sends:
+        destination = event.envelope.destination
+        if (destination - event.device) % run.config.devices not in (1, run.config.devices - 1):
             return run.wrong(
-                f"device {event.device} sends to device {message.destination}, "
+                f"device {event.device} sends to device {destination}, "
                 "which is not its neighbor on the ring",
                 event,
                 about=about.message(event, "destination"),
             )
-    return None
+    return None if sends else run.nothing_to_judge("no device sends to another one")
 
 
 # -- how many messages
@@ -177,9 +280,10 @@ def only_neighbors_talk(run):
 
 def superfluous(run):
     """The first message that tells its receiver nothing new, or else the last one."""
-    known, _ = secrets(run)
+    known = own_secrets(run)
     for event in run.trace.of("receive"):
-        if told(event) <= known[event.device]:
+        secrets = secrets_carried(event)
+        if secrets is not None and secrets <= known[event.device]:
             return about.message(event)
         known[event.device] |= told(event)
     return [about.message(event) for event in run.trace.of("send")][-1:]
@@ -196,14 +300,22 @@ def as_few_as_possible(run):
     return run.wrong(reason, about=superfluous(run))
 
 
+def fewest_between_devices(run):
+    """No more messages than necessary go from one device to another."""
+    if len(between_devices(run)) <= 2 * run.config.devices - 2:
+        return None
+    return as_few_as_possible(run)
+
+
 def the_fewest(submission):
-    """What the number of messages is judged by: the original course may count calls."""
+    """The rule that counts every message, even to oneself. The original course may count calls."""
     return as_few_as_possible if submission.is_original else "message_budget"
 
 
 def fewer_than_everybody_to_everybody(run):
     """Fewer messages are sent than when everybody tells everybody."""
-    devices, sent = run.config.devices, run.statistics.sent
+    devices = run.config.devices
+    sent = len(between_devices(run))
     if sent < devices * (devices - 1):
         return None
     reason = f"{sent} messages were sent, at least as many as when everybody tells everybody"
@@ -239,37 +351,39 @@ def tasks_done(submission):
 def test_everybody_knows_everything(submission):
     """Every device learns every secret."""
     runs(submission, devices=(2, 3), seeds=10).satisfy(everybody_learns_everything)
-    runs(submission, devices=(5, 11), seeds=4).satisfy(everybody_learns_everything)
+    runs(submission, devices=(5, 11), seeds=3).satisfy(everybody_learns_everything)
     attacked(submission, (3, 7), latency=(0, 1.0)).satisfy(everybody_learns_everything)
+    require_learning(submission)
 
 
 @case(
     "Gossip",
     task="1",
-    needs=[test_everybody_knows_everything],
+    after=[test_everybody_knows_everything],
     hint="a device may send only what it knows, and at first it knows only its own index",
 )
 def test_no_secret_comes_from_nowhere(submission):
     """A device passes on only what it knows."""
-    attacked(submission, (3, 6), seeds=5).satisfy(NothingInvented)
+    attacked(submission, (3, 6), seeds=5).satisfy(NothingInvented, every_secret_arrives)
+    require_learning(submission)
 
 
 @case(
     "Gossip",
     task="1",
-    needs=[test_everybody_knows_everything],
+    after=[test_everybody_knows_everything],
     hint="when has a device heard enough, and when does no other device need it anymore?",
 )
 def test_every_run_returns(submission):
     """Every `run` returns, and nobody is left waiting."""
-    attacked(submission, (2, 3, 5, 10)).satisfy(textbook.Termination)
+    attacked(submission, (2, 3, 5, 10)).satisfy(textbook.Termination, every_secret_arrives)
+    require_learning(submission)
 
 
 @case(
     "Gossip",
     task="1",
-    needs=[test_every_run_returns],
-    anyway=True,
+    after=[test_every_run_returns],
     hint="does the number of messages or of rounds explode?",
 )
 def test_fifty_devices(submission):
@@ -280,6 +394,7 @@ def test_fifty_devices(submission):
         [textbook.Termination] if run.ended == "done" else []
     )  # else that has cost its point already
     runs(submission, devices=(many,), seeds=2).satisfy(everybody_learns_everything, *ends)
+    require_learning(submission)
 
 
 @case("ImprovedGossip", task="2", hint="one device could collect all secrets first")
@@ -288,34 +403,37 @@ def test_improved_everybody_knows_everything(submission):
     attacked(submission, (2, 3, 5, 10)).satisfy(
         everybody_learns_everything, NothingInvented, *termination(submission, "Gossip")
     )
+    require_learning(submission)
 
 
 @case(
     "ImprovedGossip",
     task="2",
-    needs=[test_improved_everybody_knows_everything],
-    anyway=True,
+    after=[test_improved_everybody_knows_everything],
     hint="count the messages that tell their receiver nothing new",
 )
 def test_improved_sends_fewer_messages(submission):
     """ImprovedGossip: it sends fewer messages than when everybody tells everybody."""
-    runs(submission, devices=(4, 10), seeds=5).satisfy(
-        everybody_learns_everything, NothingInvented, fewer_than_everybody_to_everybody
-    )
+    saves = everybody_learns_everything, NothingInvented, fewer_than_everybody_to_everybody
+    runs(submission, devices=(4, 10), seeds=2).satisfy(*saves)
+    attacked(submission, (4, 5), seeds=3).satisfy(*saves)
+    require_learning(submission)
 
 
 @case(
     "ImprovedGossip",
     points=2,
     task="3",
-    needs=[test_improved_sends_fewer_messages],
+    after=[test_improved_sends_fewer_messages],
     hint="all devices but one must send before any knows everything; what must happen next?",
 )
 def test_improved_is_optimal(submission):
     """ImprovedGossip: it sends no more messages than necessary."""
-    runs(submission, devices=(2, 3, 4, 5, 8, 13), seeds=3).satisfy(
-        everybody_learns_everything, the_fewest(submission)
-    )
+    optimal = everybody_learns_everything, fewest_between_devices
+    rules = [the_fewest(submission)]
+    runs(submission, devices=(2, 3, 4, 5, 8, 13), seeds=2).satisfy(*optimal, rules=rules)
+    attacked(submission, (4, 5), seeds=3).satisfy(*optimal, rules=rules)
+    require_learning(submission)
 
 
 @case(
@@ -331,15 +449,16 @@ def test_the_ring_is_respected(submission):
 @case(
     "RingGossip",
     task="1b",
-    needs=[test_the_ring_is_respected],
+    after=[test_the_ring_is_respected],
     hint="news must travel all around the ring: which device stopped before passing it on?",
 )
 def test_everybody_on_the_ring_knows_everything(submission):
     """RingGossip: every device learns every secret, and its `run` returns."""
     ends = termination(submission, "Gossip", "ImprovedGossip")
     attacked(submission, (2, 3, 4, 7, 12)).satisfy(
-        everybody_learns_everything, NothingInvented, *ends
+        only_neighbors_talk, everybody_learns_everything, NothingInvented, *ends
     )
+    require_learning(submission)
 
 
 @case(
@@ -347,12 +466,16 @@ def test_everybody_on_the_ring_knows_everything(submission):
     bonus=True,
     points=2,
     task="2b",
-    needs=[test_everybody_on_the_ring_knows_everything],
-    anyway=True,
+    after=[test_everybody_on_the_ring_knows_everything],
     hint="which secrets does a message carry after it has gone around the ring once?",
 )
 def test_the_ring_is_optimal(submission):
     """ImprovedRingGossip: on the ring, too, it sends no more messages than necessary."""
     attacked(submission, (2, 3, 4, 5, 11), seeds=5).satisfy(
-        only_neighbors_talk, everybody_learns_everything, NothingInvented, the_fewest(submission)
+        only_neighbors_talk,
+        everybody_learns_everything,
+        NothingInvented,
+        fewest_between_devices,
+        rules=[the_fewest(submission)],
     )
+    require_learning(submission)

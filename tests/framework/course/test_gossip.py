@@ -52,9 +52,16 @@ def tell(kind, sender, to, *secrets):
     return (kind, sender, to, 1, {"secrets": set(secrets)}, GossipMessage)
 
 
-def test_secrets_may_be_told_in_a_text():
-    told = ("send", 0, 1, 1, {"text": "secret 0, secret 7"}, GossipMessage)
-    assert "passes on 7" in reason(asked("no_secret_invented", 1), [told])
+@pytest.mark.parametrize("fields", [{"text": "hop 3 of 7"}, {"route": [3, 7]}, {"secrets": b"37"}])
+def test_contents_in_another_form_are_not_taken_for_secrets(fields):
+    assert not reason(asked("no_secret_invented", 1), [("send", 0, 1, 1, fields, GossipMessage)])
+
+
+def test_a_device_may_pass_on_what_an_opaque_message_has_told_it():
+    judge = asked("no_secret_invented", 1)
+    packed = ("receive", 0, 1, 1, {"packed": b"0"}, MessageStub)
+    assert not reason(judge, [packed, tell("send", 1, 2, 0, 1)])
+    assert list(judge.exempt()) == [1]
 
 
 def test_secrets_that_are_kept_somewhere_else_cannot_be_judged():
