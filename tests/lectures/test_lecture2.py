@@ -1,12 +1,14 @@
 """Lecture 2: routing with RIP on a ring. A router never stops, so a limit ends most runs."""
 
-from collections import Counter
+from collections import Counter, defaultdict
 from dataclasses import replace
 from functools import partial
 
 from emulators.api.lectures import (
     Missing,
+    Property,
     about,
+    frozen,
     index_of,
     peek,
     required,
@@ -28,7 +30,7 @@ from lectures.lecture02_routing.properties import (
 SHORT = {"max_rounds": 100, "max_time": 10, "max_messages": 4_000}
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 50_000}
 BRIEF = {**LONG, "max_messages": 5_000}
-FIELDS = ("first_node", "last_node", "content")
+INFINITY = 16
 RING = ("RipCommunication.__init__",)
 TABLES = (*RING, "merge_tables")
 RULE = (*TABLES, "routing_table_complete")
@@ -64,11 +66,17 @@ class RingNeighbors:
         return own
 
 
+def with_ring_neighbors(kind):
+    """A subclass for one device. A change to the class itself would look like shared memory."""
+    members = {"neighbors": RingNeighbors(), "__module__": kind.__module__}
+    return type(kind)(kind.__name__, (kind,), members)
+
+
 def close_the_ring(devices):
     """Give each device the neighbors that task 1 asks for, and rows for these if it has any."""
     for device in devices:
-        if not hasattr(type(device), "neighbors"):  # each run loads the class anew
-            type(device).neighbors = RingNeighbors()
+        if not hasattr(type(device), "neighbors"):
+            device.__class__ = with_ring_neighbors(type(device))
         own, right = vars(device).get("neighbors"), ring(len(devices)).get(index_of(device))
         if own and right and isinstance(own, (list, tuple, set)):
             device.neighbors = type(own)(sorted(right))
@@ -106,7 +114,91 @@ def ring_runs(submission, **options):
     return made
 
 
+def split_ring(devices, seed):
+    """A scenario: from the start, nothing gets through to two adjacent devices or back."""
+    first = 1 + seed % (devices - 3)
+    pair = [first, first + 1]
+    rest = [device for device in range(devices) if device not in pair]
+    return {"partition": [{"groups": [pair, rest]}]}
+
+
+def require_learning(submission, limits, repair=None):
+    """Fail a program that computes its routes from the indices, instead of learning them.
+
+    On a whole ring, the two cannot be told apart. So the program runs on a split ring.
+    It need not survive that, and nothing but its tables is judged.
+    """
+    devices = max(original.sizes(submission, (7,))) if submission.is_original else 7
+    made = submission.runs(
+        types=("sync",), devices=(devices,), seeds=1, network=split_ring, mix=(), **limits
+    )
+    made = replace(made, repair=repair)
+    run = graded_run(made.configs[0], repair=repair)
+    if violation := routes_come_from_offers(run):
+        raise made.blame(run, "the ring is split from the start", violation)
+
+
+def table_history():
+    """Return a list, and a property that fills it with the tables of the current run.
+
+    Each entry has a send event and its device's own table. The message may contain another one.
+    """
+    history = []
+
+    class OwnTables(Property):
+        """Every device has a routing table."""
+
+        def begin(self, number_of_devices):
+            super().begin(number_of_devices)
+            history.clear()
+
+        def on_send(self, event):
+            history.append((event, table(self.device[event.device], "routing_table")))
+
+    return history, OwnTables
+
+
 # -- judgements
+
+
+def finite_routes(rows, devices):
+    """The rows that are routes, without those whose distance means infinity or unknown."""
+    pairs = {
+        to: row for to, row in rows.items() if isinstance(row, (tuple, list)) and len(row) == 2
+    }
+    return {
+        to: (hop, distance)
+        for to, (hop, distance) in pairs.items()
+        if isinstance(distance, (int, float)) and 0 < distance < min(devices, INFINITY)
+    }
+
+
+def routes_come_from_offers(run):
+    """A device has a route only if messages can have told it about that route."""
+    network = ring(run.config.devices)
+    read = line_reader(run)
+    senders = defaultdict(set)
+    for event in run.trace.of("receive"):
+        senders[event.device].add(event.envelope.sender)
+    for device in run.devices:
+        index = index_of(device)
+        informants = distances(senders, index)
+        known = set(informants).union(*(network[informant] for informant in informants))
+        silent = network[index] - senders[index]
+        routes = finite_routes(read(table(device, "routing_table")), run.config.devices)
+        for to, (hop, _) in routes.items():
+            if to in network and to not in known:
+                why = "although no message can have told it about that device"
+            elif to not in network[index] and any(hop == neighbor for neighbor in silent):
+                why = f"via device {hop}, from which it has never received anything"
+            else:
+                continue
+            return run.wrong(
+                f"on a split ring, device {index} has a route to device {to}, {why}",
+                hint="at first a table holds only the neighbors; all other rows come from offers",
+                about=about.value(index, "routing_table", to),
+            )
+    return None
 
 
 def tables_go_around_the_ring(run):
@@ -117,6 +209,8 @@ def tables_go_around_the_ring(run):
         reason = f"device {event.device} sends to a device that does not exist"
         return run.wrong(reason, event, about=about.message(event, "destination"))
     for event, message in run.messages(of="RipMessage"):
+        if message.destination == event.device:
+            continue
         if message.destination not in beside[event.device]:
             return leaves_the_ring(run, event, message)
         heard[event.device].add(int(message.destination))
@@ -150,9 +244,26 @@ def the_tables_come_to_rest(run):
     return run.wrong(reason, *last, about=map(about.message, last))
 
 
+def routes_are_learned_and_come_to_rest(run):
+    """The tables grow at first. Then they are sent regularly at most, not in reply to each one."""
+    if flood := the_tables_come_to_rest(run):
+        return flood
+    for device in run.devices:
+        index = index_of(device)
+        if any(is_far(run, (index, to)) for to in table(device, "routing_table")):
+            return None
+    return run.nothing_to_judge("no device learns a route")
+
+
 def reader(run):
     """What gives the rows of a table the form (next hop, distance)."""
     return table_reader(run.devices, ring(run.config.devices))
+
+
+def line_reader(run):
+    """A `reader` for runs in which the link between device 0 and the last device may fail."""
+    ids = range(run.config.devices)
+    return table_reader(run.devices, {i: {i - 1, i + 1}.intersection(ids) for i in ids})
 
 
 def as_new(device, medium):
@@ -230,13 +341,18 @@ def right_rows(run, device):
     }
 
 
+def correct_table(run, device, read):
+    """Give a device the right table if its own is wrong, which is no fault of the rule."""
+    rows = table(device, "routing_table")
+    if detour(run, index_of(device), read(rows)):
+        set_table(device, rows | read(right_rows(run, index_of(device))))
+
+
 def complete_in_the_end(run):
     """`routing_table_complete` returns True once the table is correct."""
     read, (rule, says_complete) = reader(run), rule_of(run)
     for device in run.devices:
-        rows = table(device, "routing_table")
-        if detour(run, index_of(device), read(rows)):  # no fault of the rule
-            set_table(device, rows | read(right_rows(run, index_of(device))))
+        correct_table(run, device, read)
         if not says_complete(device, first_flags(device, says_complete)):
             return run.wrong(
                 f"device {index_of(device)}: its table is complete, "
@@ -247,39 +363,72 @@ def complete_in_the_end(run):
 
 
 def not_complete_at_first(run):
-    """`routing_table_complete` returns False while a device knows only its neighbors."""
+    """`routing_table_complete` returns False while a device knows only the nearer devices."""
     if run.config.devices < 5:
         return run.nothing_to_judge("on so small a ring, nearly all devices are neighbors")
     device, (rule, says_complete) = run.devices[0], rule_of(run)
-    whole, near = table(device, "routing_table"), {0, *ring(run.config.devices)[0]}
-    set_table(device, {to: row for to, row in whole.items() if to in near})
-    if says_complete(device, new_flags(device)):
-        return run.wrong(
-            f"device 0 knows 2 of {run.config.devices - 1} destinations, "
-            "but routing_table_complete() returns True",
-            hint="a complete table has a row for every other device",
-            about=about.call(0, rule),
-        )
+    whole = table(device, "routing_table")
+    nearest = list(distances(ring(run.config.devices), 0))  # device 0 itself is the first
+    # At least two rows are missing, because a rule that counts rows may expect one for device 0.
+    for known in range(2, run.config.devices - 2):
+        set_table(device, {to: whole[to] for to in nearest[: known + 1] if to in whole})
+        if says_complete(device, new_flags(device)):
+            return run.wrong(
+                f"device 0 knows {known} of {run.config.devices - 1} destinations, "
+                "but routing_table_complete() returns True",
+                hint="a complete table has a row for every other device",
+                about=about.call(0, rule),
+            )
     return None
 
 
-def never_complete_too_early(run):
-    """`routing_table_complete` returns False while a distance is still wrong."""
-    read, (rule, says_complete) = reader(run), rule_of(run)
+def with_detours(run, index, rows):
+    """Yield a complete table with one far destination the long way around, for each side.
+
+    Yields nothing for rows of the program's own classes, which the suite cannot build.
+    """
+    size = run.config.devices
+    read = reader(run)
+    far = (size - 1) // 2
+    for side in (1, -1):
+        to = (index + side * far) % size
+        form = type(rows.get(to))
+        if far > 1 and form in (tuple, list):
+            yield rows | read({to: form(((index - side) % size, size - far))})
+
+
+def too_early(run, history):
+    """What is wrong if the rule accepts an unfinished table from `history`, or a detour."""
+    read = reader(run)
+    rule, says_complete = rule_of(run)
+    for device in run.devices:
+        correct_table(run, device, read)
     flags = [first_flags(device, says_complete) for device in run.devices]
+    tables = [(event.device, rows, [event]) for event, rows in history]
+    tables += [
+        (0, rows, []) for rows in with_detours(run, 0, table(run.devices[0], "routing_table"))
+    ]
     asked = False
-    for event, message in run.messages(of="RipMessage"):
-        device, rows = run.devices[event.device], required(message, "table")
-        set_table(device, rows)
-        spared = ()
-        if run.is_original:
-            spared = original.spared_rows(event.device, rows, run.config.devices)
-        wrong = detour(run, event.device, read(rows), spared)
-        if wrong and says_complete(device, flags[event.device]):
+    for index, rows, events in tables:
+        spared = original.spared_rows(index, rows, run.config.devices) if run.is_original else ()
+        wrong = detour(run, index, read(rows), spared)
+        if not wrong or has_impossible_route(run, index, read(rows)):
+            continue
+        asked = True
+        set_table(run.devices[index], rows)
+        if says_complete(run.devices[index], flags[index]):
             reason = f"{wrong}, but its rule says that the table is complete"
-            return run.wrong(reason, event, about=about.call(event.device, rule))
-        asked = asked or bool(wrong)
+            if not events:
+                reason = f"with a table of the grader's choice, {reason}"
+            return run.wrong(reason, *events, about=about.call(index, rule))
     return None if asked else run.nothing_to_judge("no table was ever incomplete")
+
+
+def has_impossible_route(run, device, rows):
+    """Whether a route is shorter than the ring allows. That is a fault of the merge."""
+    shortest = distances(ring(run.config.devices), device)
+    routes = finite_routes(rows, run.config.devices)
+    return any(distance < shortest.get(to, 0) for to, (_, distance) in routes.items())
 
 
 def detour(run, device, rows, spared=()):
@@ -311,15 +460,34 @@ def the_network_is_used(run):
 
 
 def ends_of(message):
-    """What is the same in all hops of a message: its first and last node, and what it says."""
-    first, last, content = (required(message, name) for name in FIELDS)
-    return first, last, str(content)
+    """What is the same in all hops of a message: its first and last node."""
+    return required(message, "first_node"), required(message, "last_node")
+
+
+def content_of(message):
+    """A value that tells messages with the same ends apart, unless it changes on the way."""
+    return frozen(required(message, "content"))
+
+
+def contents_by_ends(messages):
+    contents = defaultdict(set)
+    for _, message in messages:
+        contents[ends_of(message)].add(content_of(message))
+    return contents
 
 
 def arrivals(run):
-    """The messages that their last node has received."""
+    """The contents of the messages that their last node has received, by their ends."""
     heard = run.messages("receive", of="RoutableMessage")
-    return {ends for event, message in heard if (ends := ends_of(message))[1] == event.device}
+    return contents_by_ends(
+        (event, message) for event, message in heard if ends_of(message)[1] == event.device
+    )
+
+
+def is_far(run, ends):
+    """Whether the last node of a message is neither its first node nor a neighbor of that."""
+    first, last = ends
+    return last not in {first, *ring(run.config.devices)[first]}
 
 
 def all_arrive(run):
@@ -334,12 +502,19 @@ def all_arrive(run):
         hops[ends_of(message)] += message.destination not in gone
     for event, message in run.messages("receive", of="RoutableMessage"):
         hops[ends_of(message)] -= event.device not in gone
-    for event, message in what_was_sent_far(run):
+    departures = what_was_sent_far(run)
+    # A device may hand a message to itself first, and the content may change at every hop.
+    started = contents_by_ends(
+        (event, message) for event, message in departures if message.destination != event.device
+    )
+    for event, message in departures:
         if run.ended != "done" and event.time > run.statistics.time - ticks(3):
             break  # it may still be on its way
         ends = ends_of(message)
         waits = run.ended != "done" and hops[ends] > 0  # behind many tables
-        if ends not in arrived and ends[0] != ends[1] and not waits:
+        is_one_missing = len(arrived[ends]) < max(1, len(started[ends]))
+        is_lost = is_one_missing and content_of(message) not in arrived[ends]
+        if is_lost and ends[0] != ends[1] and not waits:
             return run.wrong(
                 f"the message from device {ends[0]} to device {ends[1]} does not arrive",
                 event,
@@ -358,6 +533,24 @@ def last_hop(run, ends):
     return [*unread, about.ignored(last)]
 
 
+def only_neighbors_are_addressed(run):
+    """The violation of a run in which no message has to be passed on."""
+    return run.wrong(
+        "no RoutableMessage is sent to a device that is not a neighbor",
+        hint="choose a device on the other side of the ring",
+        about=[about.message(event, "last_node") for event, _ in what_was_sent_far(run)[:1]],
+    )
+
+
+def require_far_messages(submission):
+    """Fail a program in which no message can be stranded, because none has to be passed on."""
+    made = submission.runs(devices=(10,), seeds=3, **LONG)
+    for run in made:  # the first is enough, unless the destinations are random
+        if any(is_far(run, ends_of(message)) for _, message in what_was_sent_far(run)):
+            return
+    raise made.blame(run, "the other runs are alike", only_neighbors_are_addressed(run))
+
+
 def the_link_has_worked(run):
     """Before the link between device 0 and the last device fails, tables are sent over it."""
     ends = {0, run.config.devices - 1}
@@ -370,6 +563,31 @@ def the_link_has_worked(run):
         hint="the devices start as a ring, and the link fails after a while",
         about=about.value(0, "neighbors"),
     )
+
+
+def require_routes_over_the_link(submission):
+    """Fail a program whose routes avoid the link from the start, so that its failure is no news."""
+    history, own_tables = table_history()
+
+    def a_route_uses_the_link(run):
+        """Before the link between device 0 and the last device fails, routes lead over it."""
+        read = line_reader(run)
+        last = run.config.devices - 1
+        other_end = {0: last, last: 0}
+        for event, rows in history:
+            routes = finite_routes(read(rows), run.config.devices)
+            next_hops = [hop for to, (hop, _) in routes.items() if to != hop]
+            if event.device in other_end and other_end[event.device] in next_hops:
+                return None
+        return run.wrong(
+            f"no route to a third device ever leads over the link between devices 0 and {last}",
+            hint="the devices start as a ring, and the link fails after a while",
+            about=about.value(0, "routing_table"),
+        )
+
+    first_rounds = {**SHORT, "max_rounds": 40}
+    made = submission.runs(types=("sync",), devices=(6,), seeds=1, mix=(), **first_rounds)
+    made.satisfy(own_tables, a_route_uses_the_link)
 
 
 def routes_too_early(config, repair):
@@ -398,19 +616,19 @@ def test_the_devices_form_a_ring(submission):
     "RipCommunication",
     points=3,
     task="2",
-    needs=[test_the_devices_form_a_ring],
-    anyway=True,
+    after=[test_the_devices_form_a_ring],
     parts=TABLES,
     hint="add one link to the distance in an offer; when is the route new, and when is it better?",
 )
 def test_the_tables_are_right(submission):
     """In the end, every table has the shortest routes, as found by breadth-first search."""
-    right = (AllRoutes, ShortestRoutes(ring_of), "offer_rule")
+    right = (AllRoutes, ShortestRoutes(ring_of))
+    rules = ["offer_rule"]
     usual = ring_runs(submission, devices=(3, 4, 7, 11), seeds=3)
     late = ring_runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5))
     try:
-        usual.satisfy(*right)
-        late.satisfy(*right)
+        usual.satisfy(*right, rules=rules)
+        late.satisfy(*right, rules=rules)
     except Failed as failed:
         if "KeyError" not in failed.happened:
             raise
@@ -418,26 +636,28 @@ def test_the_tables_are_right(submission):
         others = [one for one in configs if not routes_too_early(one, usual.repair)]
         if not any(one.devices > 4 for one in others):  # smaller rings have little to merge
             raise
-        replace(usual, configs=others).satisfy(*right)
+        replace(usual, configs=others).satisfy(*right, rules=rules)
+    require_learning(submission, SHORT, usual.repair)
 
 
 @case(
     "RipCommunication",
     task="2",
-    needs=[test_the_tables_are_right],
+    after=[test_the_tables_are_right],
     parts=TABLES,
     hint="does merge_tables return None when nothing changes, and leave the old table unchanged?",
 )
 def test_no_table_is_sent_without_a_change(submission):
     """The tables converge, and the network is not flooded once they have stopped changing."""
-    ring_runs(submission, devices=(3, 10), seeds=3).satisfy(the_tables_come_to_rest)
+    made = ring_runs(submission, devices=(4, 5, 10), seeds=2)
+    made.satisfy(routes_are_learned_and_come_to_rest)
+    require_learning(submission, SHORT, made.repair)
 
 
 @case(
     "RipCommunication",
     task="4",
-    needs=[test_the_tables_are_right],
-    anyway=True,
+    after=[test_the_tables_are_right],
     parts=RULE,
 )
 def test_the_rule_says_when_a_table_is_complete(submission):
@@ -450,23 +670,28 @@ def test_the_rule_says_when_a_table_is_complete(submission):
     "RipCommunication",
     bonus=True,
     task="4",
-    needs=[test_the_rule_says_when_a_table_is_complete, test_the_tables_are_right],
+    needs=[test_the_rule_says_when_a_table_is_complete],
+    after=[test_the_tables_are_right],
     parts=RULE,
     hint="rule 1 counts rows; what does rule 2 know about a ring?",
 )
 def test_the_rule_never_says_so_too_early(submission):
     """`routing_table_complete` returns False while a distance is still wrong (rule 2)."""
-    ring_runs(submission, types=("async",), devices=(4, 5, 10), seeds=10, latency=(0, 0.5)).satisfy(
-        never_complete_too_early
-    )
+    history, own_tables = table_history()
+
+    def never_complete_too_early(run):
+        """`routing_table_complete` returns False while a distance is still wrong."""
+        return too_early(run, history)
+
+    made = ring_runs(submission, types=("async",), devices=(4, 5, 10), seeds=4, latency=(0, 0.5))
+    made.satisfy(own_tables, never_complete_too_early, each=True)
 
 
 @case(
     "RipCommunication",
     points=2,
     task="5",
-    needs=[test_the_tables_are_right],
-    anyway=True,
+    after=[test_the_tables_are_right],
     hint="pass the message to self.route, which looks up the next hop",
 )
 def test_messages_reach_far_devices(submission):
@@ -475,15 +700,11 @@ def test_messages_reach_far_devices(submission):
     made.satisfy(all_arrive)
     sent = []
     for run in made:
-        network = ring(run.config.devices)
-        wanted = [
-            (first, last, content)
-            for first, last, content in (ends_of(message) for _, message in what_was_sent_far(run))
-            if submission.is_original or last not in {first, *network[first]}
-        ]
-        if arrivals(run).intersection(wanted):
+        departures = [ends_of(message) for _, message in what_was_sent_far(run)]
+        wanted = {ends for ends in departures if submission.is_original or is_far(run, ends)}
+        if wanted.intersection(arrivals(run)):
             return
-        sent += [ends_of(message) in wanted for _, message in what_was_sent_far(run)]
+        sent += [ends in wanted for ends in departures]
     if not sent:
         nothing = "no RoutableMessage is sent by any device"
         if submission.is_original or submission.is_unfinished():
@@ -491,10 +712,7 @@ def test_messages_reach_far_devices(submission):
         raise made.blame(run, "the other runs are alike", run.wrong(nothing, about=NO_ROUTABLE))
     if any(sent):
         raise CouldNotRun("every run ended while its RoutableMessage was still in transit")
-    nobody = "no RoutableMessage is sent to a device that is not a neighbor"
-    hint = "choose a device on the other side of the ring"
-    near = [about.message(event, "last_node") for event, _ in what_was_sent_far(run)[:1]]
-    raise made.blame(run, "the other runs are alike", run.wrong(nobody, hint=hint, about=near))
+    raise made.blame(run, "the other runs are alike", only_neighbors_are_addressed(run))
 
 
 @case(
@@ -502,6 +720,7 @@ def test_messages_reach_far_devices(submission):
     bonus=True,
     points=2,
     task="6",
+    after=[test_messages_reach_far_devices],
     hint="whose messages would be stranded when this device stops?",
 )
 def test_all_stop_and_no_message_is_stranded(submission):
@@ -511,6 +730,7 @@ def test_all_stop_and_no_message_is_stranded(submission):
     seeds = 8 if own.is_original else 2
     runs(own, devices=(3, 4, 10), seeds=seeds, **LONG).satisfy(tables_go_around_the_ring, *stops)
     if not own.is_original:
+        require_far_messages(own)
         own.stress(runs=40, devices=(3, 4, 5)).satisfy(*stops)
 
 
@@ -526,5 +746,7 @@ def test_a_failed_link_is_routed_around(submission):
 
     In the end, the tables hold the routes for a line.
     """
-    made = runs(submission, devices=(3, 4, 6, 10), seeds=4, **LONG)
+    made = runs(submission, devices=(3, 4, 6, 10), seeds=3, **LONG)
     made.satisfy(ShortestRoutes(line_of), the_link_has_worked)
+    require_routes_over_the_link(submission)
+    require_learning(submission, LONG)
