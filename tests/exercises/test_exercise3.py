@@ -4,6 +4,7 @@ import pytest
 
 from emulators.network.scenario import Network
 from tests.framework.commands import command
+from tests.framework.grading.suites import judging
 from tests.running import SOLUTIONS, run
 
 
@@ -58,3 +59,21 @@ def test_a_client_without_answers_is_not_blamed_for_its_clock():
     silent = Network.parse({"loss": 1.0})
     result = run(3, "Ntp", "async", 2, solution=True, checks=("all",), network=silent, max_time=20)
     assert result.violations == []
+
+
+def verdict_on(tmp_path, case, old, new):
+    """The verdict of one case on the reference with one change."""
+    source = (SOLUTIONS / "exercise3.py").read_text(encoding="utf-8")
+    assert old in source
+    (tmp_path / "exercise3.py").write_text(source.replace(old, new), encoding="utf-8")
+    graded = judging(3, tmp_path, seeds=1, evidence=False)
+    return graded.verdict(graded.cases[case])
+
+
+def test_a_right_comparison_earns_its_point_although_the_stamps_are_wrong(tmp_path):
+    assert verdict_on(tmp_path, "two_stamps_are_compared", "max(mine,", "min(mine,").earns
+
+
+def test_an_accurate_client_that_asks_too_often_breaks_only_a_rule(tmp_path):
+    verdict = verdict_on(tmp_path, "cristian_keeps_up_with_drift", "self.pause(INTERVAL)", "pass")
+    assert verdict.only_rule

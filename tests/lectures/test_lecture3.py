@@ -1,21 +1,33 @@
 """Lecture 3: logical clocks against the real causality, physical ones against the true time."""
 
+from dataclasses import replace
+from itertools import product
 from statistics import mean
 
 from emulators.api.lectures import about
-from emulators.api.suites import case
+from emulators.api.suites import Failed, case
 from lectures.lecture03_time import DRIFT
 from lectures.lecture03_time.causality import stamping
 from lectures.lecture03_time.chat import written
 from lectures.lecture03_time.clock_error import FIRST_READING
 
 ASYNC = {"types": ("async",), "max_messages": 3_000}
+BRIEF = {**ASYNC, "max_time": 8}
 ANY_ORDER = {"latency": "0s:0.5s"}
 BACKLOG = {**ASYNC, "network": ANY_ORDER, "mix": ("long_backlog",)}
 STAMPING = ("stamp_send", "stamp_receive")
 LARGEST_ERROR = 0.15
 MOST_REQUESTS = 300
 FAST, SLOW = 0.02, 0.18
+STEADY = (0.01, 0.13)  # too far apart for any constant; the reply of a busy server is still in time
+CAUSES = {  # the stamps of a run with three devices, each with the stamps of its causes
+    (1, 0, 0): [],
+    (0, 0, 1): [],
+    (1, 1, 0): [(1, 0, 0)],
+    (2, 0, 0): [(1, 0, 0)],
+    (1, 2, 0): [(1, 0, 0), (1, 1, 0)],
+    (1, 2, 2): [(1, 0, 0), (0, 0, 1), (1, 1, 0), (1, 2, 0)],
+}
 
 
 # -- logical clocks
@@ -69,12 +81,37 @@ def test_vectors_tell_causes_from_concurrent_events(submission):
     judge_stamps(submission, "strong_clock_condition")
 
 
-@case("VectorClocks", task="6", needs=[test_vectors_tell_causes_from_concurrent_events])
+def has_right_stamps(submission):
+    try:
+        judge_stamps(replace(submission.aside(), evidence=False), "strong_clock_condition")
+    except Failed:
+        return False
+    return True
+
+
+def compares_right_stamps(run):
+    """happened_before returns True if and only if the first stamp is that of a cause."""
+    for first, second in product(CAUSES, repeat=2):
+        answer = bool(run.devices[0].happened_before(list(first), list(second)))
+        if answer != (first in CAUSES[second]):
+            reason = f"happened_before({list(first)}, {list(second)}) is {answer}"
+            return run.wrong(reason, about=about.call(0, "happened_before"))
+    return None
+
+
+@case("VectorClocks", task="6", after=[test_vectors_tell_causes_from_concurrent_events])
 def test_two_stamps_are_compared(submission):
     """VectorClocks: happened_before returns True for causes and for nothing else."""
-    submission.runs(devices=(2, 3, 5), seeds=1, network=ANY_ORDER, **ASYNC).satisfy("comparison")
-    submission.runs(devices=(3,), seeds=1, **BACKLOG).satisfy("comparison")
-    submission.stress(runs=10).satisfy()
+    try:
+        runs = submission.runs(devices=(2, 3, 5), seeds=1, network=ANY_ORDER, **ASYNC)
+        runs.satisfy("comparison")
+        submission.runs(devices=(3,), seeds=1, **BACKLOG).satisfy("comparison")
+        submission.stress(runs=10).satisfy()
+    except Failed:
+        if has_right_stamps(submission):
+            raise
+        # No comparison can be right with wrong stamps, and these have cost their points already.
+        submission.runs(devices=(3,), seeds=1, **ASYNC).satisfy(compares_right_stamps)
 
 
 # -- physical clocks
@@ -98,11 +135,28 @@ def close_to_the_true_time(run):
 def few_requests(run):
     """A client sends at most 300 requests during the one-minute run."""
     for client in range(1, run.config.devices):
-        sends = [event for event in run.trace.of("send") if event.device == client]
+        sends = [event for event, _ in run.messages(of="Request") if event.device == client]
         if len(sends) > MOST_REQUESTS:
             reason = f"device {client} sends {len(sends)} requests"
             return run.wrong(reason, about=about.message(sends[-1]))
     return None
+
+
+def lasts_the_minute(run):
+    """The clients do not flood the network, so that the run can last its whole minute."""
+    if run.stopped_by != "messages":
+        return None
+    reason = f"the run is stopped early, after {run.statistics.sent:,} messages"
+    return run.wrong(reason, hint="does the client pause?", about=about.device(1))
+
+
+def the_server_is_busy(run):
+    """The server of Ntp needs time to answer."""
+    answers = [answer for _, answer in run.messages(of="Answer")]
+    if not answers or any(answer.sent > answer.received for answer in answers):
+        return None
+    hint = "keep BusyTimeServer in Ntp.roles"
+    return run.wrong("the server answers every request at once", hint=hint, about=about.device(0))
 
 
 def unequal_ways(there, back):
@@ -121,18 +175,28 @@ def drifting(devices, seed):
 
 
 def judge_first_setting(submission):
-    """Judge the first seconds, and that the client has the time from its messages alone.
+    """Judge the first seconds, in the default network and with very different round trips."""
+    submission.runs(devices=(2, 4), seeds=2, **BRIEF).satisfy(
+        "bounded_error", close_to_the_true_time, each=True
+    )
+    for latency in STEADY:
+        runs = submission.runs(devices=(2,), seeds=1, network={"latency": f"{latency}s"}, **BRIEF)
+        runs.satisfy("bounded_error")
+    judge_source_of_time(submission, "bounded_error")
+
+
+def judge_source_of_time(submission, *judgements):
+    """Judge that the client has the time from the messages of the given server alone.
 
     No client can tell a slow request from a slow answer. So its error is another one in each case.
     """
-    brief = {"max_time": 8, **ASYNC}
-    submission.runs(devices=(2, 4), seeds=3, **brief).satisfy(
-        "bounded_error", close_to_the_true_time, each=True
-    )
+    if submission.algorithm == "Ntp":
+        judgements += (the_server_is_busy,)
     found = []
     for ways in ((FAST, SLOW), (SLOW, FAST)):
-        runs = submission.runs(devices=(2,), seeds=1, network=unequal_ways(*ways), **brief)
-        runs.satisfy("bounded_error")
+        runs = submission.runs(devices=(2,), seeds=1, network=unequal_ways(*ways), **BRIEF)
+        if judgements:
+            runs.satisfy(*judgements)
         run = next(iter(runs))
         found.append(mean(error for _, error in errors(run)))
     if found[1] - found[0] < (SLOW - FAST) / 2:
@@ -148,11 +212,12 @@ def judge_first_setting(submission):
 
 def judge_whole_minute(submission):
     submission.runs(devices=(3,), seeds=1, network=drifting, **ASYNC).satisfy(
-        "bounded_error", few_requests
+        "bounded_error", lasts_the_minute, rules=[few_requests]
     )
     submission.runs(devices=(3,), seeds=2, **ASYNC).satisfy(
-        "bounded_error", close_to_the_true_time, few_requests
+        "bounded_error", close_to_the_true_time, lasts_the_minute, rules=[few_requests], each=True
     )
+    judge_source_of_time(submission)
 
 
 @case("Cristian", points=2, task="7")
@@ -161,7 +226,7 @@ def test_cristian_sets_the_clock(submission):
     judge_first_setting(submission)
 
 
-@case("Cristian", task="7", needs=[test_cristian_sets_the_clock])
+@case("Cristian", task="7", after=[test_cristian_sets_the_clock])
 def test_cristian_keeps_up_with_drift(submission):
     """Cristian: the clock stays accurate for a minute despite drift, even with slow messages."""
     judge_whole_minute(submission)
@@ -198,25 +263,27 @@ def test_the_time_of_the_server_does_not_count(submission):
     judge_first_setting(submission)
 
 
-@case("Ntp", task="8", needs=[test_the_time_of_the_server_does_not_count])
+@case("Ntp", task="8", after=[test_the_time_of_the_server_does_not_count])
 def test_the_best_sample_is_used(submission):
     """Ntp: a slow message among the samples does not make the clock wrong."""
     runs = submission.runs(devices=(2, 5), seeds=12, network=some_are_slow, max_time=6, **ASYNC)
     runs.satisfy("bounded_error")
+    judge_source_of_time(submission)
 
 
-@case("Ntp", task="8", needs=[test_the_time_of_the_server_does_not_count])
+@case("Ntp", task="8", after=[test_the_time_of_the_server_does_not_count])
 def test_ntp_keeps_up_with_drift(submission):
     """Ntp: the clock stays accurate for a minute despite drift."""
     judge_whole_minute(submission)
 
 
-@case("Ntp", task="8", needs=[test_the_best_sample_is_used, test_ntp_keeps_up_with_drift])
+@case("Ntp", task="8", after=[test_the_best_sample_is_used, test_ntp_keeps_up_with_drift])
 def test_late_and_lost_answers_do_no_harm(submission):
     """Ntp: an answer that is late or lost does not make the clock wrong."""
     runs = submission.runs(devices=(2, 3), seeds=4, network=some_are_late, max_time=20, **ASYNC)
-    runs.satisfy("bounded_error", "new_numbers")
+    runs.satisfy("bounded_error", rules=["new_numbers"])
     submission.runs(devices=(3,), seeds=2, network={"loss": 0.1}, **ASYNC).satisfy(
-        "bounded_error", "new_numbers"
+        "bounded_error", rules=["new_numbers"]
     )
-    submission.stress(runs=12).satisfy()
+    submission.stress(runs=12).satisfy(rules=["new_numbers"])
+    judge_source_of_time(submission)
