@@ -60,8 +60,9 @@ class ElectionEnds(Property):
         self._crashed_at = 0
 
     def on_send(self, event: Event) -> None:
-        """Keep the last message."""
-        self._last = event
+        """Keep the last message to another device."""
+        if event.envelope.destination != event.device:
+            self._last = event
 
     def on_crash(self, event: Event) -> None:
         """Note that the election may have to begin again."""

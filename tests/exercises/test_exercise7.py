@@ -6,7 +6,8 @@ import exercises.exercise7 as template
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.SyncEmulator import SyncEmulator
 from emulators.trace.events import Trace
-from tests.running import run
+from tests.framework.grading.suites import judging, told
+from tests.running import SOLUTIONS, run
 from tests.solutions import exercise7 as solutions
 
 
@@ -50,3 +51,38 @@ def test_messages_can_be_read():
     assert str(vote(0, 3, 0, False)) == "Vote 0 -> 3: election"
     assert str(vote(3, 0, 3, False)) == "Vote 3 -> 0: answer"
     assert str(vote(3, 0, 3, True)) == "Vote 3 -> 0: coordinator is 3"
+
+
+HEARTBEATS = """
+    def run(self):
+        super().run()
+        while self._leader == self.index:
+            self.announce()
+            for _ in range(50):
+                self.medium.wait_for_next_round()
+
+    def start_election(self):"""
+LATE_ELECTION = """
+        if self._is_asked and not self._election and self._silence > 12:
+            self.start_election()
+        elif self._election and not self._shut_up"""
+VARIANTS = {
+    "the leader sends heartbeats": {"\n    def start_election(self):": HEARTBEATS},
+    "a device that is asked waits before it starts its own election": {
+        "    def start_election(self):": "    _is_asked = False\n\n    def start_election(self):",
+        "if not self._election:\n                self.start_election()": "self._is_asked = True",
+        "\n        if self._election and not self._shut_up": LATE_ELECTION,
+    },
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("variant", VARIANTS)
+def test_a_safe_variant_breaks_only_rules_and_keeps_three_quarters(variant, tmp_path):
+    source = (SOLUTIONS / "exercise7.py").read_text(encoding="utf-8")
+    for old, new in VARIANTS[variant].items():
+        source = source.replace(old, new)
+    (tmp_path / "exercise7.py").write_text(source, encoding="utf-8")
+    verdicts = list(judging(7, tmp_path, evidence=False).verdicts())
+    assert all(verdict.earns or verdict.only_rule for verdict in verdicts), told(verdicts)
+    assert 3.75 <= sum(verdict.points for verdict in verdicts) < 5
