@@ -190,14 +190,14 @@ def judge_source_of_time(submission, *judgements):
 
     No client can tell a slow request from a slow answer. So its error is another one in each case.
     """
-    if submission.algorithm == "Ntp":
-        judgements += (the_server_is_busy,)
     found = []
     for ways in ((FAST, SLOW), (SLOW, FAST)):
         runs = submission.runs(devices=(2,), seeds=1, network=unequal_ways(*ways), **BRIEF)
         if judgements:
             runs.satisfy(*judgements)
         run = next(iter(runs))
+        if submission.algorithm == "Ntp" and (violation := the_server_is_busy(run)):
+            raise runs.blame(run, violation=violation)
         found.append(mean(error for _, error in errors(run)))
     if found[1] - found[0] < (SLOW - FAST) / 2:
         knows_too_much = run.wrong(
