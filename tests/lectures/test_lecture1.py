@@ -307,9 +307,9 @@ def fewest_between_devices(run):
     return as_few_as_possible(run)
 
 
-def the_fewest(submission):
-    """The rule that counts every message, even to oneself. The original course may count calls."""
-    return as_few_as_possible if submission.is_original else "message_budget"
+def no_extra_message_to_itself(run):
+    """No more messages are sent than necessary, even counting those to the sender itself."""
+    return None if fewest_between_devices(run) else as_few_as_possible(run)
 
 
 def fewer_than_everybody_to_everybody(run):
@@ -430,7 +430,7 @@ def test_improved_sends_fewer_messages(submission):
 def test_improved_is_optimal(submission):
     """ImprovedGossip: it sends no more messages than necessary."""
     optimal = everybody_learns_everything, fewest_between_devices
-    rules = [the_fewest(submission)]
+    rules = [no_extra_message_to_itself]
     runs(submission, devices=(2, 3, 4, 5, 8, 13), seeds=2).satisfy(*optimal, rules=rules)
     attacked(submission, (4, 5), seeds=3).satisfy(*optimal, rules=rules)
     require_learning(submission)
@@ -476,6 +476,6 @@ def test_the_ring_is_optimal(submission):
         everybody_learns_everything,
         NothingInvented,
         fewest_between_devices,
-        rules=[the_fewest(submission)],
+        rules=[no_extra_message_to_itself],
     )
     require_learning(submission)
