@@ -29,6 +29,7 @@ from emulators.MessageStub import MessageStub
 from emulators.runs.config import exercise_file
 from emulators.runs.recorded_violation import identity
 from emulators.runs.run import Result, Run, RunConfig, prepared
+from emulators.runs.shared_memory.detection import unwatched
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.suite_time import calls_suite
 from emulators.simulation.watchdog import strictly
@@ -270,6 +271,7 @@ def graded_run(
     with (
         strictly(effort.look_at_memory) as growth,
         capture_output(output),
+        unwatched() if repair else contextlib.nullcontext(),  # a repair may set class variables
         prepared(
             config,
             observers=[effort, *observers, *filter(None, [recorder, tracer])],

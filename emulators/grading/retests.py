@@ -40,13 +40,15 @@ def with_separate_memory(
         # The case has just worked, so an exception in it is now the program's doing.
         apart = replace(submission, run_options=options, sound_cases=[verdict.case.name])
         if briefly:
-            apart = replace(apart, evidence=False, until_failure=True)
+            apart = replace(apart, evidence=False, until_failure=True, out=None)
         retest = test(apart)
         if retest.only_rule:
             return None if verdict.only_rule else retest
         return retest if retest.outcome in _NOT_PASSED else None
 
     suspects = sorted(variables)
+    if verdict.only_rule and not test_apart(suspects, briefly=True):  # spares the rule's recording
+        return verdict
     failure = test_apart(suspects, briefly=False)
     if failure is None:
         return verdict

@@ -14,7 +14,7 @@ from typing import TypeVar
 
 from emulators.check.property import Property
 from emulators.grading.graded_run import FAILS, Judgement
-from emulators.grading.outcome import Failed
+from emulators.grading.outcome import CouldNotRun, Failed
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.stress.model import named_checks
 
@@ -52,6 +52,9 @@ class Rules:
                 if failure.check not in rule_names:
                     raise
                 self.broken = failure
+            except CouldNotRun:  # a rule that cannot be judged must not cost more than a broken one
+                if not remaining:
+                    raise
             else:
                 return
         satisfy(remaining or [NO_CHECKS])

@@ -184,9 +184,11 @@ class Runs:
         unless `shortens` is false. `share` is a pair: the number of failed runs, and the total
         number of runs. `shrink` replaces the default shrinking procedure.
         """
+        # After a broken rule, the report shows that one's run, and its recording must stay.
+        needs_evidence = self.shown and self.coverage.rules.broken is None
         if violation is not None:
             run.violations.insert(0, violation)
-        elif shortens and self.shown and not self.repair:
+        elif shortens and needs_evidence and not self.repair:
             run, how = shortened(run, self, shrink)
             context += how
         guilty = run.violations[0]
@@ -197,7 +199,7 @@ class Runs:
             for warning in run.warnings[:1]
         ]
         shown = None
-        if self.shown:
+        if needs_evidence:
             usually = partial(evidence, recording=self.recording, page=self.pages)
             plain = Evidence(f"{described(run.config)}; {context}")
             shown = plain if self.repair else (self.evidence_of or usually)(run, context)

@@ -57,9 +57,10 @@ class Schedules:
         if self.recording is not None:
             with contextlib.suppress(OSError):  # a read-only folder: the verdict is the same
                 self.recording.parent.mkdir(parents=True, exist_ok=True)
+        recording = None if self.coverage.rules.broken else self.recording  # keeps the rule's
         try:
             with strictly():
-                answer = explore(self.config, checks=checks, save=self.recording, **self.asked)
+                answer = explore(self.config, checks=checks, save=recording, **self.asked)
         except PropertyMistake:
             raise
         except UsageError as error:

@@ -50,6 +50,16 @@ def changed_variables(lecture: int) -> Iterator[set[str]]:
         on_load.reset(token)
 
 
+@contextmanager
+def unwatched() -> Iterator[None]:
+    """Context manager: hide the runs in the block from `changed_variables`."""
+    token = on_load.set(None)
+    try:
+        yield
+    finally:
+        on_load.reset(token)
+
+
 class _Watcher(Observer):
     """Compares the variables of one run with their first values, and adds to the set `changed`.
 

@@ -63,6 +63,20 @@ def test_a_broken_rule_does_not_hide_a_broken_guarantee(tmp_path):
     assert verdict.details == ("A guarantee is broken too: the guarantee is not kept",)
 
 
+def test_the_recording_of_a_broken_rule_is_not_replaced_by_that_of_the_guarantee(tmp_path):
+    (verdict,) = graded(tmp_path, checking(guarantee, rules=[rule]), out=tmp_path)
+    assert "the rule is not followed" in verdict.evidence.recording.read_text(encoding="utf-8")
+
+
+def test_a_rule_with_nothing_to_judge_costs_nothing(tmp_path):
+    def judge(submission):
+        """A sentence."""
+        runs = submission.runs(devices=(2,), seeds=1)
+        runs.satisfy(holds, rules=[lambda run: run.nothing_to_judge("no votes")], each=True)
+
+    assert graded(tmp_path, case("PingPong")(judge))[0].points == 1
+
+
 def test_a_property_can_be_a_rule_under_its_name(tmp_path):
     waits = "self.medium.receive_all(); self.medium.wait_for_message()"
     (verdict,) = graded(tmp_path, checking(holds, rules=["termination"]), then=waits)

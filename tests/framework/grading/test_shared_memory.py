@@ -1,5 +1,7 @@
 """Work is graded as if each device were its own process."""
 
+from dataclasses import replace
+
 import pytest
 
 from emulators.api.scripts import run
@@ -277,6 +279,19 @@ def run(self):
     with changed_variables(lecture) as changed:
         list(Submission(lecture, tmp_path).runs(algorithm, devices=(5,), seeds=1, types=("sync",)))
     assert variable in changed
+
+
+def test_what_a_repair_sets_is_not_taken_for_shared_memory(tmp_path):
+    def repair(devices):
+        type(devices[0]).is_repaired = True
+
+    @case("PingPong")
+    def repaired(submission):
+        """No device fails."""
+        replace(submission.runs(devices=(2,), seeds=1), repair=repair).satisfy()
+
+    source = program(attribute="is_repaired = False", before="assert self.is_repaired")
+    assert verdict_on(source, tmp_path, repaired).outcome is Outcome.PASSED
 
 
 def test_a_variable_that_ends_as_it_began_is_noticed(tmp_path):
