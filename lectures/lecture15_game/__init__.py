@@ -43,16 +43,21 @@ def _workload() -> Workload:
 
 
 def _properties() -> Sequence[Declared]:
-    from lectures.lecture15_game.majorities import Majorities, WriteBack
+    from lectures.lecture15_game.majorities import HalfOrMore, Majorities, WriteBack
     from lectures.lecture15_game.stamps import OwnStamps
 
-    return [kind.factory() for kind in (OwnStamps, Majorities, WriteBack)]
+    return [kind.factory() for kind in (OwnStamps, Majorities, HalfOrMore, WriteBack)]
 
 
 def _of_a_leader() -> Sequence[Declared]:
-    from lectures.lecture15_game.majorities import MajoritiesOfALeader, WriteBackOfALeader
+    from lectures.lecture15_game.majorities import (
+        HalfOrMoreOfALeader,
+        MajoritiesOfALeader,
+        WriteBackOfALeader,
+    )
 
-    return [kind.factory() for kind in (MajoritiesOfALeader, WriteBackOfALeader)]
+    kinds = MajoritiesOfALeader, HalfOrMoreOfALeader, WriteBackOfALeader
+    return [kind.factory() for kind in kinds]
 
 
 _CORNERS = {

@@ -210,7 +210,7 @@ class Majorities(Answers):
         """Report an answer without a majority."""
         self.judged += 1
         heard = answer.heard
-        if answer.name in self.asking and 2 * len(heard) <= len(self.nodes):
+        if answer.name in self.asking and not self.is_quorum(heard):
             self.report(
                 answer,
                 f"answers a {answer.name} for which it has heard from {len(heard)} of "
@@ -221,6 +221,24 @@ class Majorities(Answers):
         if answer.name == "write":
             self.require_stored(answer)
 
+    def is_quorum(self, heard: list[int]) -> bool:
+        """Return whether it is enough to hear from these nodes."""
+        return 2 * len(heard) > len(self.nodes)
+
+
+class HalfOrMore(Majorities):
+    """Property that each operation hears from at least half of the nodes, and a write reaches them.
+
+    Unlike `majorities`, it accepts exactly half. That is safe if a tie-breaker keeps two opposite
+    halves from both acting.
+    """
+
+    name = "half_or_more"
+
+    def is_quorum(self, heard: list[int]) -> bool:
+        """Return whether these are at least half of the nodes."""
+        return 2 * len(heard) >= len(self.nodes)
+
 
 class MajoritiesOfALeader(Majorities):
     """Property that each write hears from a majority and reaches one.
@@ -230,6 +248,10 @@ class MajoritiesOfALeader(Majorities):
 
     sentence = "A node answers a write only when a majority has it."
     asking = ("write",)
+
+
+class HalfOrMoreOfALeader(HalfOrMore, MajoritiesOfALeader):
+    """Property that each write hears from at least half of the nodes, and reaches them."""
 
 
 class WriteBack(Answers):

@@ -6,6 +6,10 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.cli import main as command_line
+from emulators.grading import Submission
+from emulators.grading.grader import judged
+from emulators.grading.mutants import Mutant
+from emulators.grading.suites import suite
 from emulators.network.scenario import Network
 from exercises.server import Server
 from tests.running import run
@@ -237,3 +241,13 @@ def test_a_game_that_cannot_be_played_is_refused_in_one_line(arguments, text, ca
     assert command_line.main(["game", *arguments]) == 2
     (line,) = capsys.readouterr().err.splitlines()
     assert text in line
+
+
+@pytest.mark.slow
+def test_half_of_the_nodes_with_a_tie_breaker_breaks_only_a_rule(tmp_path):
+    with_tie_breaker = "2 * len(answers()) + (self.nodes[0] in answers()) > len(self.nodes)"
+    edit = ("len(answers()) >= count", with_tie_breaker)
+    folder = Mutant(15, "tie_breaker", "", "solution", (edit,), (), "").write(tmp_path)
+    (case,) = (case for case in suite(15) if case.name == "no_read_misses_a_finished_write")
+    verdict = judged(case, Submission(15, folder, evidence=False))
+    assert (verdict.only_rule, verdict.points) == (True, 2.25)

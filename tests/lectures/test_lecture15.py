@@ -7,12 +7,13 @@ operations that are answered take whole games.
 
 from collections import Counter
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
-from itertools import product
+from itertools import cycle, islice, product
 from typing import NamedTuple
 
 from emulators.api.lectures import ROUND, Limits, Network, about, parts, peek, seconds
-from emulators.api.suites import CouldNotRun, Stage, case
+from emulators.api.suites import CouldNotRun, Failed, Stage, case
 
 GATEWAY = 0
 CLIENTS = 3
@@ -20,6 +21,7 @@ FIRST = GATEWAY + CLIENTS + 1  # the first node
 LIMITS = Limits(rounds=5000, time=500, messages=60_000)
 CRASH = 40  # the round in which a node crashes
 CALM = 150  # rounds after which whoever takes over has done so
+ATTEMPTS = 15  # a node need not answer every request, so a story repeats an operation this often
 
 
 def late(rounds, probability=0.5):
@@ -88,13 +90,14 @@ def with_a_crash(submission, *judgements, settings=()):
 # -- stories, in which the clients do only what they are asked to
 
 
-def tell(submission, story, *judgements, devices=(7,), seeds=1, settings=(), **options):
+def tell(submission, story, *judgements, rules=(), devices=(7,), seeds=1, settings=(), **options):
     """Judge the runs of a story, unless the given clients have been changed too much for that."""
     if submission.has_constant("LONGEST_BREAK"):
         options |= {"devices": devices, "seeds": seeds, "network": OVERTAKING}
         options["smaller"] = [] if settings else FEW_OPERATIONS
         with suppress(CouldNotRun):
-            runs(submission, IDLE | dict(settings), story=story, **options).satisfy(*judgements)
+            story_runs = runs(submission, IDLE | dict(settings), story=story, **options)
+            story_runs.satisfy(*judgements, rules=rules)
 
 
 def briefly(story, **options):
@@ -139,6 +142,22 @@ class Clients:
         client = self.begin(operation, node)
         self.story.wait(within, lambda devices: client in self.idle(devices))
 
+    def insist(self, operation, nodes):
+        """Repeat a read or a write at some nodes in turn, and expect an answer in the end."""
+        story = self.story
+        began = story.now
+        kind = "ClientReadResponse" if operation == "read" else "ClientWriteResponse"
+        for node in islice(cycle(nodes), ATTEMPTS):
+            self.do(operation, node, within=3)
+            if story.sent(lambda message: peek.is_a(message, kind), began):
+                return
+        story.fail(
+            f"none of {ATTEMPTS} {operation}s at {story.name(*nodes)} is answered",
+            f"a {operation} is answered",
+            hint="no single node may be indispensable" if len(nodes) < len(self.nodes) else "",
+            about=about.missing(nodes[0], kind),
+        )
+
     def finish(self):
         """Wait for the end of all operations."""
         self.story.wait(self.PATIENCE, lambda devices: len(self.idle(devices)) == CLIENTS)
@@ -159,6 +178,51 @@ def between_nodes(message):
 def ends_of(message):
     """The sender and the receiver of a message."""
     return message.source, message.destination
+
+
+def values_travel_in_messages(story):
+    """A write and a read are answered. Then no node hears another, so none learns a new value."""
+    clients = Clients(story)
+    clients.insist("write", clients.nodes)
+    clients.insist("read", clients.nodes[::-1])
+    story.lose(between_nodes, "all messages between nodes")
+    writer, reader = story.random.sample(clients.nodes, 2)
+    began = story.now
+    clients.do("write", writer, within=1)
+    clients.do("read", reader, within=1)
+    writes = story.sent(lambda message: peek.is_a(message, "ClientWriteRequest"), began)
+    answers = story.sent(lambda message: peek.is_a(message, "ClientReadResponse"), began)
+    for write, answer in product(writes, answers):
+        value = write.message.value
+        source = write.envelope.destination
+        is_elsewhere = source >= FIRST and answer.device not in (GATEWAY, source)
+        if is_elsewhere and answer.envelope.field("value") == value:
+            story.fail(
+                f"node {answer.device} reads {value}, though no message has brought it there",
+                "a value gets from one node to another only in a message",
+                hint="nodes share no memory, so each needs its own copy",
+                about=about.message(answer, "value"),
+            )
+
+
+def a_node_is_lost(story, node, operations):
+    """A node serves a write and then crashes. The others have to serve some operations."""
+    clients = Clients(story)
+    clients.do("write", node)
+    story.crash(node)
+    for operation in operations:
+        clients.insist(operation, [other for other in clients.nodes if other != node])
+
+
+def the_nodes_split_in_halves(story):
+    """Two of four nodes are cut off from the other two. Each half serves a write and a read."""
+    clients = Clients(story)
+    half = story.random.sample(clients.nodes, 2)
+    other_half = [node for node in clients.nodes if node not in half]
+    story.cut(half, other_half)
+    for writer, reader in ((half[0], other_half[0]), (other_half[1], half[1])):
+        clients.do("write", writer, within=2)
+        clients.do("read", reader, within=2)
 
 
 def writes_meet(story):
@@ -526,6 +590,23 @@ def share(least, since=0):
     return enough
 
 
+def written_values_are_read(run):
+    """Reads return values that clients have written."""
+    written = set()
+    found = set()
+    reads = []
+    for operation in operations(run):
+        if not operation.is_read:
+            written.add(operation.value)
+        elif operation.answer is not None:
+            reads.append(operation)
+            found.update(value for value in written if value == operation.value)
+    if len(found) > 1 or not reads:
+        return None
+    reason = f"{len(reads)} reads return only {len(found)} of the {len(written)} written values"
+    return run.wrong(reason, reads[-1].answer, at_end=True, about=about_read(run, reads[-1]))
+
+
 def nothing_stale_is_read(run):
     """A read returns a value that was written and was not overwritten before the read started."""
     everything = operations(run)
@@ -632,13 +713,32 @@ GAME = "ReplicationNetwork"
 
 READS = (nothing_stale_is_read, settled_reads_agree)
 COPIES = ("own_stamps", *READS)
-MAJORITIES = ("majorities", *READS)
+MAJORITIES = ("half_or_more", *READS)
+ATOMIC = ("linearizable", "own_stamps", "half_or_more", "write_back")
+
+
+def require_replication(submission):
+    """Fail a register that is not copied by messages, or that depends on one central node.
+
+    A register that waits for all nodes has no central one. That is a mistake of task 3 alone.
+    """
+    tell(submission, values_travel_in_messages, *READS)
+    trial = replace(submission.aside(), evidence=False)
+    failed = []
+    for node in range(FIRST, FIRST + 3):
+        story = partial(a_node_is_lost, node=node, operations=("read",))
+        try:
+            tell(trial, story)
+        except Failed:
+            failed.append(story)
+    if len(failed) == 1:
+        tell(submission, failed[0])
 
 
 @case(GAME, task="1", hint="what does an endpoint return, and when?")
 def test_without_faults_clients_are_answered(submission):
     """Without faults, reads and writes are answered."""
-    games(submission, LEVEL_1, devices=(7,)).satisfy(share(0.9))
+    games(submission, LEVEL_1, devices=(7,)).satisfy(share(0.9), written_values_are_read)
     short(submission, LEVEL_1, (8,), mix=()).satisfy(share(0.5))
 
 
@@ -646,7 +746,7 @@ def test_without_faults_clients_are_answered(submission):
     GAME,
     points=2,
     task="2",
-    needs=[test_without_faults_clients_are_answered],
+    after=[test_without_faults_clients_are_answered],
     hint="a value is written at one node and read at another: how does it get there?",
 )
 def test_what_is_written_can_be_read_everywhere(submission):
@@ -657,14 +757,14 @@ def test_what_is_written_can_be_read_everywhere(submission):
         tell(submission, partial(an_overtaken_write_arrives, step=step), *COPIES, mix=())
     short(submission, LEVEL_1, (7,), operations=20, types=("sync",)).satisfy(*COPIES)
     short(submission, OVERTAKING, (8, 11), operations=10, mix=()).satisfy(*COPIES)
+    require_replication(submission)
 
 
 @case(
     GAME,
     points=3,
     task="3",
-    needs=[test_what_is_written_can_be_read_everywhere],
-    anyway=True,
+    after=[test_what_is_written_can_be_read_everywhere],
     hint="which nodes have the latest value, and does every read ask one of them?",
 )
 def test_no_read_misses_a_finished_write(submission):
@@ -674,66 +774,74 @@ def test_no_read_misses_a_finished_write(submission):
     tell(submission, a_write_reaches_few, *MAJORITIES, devices=(8,))
     short(submission, LEVEL_2, (7, 8, 9, 10, 11), operations=3).satisfy(*MAJORITIES)
     short(submission, VERY_LATE, (7, 8), types=("sync",), seeds=2).satisfy(*MAJORITIES)
+    tell(submission, the_nodes_split_in_halves, *READS, rules=["majorities"], devices=(8,))
+    tell(submission, values_travel_in_messages, *READS)
+    for node in range(FIRST, FIRST + 4):
+        story = partial(a_node_is_lost, node=node, operations=("read", "write"))
+        tell(submission, story, *READS, devices=(8,))
 
 
 @case(
     GAME,
     points=3,
     task="4",
-    needs=[test_no_read_misses_a_finished_write],
+    after=[test_no_read_misses_a_finished_write],
     hint="a read finds a write that is in progress: what must hold before the read is answered?",
 )
 def test_the_register_is_linearizable(submission):
     """The register is linearizable, even when writes are slow."""
-    tell(submission, a_write_reaches_few, "all", devices=(7, 9), seeds=2)
-    tell(submission, operations_are_overtaken, "all", devices=(7, 9))
+    tell(submission, a_write_reaches_few, *ATOMIC, devices=(7, 9), seeds=2)
+    tell(submission, operations_are_overtaken, *ATOMIC, devices=(7, 9))
     for step in (1, -1):
         story = partial(writes_arrive_during_a_read, step=step)
-        tell(submission, story, "all", devices=(9,), mix=())
-        tell(submission, partial(an_overtaken_write_is_read, step=step), "all", mix=())
-    short(submission, OFTEN_LATE, (8, 9), operations=12, seeds=2).satisfy("all")
-    attacked(submission, runs=8, faults=("delay",)).satisfy()
+        tell(submission, story, *ATOMIC, devices=(9,), mix=())
+        tell(submission, partial(an_overtaken_write_is_read, step=step), *ATOMIC, mix=())
+    short(submission, OFTEN_LATE, (8, 9), operations=12, seeds=2).satisfy(*ATOMIC)
+    attacked(submission, runs=8, faults=("delay",)).satisfy(*ATOMIC)
+    require_replication(submission)
 
 
 @case(
     GAME,
     points=2,
     task="3",
-    needs=[test_what_is_written_can_be_read_everywhere],
-    anyway=True,
+    after=[test_what_is_written_can_be_read_everywhere, test_no_read_misses_a_finished_write],
     hint="how many answers do you wait for, and how many can there be after a crash?",
 )
 def test_a_node_may_crash(submission):
     """Reads and writes continue when any one node crashes."""
     with_a_crash(submission, share(0.3, since=CALM), *MAJORITIES)
+    tell(submission, values_travel_in_messages, *READS)
 
 
 @case(
     GAME,
     points=2,
     task="5",
-    needs=[test_no_read_misses_a_finished_write],
+    after=[test_no_read_misses_a_finished_write],
     hint="you can ask a node again if it has not answered: what does a repeated request change?",
 )
 def test_lost_messages_are_sent_again(submission):
     """When 30% of the messages between nodes are lost, many operations are still answered."""
     games(submission, LOSSY).satisfy(share(0.4), *MAJORITIES)
+    require_replication(submission)
 
 
 @case(
     GAME,
     points=2,
     task="5",
-    needs=[test_the_register_is_linearizable],
+    after=[test_the_register_is_linearizable],
     hint="what do you do when too few nodes have answered?",
 )
 def test_all_levels_are_linearizable(submission):
     """The register stays linearizable despite loss, a crash, partitions and duplicates."""
-    tell(submission, a_write_is_lost, "all", devices=(8, 9))
-    short(submission, {**LOSSY, "duplicate": 0.2}, (9,), seeds=2).satisfy("all")
-    attacked(submission, runs=6, devices=(7, 8), longest_delay=4).satisfy()
+    tell(submission, a_write_is_lost, *ATOMIC, devices=(8, 9))
+    short(submission, {**LOSSY, "duplicate": 0.2}, (9,), seeds=2).satisfy(*ATOMIC)
+    attacked(submission, runs=6, devices=(7, 8), longest_delay=4).satisfy(*ATOMIC)
     for level, kind in ((5, "sync"), (6, "async")):
-        short(submission, level, (8,), types=(kind,), mix=()).satisfy("all")
+        short(submission, level, (8,), types=(kind,), mix=()).satisfy(*ATOMIC)
+    require_replication(submission)
 
 
 # -- bonus: a leader
@@ -813,6 +921,9 @@ def the_leader_is_cut_off(story, place, operations):
             clients.do(operation, old, within=2)
         story.heal()
         clients.read_everywhere()
+    else:  # the text requires a successor only after a crash
+        story.crash(old)
+        story.until(rivals, seconds(CALM * ROUND), "another node says that it leads")
 
 
 @case(LEADER, bonus=True, task="6", hint="how does a node become leader, and whom does it tell?")
@@ -826,12 +937,12 @@ def test_a_leader_gets_the_requests(submission):
     bonus=True,
     points=2,
     task="6",
-    needs=[test_a_leader_gets_the_requests],
+    needs=[test_a_leader_gets_the_requests],  # without a leader, any register passes
     hint="how do the others learn that the leader has crashed, and who tells the gateway?",
 )
 def test_another_leader_takes_over(submission):
     """Reads and writes continue when the leader or any other node crashes."""
-    with_a_crash(submission, share(0.3, since=CALM), "all", settings=LED)
+    with_a_crash(submission, share(0.3, since=CALM), *ATOMIC, settings=LED)
 
 
 @case(
@@ -844,9 +955,11 @@ def test_another_leader_takes_over(submission):
 )
 def test_two_leaders_do_no_harm(submission):
     """The register stays linearizable when leaders are cut off and come back."""
-    tell(submission, a_write_is_lost, "all", devices=(8,), settings=LED)
+    tell(submission, a_write_is_lost, *ATOMIC, devices=(8,), settings=LED)
     for place, operations in product((0, 1), (("write", "read"), ("read", "write"))):
         story = partial(the_leader_is_cut_off, place=place, operations=operations)
-        tell(submission, story, "all", settings=LED)
-    tell(submission, writes_meet, "all", settings=LED)
-    attacked(submission, runs=5, devices=(7,), faults=("delay", "loss", "partition")).satisfy()
+        tell(submission, story, *ATOMIC, settings=LED)
+    tell(submission, writes_meet, *ATOMIC, settings=LED)
+    attacked(submission, runs=5, devices=(7,), faults=("delay", "loss", "partition")).satisfy(
+        *ATOMIC
+    )
