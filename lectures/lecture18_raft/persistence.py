@@ -1,29 +1,23 @@
-"""Rules 3 and 18 of Raft, on what survives a crash, as a property."""
+"""Rules 3 and 18 of Raft: what has to survive a crash, and what is reset."""
 
 from __future__ import annotations
 
 from emulators.api.lectures import Event, about
 from lectures.lecture18_raft.answering import end_of
 from lectures.lecture18_raft.append_rules import Ack, AckProperty
+from lectures.lecture18_raft.following import ServerProperty
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
 from lectures.lecture18_raft.term_rules import judge_stored
 
 
-class Persistence(AckProperty):
-    """A server stores its term, vote and log before revealing them, and they survive a restart.
-
-    A restarted server is checked when it first sends or receives a message.
-    """
+class RestartProperty(ServerProperty):
+    """Base class of properties that judge a restarted server when it first sends or receives."""
 
     events_only = True
-    vacuous = ("terms", "no server has sent anything")
 
     def __init__(self) -> None:
         super().__init__()
-        self.terms: dict[int, tuple[int, Event]] = {}
-        """The latest term that each server has named."""
-        self.votes: dict[tuple[int, int], tuple[int, Event]] = {}
         self.last_lives: dict[int, tuple[ServerState, Event]] = {}
         """Servers that have had no message since their crash, as they were at that moment."""
         self.restarts = 0
@@ -37,12 +31,34 @@ class Persistence(AckProperty):
     def before_send(self, event: Event) -> None:
         """Judge a server at its first message: until then it may restore what it has stored."""
         if event.device in self.last_lives:
-            self._judge_restart(event)
+            old, crash = self.last_lives.pop(event.device)
+            self.restarts += 1
+            self.restarted(old, crash, event)
 
     def before_receive(self, event: Event) -> None:
         """Judge a server at its first message."""
-        if event.device in self.last_lives:
-            self._judge_restart(event)
+        self.before_send(event)
+
+    def restarted(self, old: ServerState, crash: Event, event: Event) -> None:
+        """Judge a server that was `old` at its `crash`, and has its first message in an `event`."""
+        raise NotImplementedError
+
+    def looked_at(self) -> str:
+        """Return how many restarts there were."""
+        return f"restarts: {self.restarts}"
+
+
+class Durability(RestartProperty, AckProperty):
+    """No server forgets a term, a vote or an entry that it has revealed in a message."""
+
+    events_only = True
+    vacuous = ("terms", "no server has sent anything")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.terms: dict[int, tuple[int, Event]] = {}
+        """The latest term that each server has named."""
+        self.votes: dict[tuple[int, int], tuple[int, Event]] = {}
 
     def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
         """Judge the vote of a candidate for itself."""
@@ -84,9 +100,9 @@ class Persistence(AckProperty):
         if ack and is_awake and not now.holds(ack.at, ack.entry_term):
             del self.acks[now.device]
 
-    def _judge_restart(self, event: Event) -> None:
-        (old, crash), now = self.last_lives.pop(event.device), self.servers[event.device]
-        self.restarts += 1
+    def restarted(self, old: ServerState, crash: Event, event: Event) -> None:
+        """Report a server that has forgotten something."""
+        now = self.servers[event.device]
         term, named = self.terms.get(now.device, (0, None))
         vote, ack = self.votes.get((now.device, now.term)), self.acks.get(now.device)
         if now.term < term:
@@ -100,7 +116,6 @@ class Persistence(AckProperty):
             forgotten = f"index {ack.at}, which it had {'sent' if is_own else 'confirmed'}"
             said, name = (ack.event, f"has index {ack.at}"), "log"
         else:
-            self._judge_new_life(now, term, crash, event)
             return
         self.accuse(
             f"device {now.device} has restarted and forgotten {forgotten}",
@@ -113,8 +128,18 @@ class Persistence(AckProperty):
             about=[about.value(now.device, name)],
         )
 
-    def _judge_new_life(self, now: ServerState, term: int, crash: Event, event: Event) -> None:
-        if now.leads or (now.role == "candidate" and now.term == term and event.kind == "receive"):
+
+class CleanRestart(RestartProperty):
+    """A restarted server is a follower, and has to learn again which entries are committed."""
+
+    events_only = True
+    vacuous = ("restarts", "no server has restarted")
+
+    def restarted(self, old: ServerState, crash: Event, event: Event) -> None:
+        """Report a server that continues as before."""
+        now = self.servers[event.device]
+        is_old_candidate = now.role == "candidate" and now.term == old.term
+        if now.leads or (is_old_candidate and event.kind == "receive"):
             problem, name = f"is still a {now.role}", "role"
         elif now.commit > now.start:
             problem, name = f"still considers index {now.commit} committed", "commit_index"
@@ -129,6 +154,14 @@ class Persistence(AckProperty):
             about=[about.value(now.device, name)],
         )
 
-    def looked_at(self) -> str:
-        """Return how many restarts there were."""
-        return f"restarts: {self.restarts}"
+
+class Persistence(Durability, CleanRestart):
+    """A server stores its term, vote and log before revealing them, and they survive a restart.
+
+    A restarted server is checked when it first sends or receives a message.
+    """
+
+    def restarted(self, old: ServerState, crash: Event, event: Event) -> None:
+        """Report a server that has kept too little or too much."""
+        Durability.restarted(self, old, crash, event)
+        CleanRestart.restarted(self, old, crash, event)

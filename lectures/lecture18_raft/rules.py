@@ -5,19 +5,21 @@ from lectures.lecture18_raft.append_rules import Ack, AckProperty, AppendRules
 from lectures.lecture18_raft.commit_rule import CommitRule
 from lectures.lecture18_raft.following import ServerProperty
 from lectures.lecture18_raft.leader_rules import LeaderRules
-from lectures.lecture18_raft.persistence import Persistence
+from lectures.lecture18_raft.persistence import CleanRestart, Durability, Persistence
 from lectures.lecture18_raft.reactions import Reactions
 from lectures.lecture18_raft.snapshot_rules import SnapshotRules
 from lectures.lecture18_raft.store_rules import StoreRules
 from lectures.lecture18_raft.term_rules import TermRules
 from lectures.lecture18_raft.timer_rules import TimerRules
-from lectures.lecture18_raft.vote_rules import VoteRules
+from lectures.lecture18_raft.vote_rules import VoteRefusals, VoteRules, VoteSafety
 
 __all__ = [
     "Ack",
     "AckProperty",
     "AppendRules",
+    "CleanRestart",
     "CommitRule",
+    "Durability",
     "LeaderRules",
     "Persistence",
     "Reactions",
@@ -25,7 +27,9 @@ __all__ = [
     "StoreRules",
     "TermRules",
     "TimerRules",
+    "VoteRefusals",
     "VoteRules",
+    "VoteSafety",
     "by_task",
 ]
 

@@ -1,4 +1,4 @@
-"""Rules 5 to 7 of Raft, on votes, as a property."""
+"""Rules 5 to 7 of Raft, on votes. Safety needs all of them, except the duty to grant a vote."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from collections import defaultdict
 
 from emulators.api.lectures import Event, about
 from lectures.lecture18_raft.answering import AnswerProperty, Received, may_be_elected
-from lectures.lecture18_raft.following import Evidence, effects_of
+from lectures.lecture18_raft.following import Evidence, ServerProperty, effects_of
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendEntries, RequestVote, Vote
 from lectures.lecture18_raft.tasks import REPLICATION
 
 
-class VoteRules(AnswerProperty):
-    """A server votes once per term, only for an up-to-date log, and needs a majority to lead."""
+class VoteSafety(ServerProperty):
+    """No server votes twice in a term or for an outdated log, or leads without a majority."""
 
     events_only = True
     vacuous = ("votes", "nobody started an election")
@@ -52,14 +52,10 @@ class VoteRules(AnswerProperty):
     def got_request_vote(self, server: ServerState, event: Event, got: RequestVote) -> None:
         """Note that a server has been asked."""
         self.asked[server.device, got.source, got.term] = server.end, event
-        self.note_request(server, event, got)
 
     def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
         """Judge a vote."""
         voter, candidate = server.device, event.envelope.destination
-        requests = self.note_answer(event, vote)
-        if not vote.granted and requests and vote.term == server.term:
-            self._judge_refusal(server, event, requests)
         if not vote.granted or not self._is_first_vote(voter, vote.term, candidate, event):
             return
         if (voter, candidate, vote.term) not in self.asked:
@@ -85,26 +81,6 @@ class VoteRules(AnswerProperty):
                 hint="compare the terms of the last entries first, and the lengths only if those "
                 "are equal",
                 about=[about.message(event, "granted"), about.message(request, "last_log_term")],
-            )
-
-    def _judge_refusal(self, voter: ServerState, event: Event, requests: list[Received]) -> None:
-        candidate = event.envelope.destination
-        if voter.voted_for in (None, candidate) and all(
-            asked.message.term == voter.term
-            and may_be_elected(asked.message, asked.server)
-            and may_be_elected(asked.message, voter)
-            for asked in requests
-        ):
-            self.accuse(
-                f"device {voter.device} refuses to vote for device {candidate}, although it has "
-                "not voted for anyone else and the candidate's log is up to date",
-                (requests[-1].event, "is asked"),
-                (event, "refuses"),
-                rule=6,
-                task=min(asked.task for asked in requests),
-                hint="compare the terms of the last entries first; if those are equal, an equal "
-                "length is enough",
-                about=[about.message(event, "granted")],
             )
 
     def _is_first_vote(self, voter: int, term: int, candidate: int, event: Event) -> bool:
@@ -171,3 +147,54 @@ class VoteRules(AnswerProperty):
     def looked_at(self) -> str:
         """Return how many votes there were."""
         return f"votes: {len(self.votes)}"
+
+
+class VoteRefusals(AnswerProperty):
+    """A server that may vote for a candidate does not refuse it."""
+
+    events_only = True
+    vacuous = ("requests", "nobody was asked for a vote")
+
+    def got_request_vote(self, server: ServerState, event: Event, got: RequestVote) -> None:
+        """Note that a server has been asked."""
+        self.note_request(server, event, got)
+
+    def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
+        """Judge a refusal."""
+        requests = self.note_answer(event, vote)
+        if not vote.granted and requests and vote.term == server.term:
+            self._judge_refusal(server, event, requests)
+
+    def _judge_refusal(self, voter: ServerState, event: Event, requests: list[Received]) -> None:
+        candidate = event.envelope.destination
+        if voter.voted_for in (None, candidate) and all(
+            asked.message.term == voter.term
+            and may_be_elected(asked.message, asked.server)
+            and may_be_elected(asked.message, voter)
+            for asked in requests
+        ):
+            self.accuse(
+                f"device {voter.device} refuses to vote for device {candidate}, although it has "
+                "not voted for anyone else and the candidate's log is up to date",
+                (requests[-1].event, "is asked"),
+                (event, "refuses"),
+                rule=6,
+                task=min(asked.task for asked in requests),
+                hint="compare the terms of the last entries first; if those are equal, an equal "
+                "length is enough",
+                about=[about.message(event, "granted")],
+            )
+
+
+class VoteRules(VoteSafety, VoteRefusals):
+    """A server votes once per term, only for an up-to-date log, and needs a majority to lead."""
+
+    def got_request_vote(self, server: ServerState, event: Event, got: RequestVote) -> None:
+        """Note that a server has been asked."""
+        VoteSafety.got_request_vote(self, server, event, got)
+        VoteRefusals.got_request_vote(self, server, event, got)
+
+    def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
+        """Judge a vote or its refusal."""
+        VoteRefusals.sent_vote(self, server, event, vote)
+        VoteSafety.sent_vote(self, server, event, vote)

@@ -5,8 +5,11 @@ import io
 import pytest
 
 from emulators.course.catalog import LECTURES
+from emulators.grading import Submission
 from emulators.grading.graded_run import graded_run
+from emulators.grading.grader import judged
 from emulators.grading.mutants import Mutant, mutants
+from emulators.grading.suites import suite
 from emulators.network.scenario import Network
 from emulators.page.captioned_run import captioned_run
 from emulators.picture.sentences import plain
@@ -138,3 +141,47 @@ def test_a_partition_is_blamed_only_for_what_goes_wrong_after_it_has_begun():
     blame = "is not meant to survive partitions"
     assert blame in command(*NAIVE).out
     assert blame not in command(*NAIVE, "--type", "sync").out
+
+
+def verdicts_on_variant(algorithm, edits, folder):
+    Mutant(18, "variant", "", "solution", tuple(edits), (), "").write(folder)
+    submission = Submission(18, folder, evidence=False)
+    return [judged(case, submission) for case in suite(18) if case.algorithm == algorithm]
+
+
+def assert_only_a_rule_is_broken(verdicts):
+    assert any(verdict.only_rule for verdict in verdicts)
+    assert all(verdict.points >= 0.75 * verdict.case.points for verdict in verdicts)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "reaction", ["pass", "self.medium.send(Vote(self.index, message.source, self.term, False))"]
+)
+def test_sticking_to_a_live_leader_breaks_only_a_rule(reaction, tmp_path):
+    adopt = "        if message.term > self.term:\n"
+    stick = f"""\
+        if isinstance(message, AppendEntries) and message.term >= self.term:
+            self.heard_at = self.medium.now
+        has_leader = self.medium.now - getattr(self, "heard_at", -1) < ELECTION_TIMEOUT[0]
+        if isinstance(message, RequestVote) and has_leader:
+            {reaction}
+            return
+"""
+    assert_only_a_rule_is_broken(
+        verdicts_on_variant("Election", [(adopt, stick + adopt)], tmp_path)
+    )
+
+
+@pytest.mark.slow
+def test_replaying_a_stored_commit_index_breaks_only_a_rule(tmp_path):
+    start = "        self.expect_a_leader()\n        while True:"
+    replay = """\
+        for index, entry in enumerate(self.log[: self.commit_index], 1):
+            self.apply(index, entry.command)
+"""
+    edits = [
+        ('"voted_for", "log")', '"voted_for", "log", "commit_index")'),
+        (start, replay + start),
+    ]
+    assert_only_a_rule_is_broken(verdicts_on_variant("Recovery", edits, tmp_path))

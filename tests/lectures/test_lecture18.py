@@ -4,8 +4,8 @@ Most cases are stories. A story steers the servers into a situation, and the lec
 check what they do there. It waits for what it observes, and requires only the bounds in the text.
 If a correct Raft does not have to reach the situation, the story reports whether it did.
 
-A broken rule costs points once, in its own task. The first case of a task checks only the effects
-of the rules, and later tasks depend on no other case of that task.
+A broken rule costs points once, in its own task, whose first case checks only the effects of the
+rules. A case fails if safety rests on the rule, and otherwise loses a quarter of its points.
 """
 
 from collections import Counter
@@ -42,19 +42,32 @@ PATIENCE = 12
 ANSWER_WITHIN = bounds.ELECT_WITHIN + bounds.AGREE_WITHIN
 OF_THE_END = ("agreement", "termination", "short_logs")
 """Promises that only the end of a run shows. A story expects these things itself."""
-OF_ELECTION = ("term_rules", "vote_rules", "timer_rules", "reactions")
-OF_LOG = (*OF_ELECTION, "leader_rules", "append_rules", "commit_rule")
-RULES = {
-    "Election": [f"{name}=1" for name in OF_ELECTION],
-    "Replication": [f"{name}=2" for name in OF_LOG],
-    "Recovery": ["persistence"],
-    "Store": ["reactions=4", "store_rules"],
+SAFETY_OF_LOG = ("vote_safety", "append_rules", "commit_rule")
+SAFETY = {
+    "Election": ["vote_safety=1"],
+    "Replication": [f"{name}=2" for name in SAFETY_OF_LOG],
+    "Recovery": ["durability"],
+    "Store": ["store_rules"],
     "CompactStore": [
-        *("snapshot_rules", "persistence=6", "store_rules"),
-        *(f"{name}=6" for name in OF_LOG),
+        *("snapshot_rules", "durability=6", "store_rules"),
+        *(f"{name}=6" for name in SAFETY_OF_LOG),
     ],
 }
-"""The rules that count in the task of each algorithm."""
+"""The rules without which Raft is not safe, by the algorithm in whose task they count."""
+RULES_OF_ELECTION = ("term_rules", "vote_refusals", "timer_rules", "reactions")
+RULES_OF_LOG = (*RULES_OF_ELECTION, "leader_rules")
+RULES = {
+    "Election": [f"{name}=1" for name in RULES_OF_ELECTION],
+    "Replication": [f"{name}=2" for name in RULES_OF_LOG],
+    "Recovery": ["clean_restart"],
+    "Store": ["reactions=4"],
+    "CompactStore": [f"{name}=6" for name in (*RULES_OF_LOG, "clean_restart")],
+}
+"""The rules that a correct variant may break. If that does harm, another check shows it."""
+OUTCOMES = (
+    *("election_safety", "leader_elected", "few_messages", "leader_append_only", "log_matching"),
+    *("leader_completeness", "state_machine_safety", "linearizable=store", *OF_THE_END),
+)
 ASYNC, SYNC = ("async",), ("sync",)
 REQUESTS, ANSWERS = (RequestVote, AppendEntries, InstallSnapshot), (Vote, AppendReply)
 
@@ -289,15 +302,20 @@ class Cluster:
         self.begin(client, *operation)()
 
 
-def checks(submission, rules=True):
-    """Return the promises that are no rules, after the `rules` that count in the task."""
-    of_rules = {name.partition("=")[0] for names in RULES.values() for name in names}
-    outcomes = [name for name in submission.promises if name not in of_rules]
-    return [*RULES[submission.algorithm], *outcomes] if rules else outcomes
+def outcomes(submission):
+    """Return the promises of the algorithm that are no rules."""
+    return [name for name in submission.promises if name in OUTCOMES]
+
+
+def judge(submission, runs, left_out=()):
+    """Judge runs by their outcomes, and by the rules that count in the task."""
+    guarantees = [*SAFETY[submission.algorithm], *outcomes(submission)]
+    guarantees = [name for name in guarantees if name not in left_out]
+    runs.satisfy(*guarantees, rules=RULES[submission.algorithm])
 
 
 def told(submission, story, servers=(3, 5), seeds=1, types=ASYNC, clients=0, rules=True):
-    """Tell a story with so many servers, and judge it by the `checks`."""
+    """Tell a story with so many servers, and judge it, with or without the `rules`."""
     runs = submission.runs(
         story=lambda stage: story(stage, Cluster(stage)),
         devices=[number + clients for number in servers],
@@ -308,7 +326,10 @@ def told(submission, story, servers=(3, 5), seeds=1, types=ASYNC, clients=0, rul
     )
     # The operations of many clients have too many orders; `store_rules` judges them by the log.
     left_out = (*OF_THE_END, *["linearizable=store"] * (clients > 2))
-    runs.satisfy(*(name for name in checks(submission, rules) if name not in left_out))
+    if rules:
+        judge(submission, runs, left_out)
+    else:
+        runs.satisfy(*(name for name in outcomes(submission) if name not in left_out))
 
 
 def is_yes(message):
@@ -352,6 +373,13 @@ def calm(story, cluster):
 def test_a_leader_is_elected(submission):
     """The servers elect a leader and keep it, within the message budget."""
     told(submission, calm, servers=(3,), types=(*ASYNC, *SYNC), rules=False)
+
+
+def the_leader_crashes(story, cluster):
+    """The others find a new leader, so no server is a central one."""
+    leader = cluster.elect()
+    story.crash(leader)
+    cluster.elect(cluster.without(leader))
 
 
 def re_election(story, cluster):
@@ -428,13 +456,14 @@ def later_terms(story, cluster, kind):
     )
 
 
-@case("Election", points=2, task="1", needs=[test_a_leader_is_elected])
+@case("Election", points=2, task="1", after=[test_a_leader_is_elected])
 def test_a_lost_leader_is_replaced(submission):
     """A majority replaces a leader that is cut off; a minority elects nobody."""
     told(submission, calm, servers=(4,))
     for kind in (AppendEntries, RequestVote):
         told(submission, partial(later_terms, kind=kind), servers=(3,))
-    told(submission, timeouts, servers=(3,))
+    with submission.only_a_rule():
+        told(submission, timeouts, servers=(3,))
     told(submission, re_election)
     told(submission, re_election, servers=(3,), types=SYNC)
 
@@ -517,18 +546,20 @@ def rivals(story, cluster):
     cluster.pester()
 
 
-@case("Election", points=2, task="1", needs=[test_a_leader_is_elected])
+@case("Election", points=2, task="1", after=[test_a_leader_is_elected])
 def test_each_vote_counts_once(submission):
     """A server votes once per term, and a vote counts once and only in its own term."""
     told(submission, rivals)
     told(submission, late_votes, servers=(3,))
     told(submission, one_voter_at_a_time, servers=(5,))
+    told(submission, the_leader_crashes, servers=(3,))
 
 
-@case("Election", task="1", needs=[test_a_lost_leader_is_replaced, test_each_vote_counts_once])
+@case("Election", task="1", after=[test_a_lost_leader_is_replaced, test_each_vote_counts_once])
 def test_elections_survive_an_adversary(submission):
     """No term has two leaders, whatever the network does, and eventually a leader is elected."""
-    submission.stress(runs=8).satisfy(*checks(submission))
+    judge(submission, submission.stress(runs=8))
+    told(submission, the_leader_crashes, servers=(3,))
 
 
 # -- task 2: replication
@@ -565,13 +596,21 @@ def unusual_commands(story, cluster):
     expect_refusal(story, follower)
 
 
-@case("Replication", points=2, task="2", needs=[test_a_leader_is_elected])
+@case("Replication", points=2, task="2", after=[test_a_leader_is_elected])
 def test_commands_are_applied(submission):
     """All servers apply the leader's commands in the same order, within the message budget."""
     told(submission, commands_in_a_calm_network, servers=(3,), types=(*ASYNC, *SYNC), rules=False)
     fewer = {"devices": (3,), "seeds": 3, "types": ASYNC}
     runs = submission.runs(devices=(4,), seeds=1, smaller=[fewer])
-    runs.satisfy(*checks(submission, rules=False))
+    runs.satisfy(*outcomes(submission))
+
+
+def the_leader_is_left_alone(story, cluster):
+    """The leader gets a command that it cannot commit, and the others go on without it."""
+    leader = cluster.agree()
+    story.cut([leader])
+    cluster.submit(leader)
+    cluster.agree(cluster.without(leader))
 
 
 def minority(story, cluster):
@@ -584,7 +623,7 @@ def minority(story, cluster):
     cluster.agree()
 
 
-@case("Replication", points=2, task="2", needs=[test_commands_are_applied])
+@case("Replication", points=2, task="2", after=[test_commands_are_applied])
 def test_only_a_majority_agrees(submission):
     """A leader in a minority commits nothing, while the majority makes progress."""
     told(submission, unusual_commands, servers=(4,))
@@ -607,7 +646,7 @@ def catch_up(story, cluster):
     cluster.agree()
 
 
-@case("Replication", points=2, task="2", needs=[test_commands_are_applied])
+@case("Replication", points=2, task="2", after=[test_commands_are_applied])
 def test_a_follower_catches_up(submission):
     """A follower that has missed entries is not elected, and it catches up on all of them."""
     told(submission, catch_up, servers=(3,), types=(*ASYNC, *SYNC))
@@ -651,7 +690,7 @@ def partly_right(story, cluster):
     cluster.agree(cluster.without(new))
 
 
-@case("Replication", points=2, task="2", needs=[test_commands_are_applied])
+@case("Replication", points=2, task="2", after=[test_commands_are_applied])
 def test_a_leader_rejoins(submission):
     """A leader that was cut off cannot win with its longer log, and drops its extra entries."""
     told(submission, rejoin, servers=(3,), types=(*ASYNC, *SYNC))
@@ -699,7 +738,7 @@ def old_answers(story, cluster):
         story.wait(2 * ROUND_TRIP)
 
 
-@case("Replication", points=2, task="2", needs=[test_a_leader_rejoins])
+@case("Replication", points=2, task="2", after=[test_a_leader_rejoins])
 def test_old_messages_do_no_harm(submission):
     """A late or duplicated AppendEntries or reply neither removes nor commits anything."""
     told(submission, old_messages, servers=(3,))
@@ -751,16 +790,18 @@ def old_entries_are_confirmed(story, cluster, leader, entries):
     return old[0] if old and now.leads and now.term == old[0].message.term else None
 
 
-@case("Replication", points=2, task="2", needs=[test_commands_are_applied])
+@case("Replication", points=2, task="2", after=[test_commands_are_applied])
 def test_figure_8(submission):
     """An entry from an earlier term is not committed by counting its replicas."""
     told(submission, figure_8, servers=(3,))
+    told(submission, the_leader_is_left_alone, servers=(3,))
 
 
-@case("Replication", points=2, task="2", needs=[test_old_messages_do_no_harm, test_figure_8])
+@case("Replication", points=2, task="2", after=[test_old_messages_do_no_harm, test_figure_8])
 def test_the_log_survives_an_adversary(submission):
     """The logs stay safe whatever the network does, and all servers eventually agree."""
-    submission.stress(runs=10).satisfy(*checks(submission))
+    judge(submission, submission.stress(runs=10))
+    told(submission, the_leader_is_left_alone, servers=(3,))
 
 
 # -- task 3: persistence
@@ -781,7 +822,7 @@ def restarts(story, cluster):
     cluster.agree()
 
 
-@case("Recovery", points=2, task="3", needs=[test_commands_are_applied])
+@case("Recovery", points=2, task="3", after=[test_commands_are_applied])
 def test_servers_restart(submission):
     """The term, the vote and the log survive a restart, even if all servers restart at once."""
     told(submission, restarts, servers=(3,), types=(*ASYNC, *SYNC), rules=False)
@@ -817,7 +858,7 @@ def crashes_after_sends(story, cluster):
     cluster.agree()
 
 
-@case("Recovery", points=2, task="3", needs=[test_servers_restart])
+@case("Recovery", points=2, task="3", after=[test_servers_restart])
 def test_what_is_said_is_stored(submission):
     """A server that crashes right after a vote or a reply keeps its word."""
     told(submission, crashes_after_sends, servers=(3,), seeds=2)
@@ -843,11 +884,11 @@ def churn(story, cluster):
     cluster.agree()
 
 
-@case("Recovery", points=2, task="3", needs=[test_what_is_said_is_stored])
+@case("Recovery", points=2, task="3", after=[test_what_is_said_is_stored])
 def test_churn(submission):
     """No committed entry is lost while leaders repeatedly crash, restart and are cut off."""
     told(submission, churn)
-    submission.stress(runs=8).satisfy(*checks(submission))
+    judge(submission, submission.stress(runs=8))
 
 
 # -- task 4: the store
@@ -866,11 +907,11 @@ def unusual_values(story, cluster):
     cluster.do(first, "get", "x")
 
 
-@case("Store", points=2, task="4", needs=[test_commands_are_applied])
+@case("Store", points=2, task="4", after=[test_commands_are_applied])
 def test_the_store_answers(submission):
     """All clients receive answers, and the answers are consistent with a single store."""
     runs = submission.runs(settings={"CLIENTS": 2, "OPERATIONS": 6}, devices=(5,), seeds=1)
-    runs.satisfy(*checks(submission, rules=False))
+    runs.satisfy(*outcomes(submission))
 
 
 def stale_read(story, cluster):
@@ -888,7 +929,7 @@ def stale_read(story, cluster):
     cluster.elect()
 
 
-@case("Store", points=2, task="4", needs=[test_the_store_answers])
+@case("Store", points=2, task="4", after=[test_the_store_answers])
 def test_no_read_is_stale(submission):
     """A leader that has been replaced without knowing it does not answer a get locally."""
     told(submission, stale_read, clients=2)
@@ -975,7 +1016,7 @@ def repeat_requests(story):
     story.wait(ROUND_TRIP)
 
 
-@case("Store", points=2, task="4", needs=[test_the_store_answers])
+@case("Store", points=2, task="4", after=[test_the_store_answers])
 def test_a_request_is_applied_once(submission):
     """A repeated request, even to a new leader, takes effect once and gets the same result."""
     told(submission, unusual_values, servers=(3,), clients=2)
@@ -984,10 +1025,10 @@ def test_a_request_is_applied_once(submission):
     told(submission, retries, servers=(3,), clients=2)
 
 
-@case("Store", points=2, task="4", needs=[test_a_request_is_applied_once, test_servers_restart])
+@case("Store", points=2, task="4", after=[test_a_request_is_applied_once, test_servers_restart])
 def test_the_store_survives_an_adversary(submission):
     """The store is linearizable under all faults, and every client is answered once they stop."""
-    submission.stress(runs=6).satisfy(*checks(submission))
+    judge(submission, submission.stress(runs=6))
 
 
 # -- tasks 5 and 6: bonus
@@ -1029,7 +1070,7 @@ def far_behind(story, cluster):
         )
 
 
-@case("Replication", task="5", bonus=True, needs=[test_commands_are_applied])
+@case("Replication", task="5", bonus=True, after=[test_commands_are_applied])
 def test_catching_up_is_fast(submission):
     """A follower that is far behind or has many conflicts catches up after a few refusals."""
     told(submission, far_behind, rules=False)
@@ -1277,11 +1318,11 @@ def snapshot_of_committed_entries(story, cluster):
         story.wait(ROUND_TRIP)
 
 
-@case("CompactStore", points=2, task="6", bonus=True, needs=[test_the_store_survives_an_adversary])
+@case("CompactStore", points=2, task="6", bonus=True, after=[test_the_store_survives_an_adversary])
 def test_snapshots(submission):
     """Logs stay short, and a lagging or restarted server recovers its state from a snapshot."""
     told(submission, snapshots, servers=(3,), clients=2)
     told(submission, entries_after_a_snapshot, servers=(3,), clients=bounds.LONGEST_LOG + 2)
     told(submission, snapshot_of_committed_entries, servers=(3,), clients=1)
     told(submission, snapshot_in_a_wrong_log, servers=(3,), clients=bounds.LONGEST_LOG + 4)
-    submission.stress(runs=4, settings={"OPERATIONS": 8}).satisfy(*checks(submission))
+    judge(submission, submission.stress(runs=4, settings={"OPERATIONS": 8}))
