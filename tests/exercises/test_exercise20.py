@@ -2,6 +2,10 @@
 
 import pytest
 
+from emulators.grading import Submission
+from emulators.grading.grader import judged
+from emulators.grading.mutants import mutants
+from emulators.grading.suites import suite
 from emulators.network.scenario import Network
 from lectures.lecture20_eventual_consistency.given import TwoPhaseSet, snapshot
 from lectures.lecture20_eventual_consistency.specifications import AddWins, LastWrite, Sum, Update
@@ -85,3 +89,11 @@ def test_the_value_of_a_node_may_use_what_a_copy_of_it_lacks(tmp_path):
     far = Network.parse({"partition": [{"groups": [[0, 1, 2], [3, 4, 5]], "heal": "3s"}]})
     options = {"network": far, "checks": ("node_rules", "get_rule"), "max_time": 5}
     assert run(20, "Dynamo", "async", 6, exercises=tmp_path, **options).violations == []
+
+
+@pytest.mark.slow
+def test_asking_the_stand_ins_at_once_breaks_only_a_rule(tmp_path):
+    (variant,) = (mutant for mutant in mutants(20) if mutant.name == "stand_ins_at_once")
+    submission = Submission(20, variant.write(tmp_path), evidence=False)
+    verdicts = [judged(case, submission) for case in suite(20) if case.algorithm == "Dynamo"]
+    assert [(verdict.only_rule, verdict.points) for verdict in verdicts] == [(True, 0.75)] * 3

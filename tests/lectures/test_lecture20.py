@@ -30,7 +30,9 @@ ODD_VALUES = ("busy_users", "empty_values", "equal_values", "extra_states", "sim
 WITH_DELTAS = ("other_data_type",)
 """In place of `GrowingSet`, a set that can shrink and whose updates return deltas."""
 AT_EACH_STEP = ("right_values", "available", "few_messages")
-CART_RULES = (*AT_EACH_STEP, "quorums", "node_rules", "get_rule", "sloppy_rule")
+OF_THE_CART = (*AT_EACH_STEP, "quorums", "node_rules", "get_rule")
+HOME_FIRST = ("sloppy_rule",)
+"""When a client turns to the stand-ins is only a rule: no put is lost if it does so at once."""
 DELTA_RULE = "merging the delta that an update returns must have the same effect as that update"
 OUTAGE = 72
 """Seconds after which a pause that doubles without a bound is far too long."""
@@ -144,7 +146,7 @@ def test_the_counter_counts(submission):
     tell(submission, story)
 
 
-@case("CounterOnce", task="1", needs=[test_the_counter_counts])
+@case("CounterOnce", task="1", after=[test_the_counter_counts])
 def test_the_counter_in_any_order(submission):
     """The counter shows the correct sum even if states are delayed, lost or duplicated."""
     in_any_order(submission, seeds=2)
@@ -180,7 +182,7 @@ def test_the_last_writer_wins(submission):
     submission.runs(story=write_in_turns, devices=(4,), seeds=2, **ASYNC).satisfy(*VALUES)
 
 
-@case("RegisterOnce", task="2", needs=[test_the_last_writer_wins])
+@case("RegisterOnce", task="2", after=[test_the_last_writer_wins])
 def test_the_register_in_any_order(submission):
     """No overwritten value comes back, even if states are delayed, lost or duplicated."""
     in_any_order(submission, seeds=3)
@@ -206,7 +208,7 @@ def test_the_set_adds_and_removes(submission):
     tell(submission, story)
 
 
-@case("SetOnce", task="3", needs=[test_the_set_adds_and_removes])
+@case("SetOnce", task="3", after=[test_the_set_adds_and_removes])
 def test_an_add_wins(submission):
     """An add wins over a remove that has not seen it."""
     for adder, remover in ((0, 1), (1, 0)):
@@ -221,7 +223,7 @@ def test_an_add_wins(submission):
         tell(submission, story)
 
 
-@case("SetOnce", task="3", needs=[test_an_add_wins])
+@case("SetOnce", task="3", after=[test_an_add_wins])
 def test_the_set_in_any_order(submission):
     """The set is correct even if states are delayed, lost or duplicated."""
     in_any_order(submission, seeds=6)
@@ -337,7 +339,7 @@ def test_updates_spread(submission):
 @case(
     "AntiEntropy",
     task="4",
-    needs=[test_updates_spread],
+    after=[test_updates_spread],
     hint="no replica knows when the network heals; who is still sending by then, and to whom?",
 )
 def test_replicas_catch_up(submission):
@@ -354,6 +356,7 @@ def test_replicas_catch_up(submission):
         runs.satisfy(*AT_EACH_STEP)
 
 
+# The adversary's faults end early, so a replica that stops resending after a while would pass.
 @case("AntiEntropy", task="4", needs=[test_replicas_catch_up])
 def test_anti_entropy_against_an_adversary(submission):
     """All replicas eventually agree, despite lost, delayed and duplicated messages."""
@@ -370,19 +373,19 @@ def together(submission):
     submission.stress(runs=2).satisfy("all")
 
 
-@case("SharedCounter", task="5", needs=[test_the_counter_in_any_order, test_replicas_catch_up])
+@case("SharedCounter", task="5", after=[test_the_counter_in_any_order, test_replicas_catch_up])
 def test_the_shared_counter(submission):
     """With anti-entropy, the counter loses no update in a hostile network."""
     together(submission)
 
 
-@case("SharedRegister", task="5", needs=[test_the_register_in_any_order, test_replicas_catch_up])
+@case("SharedRegister", task="5", after=[test_the_register_in_any_order, test_replicas_catch_up])
 def test_the_shared_register(submission):
     """With anti-entropy, the register converges to a latest write in a hostile network."""
     together(submission)
 
 
-@case("SharedSet", task="5", needs=[test_the_set_in_any_order, test_replicas_catch_up])
+@case("SharedSet", task="5", after=[test_the_set_in_any_order, test_replicas_catch_up])
 def test_the_shared_set(submission):
     """With anti-entropy, the set loses no add or remove in a hostile network."""
     together(submission)
@@ -496,7 +499,9 @@ def a_get_finds_less_than_the_one_before(story):
     finish(story, client, "user_puts", "a1")
     finish(story, other, "user_puts", "b1")
     only_at_home(story, ["a1", "b1"], about.call(other, "put"))
+    story.cut([client], STAND_INS)
     finish(story, client, "user_gets")
+    story.heal()
     story.cut([client], HOME)
     finish(story, client, "user_gets")
     finish(story, client, "user_puts", "a2")
@@ -560,16 +565,17 @@ def shop_at_any_two_nodes(story):
 def test_concurrent_puts_are_siblings(submission):
     """A put replaces what its client has read or written, and nothing else."""
     has_operations(submission, devices=6)
-    submission.runs(devices=(6, 7), seeds=1, **ASYNC).satisfy("all", "fresh_reads")
+    rules = (*HOME_FIRST, "fresh_reads")  # a get that stand-ins answer may miss a put
+    submission.runs(devices=(6, 7), seeds=1, **ASYNC).satisfy("all", rules=rules)
     busy = {"seeds": 1, "max_time": BUSY_FOR + 1, **ASYNC}
     for devices, mix in ((7, ("long_backlog",)), (8, ("equal_times", "blind_puts")), (12, ())):
-        submission.runs(devices=(devices,), mix=mix, **busy).satisfy(*CART_RULES, "fresh_reads")
+        submission.runs(devices=(devices,), mix=mix, **busy).satisfy(*OF_THE_CART, rules=rules)
 
 
-@case("Dynamo", bonus=True, task="6", needs=[test_concurrent_puts_are_siblings])
+@case("Dynamo", bonus=True, task="6", after=[test_concurrent_puts_are_siblings])
 def test_stand_ins_hand_off(submission):
     """Any two nodes are enough for a client, and the stand-ins hand off what they hold."""
-    submission.runs(devices=(7,), seeds=2, network=apart, **ASYNC).satisfy("all")
+    submission.runs(devices=(7,), seeds=2, network=apart, **ASYNC).satisfy("all", rules=HOME_FIRST)
     for story, devices in (
         (a_put_overtakes_a_confirmation, 6),
         (one_home_node_gets_the_handoff, 6),
@@ -577,17 +583,17 @@ def test_stand_ins_hand_off(submission):
         (long_outages, 7),
     ):
         runs = submission.runs(story=story, devices=(devices,), seeds=1, **ASYNC)
-        runs.satisfy(*CART_RULES)
+        runs.satisfy(*OF_THE_CART, rules=HOME_FIRST)
     slow = submission.runs(story=slow_answers, devices=(6,), seeds=1, network=SLOW_ANSWERS, **ASYNC)
-    slow.satisfy(*CART_RULES)
+    slow.satisfy(*OF_THE_CART, rules=HOME_FIRST)
 
 
-@case("Dynamo", bonus=True, task="6", needs=[test_stand_ins_hand_off])
+@case("Dynamo", bonus=True, task="6", after=[test_stand_ins_hand_off])
 def test_dynamo_against_an_adversary(submission):
     """No put is lost, even if messages are lost, delayed or duplicated."""
     repeated = {"duplicate": 0.5}
     runs = submission.runs(
         story=shop_at_any_two_nodes, devices=(7,), seeds=3, network=repeated, **ASYNC
     )
-    runs.satisfy(*CART_RULES)
-    submission.stress(runs=3, devices=(7,)).satisfy("all")
+    runs.satisfy(*OF_THE_CART, rules=HOME_FIRST)
+    submission.stress(runs=3, devices=(7,)).satisfy("all", rules=HOME_FIRST)
