@@ -10,6 +10,7 @@ from itertools import combinations, product
 from emulators.api.lectures import Liar, about, attribute, frozen, words
 from emulators.api.suites import Adversary, CouldNotRun, Failed, case
 from lectures.lecture12_aodv import original
+from lectures.lecture12_aodv.discovery import requests_are_flooded, routes_come_from_messages
 from lectures.lecture12_aodv.hops import about_search, hops, neighbors, requests, returned
 from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
 from lectures.lecture12_aodv.rules import FloodRule
@@ -214,8 +215,7 @@ def test_a_flood_ends(submission):
     points=2,
     task="2",
     parts=REQUEST,
-    needs=[test_a_flood_ends],
-    anyway=True,
+    after=[test_a_flood_ends],
     hint="a device that receives a request for the first time forwards it to its neighbors",
 )
 def test_a_request_reaches_its_last_device(submission):
@@ -229,9 +229,33 @@ def test_a_request_reaches_its_last_device(submission):
             judge_requests(replace(submission, evidence=False), lost_requests, **alone)
         except Failed:
             raise failed from None
+    only_requests = {"network": everybody(SendsNoReplies), **SMALL, **SHORT}
+    submission.runs(types=("sync",), devices=(12,), seeds=2, **only_requests).satisfy(
+        requests_are_flooded
+    )
 
 
 # -- task 3
+
+
+def require_discovered_routes(submission, network=None):
+    """Demand that data arrives on routes which messages have shown.
+
+    A third of the links are slow, so the replies take other ways than a map would suggest.
+    """
+
+    def with_slow_links(size, seed):
+        links = [
+            {"from": low, "to": high, "both": True, "latency": "1.5s"}
+            for low, high in combinations(range(size), 2)
+            if (low + high + seed) % 3 == 0
+        ]
+        scenario = network(size, seed) if network else {}
+        return {**scenario, "link": links}
+
+    options = {"network": with_slow_links, "settings": {"probability_arc": 0.3}, "mix": (), **SMALL}
+    slow = submission.runs(types=("async",), devices=(11,), seeds=2, **options)
+    slow.satisfy(arrival(submission), routes_come_from_messages, each=not submission.is_original)
 
 
 def excuse_exceptions(run):
@@ -244,7 +268,7 @@ def excuse_exceptions(run):
     "AodvNode",
     points=3,
     task="3",
-    needs=[test_a_request_reaches_its_last_device],
+    after=[test_a_request_reaches_its_last_device],
     hint="the reply travels back along the reverse path; what does each device on it learn?",
 )
 def test_all_data_arrives(submission):
@@ -253,13 +277,13 @@ def test_all_data_arrives(submission):
     usual = runs(submission, devices=(2, 5, 10, 20), seeds=4, **calm)
     slow = runs(submission, types=("async",), devices=(10,), seeds=6, latency=(0, 0.5), **calm)
     replace(usual, configs=usual.configs + slow.configs).satisfy(arrival(submission))
+    require_discovered_routes(submission, calm.get("network"))
 
 
 @case(
     "AodvNode",
     task="3",
-    needs=[test_a_request_reaches_its_last_device],
-    anyway=True,
+    after=[test_a_request_reaches_its_last_device, test_all_data_arrives],
     hint="a route has many hops; `source` names only the previous one",
 )
 def test_every_device_sends_to_its_neighbors_only(submission):
@@ -280,12 +304,14 @@ def test_every_device_sends_to_its_neighbors_only(submission):
 @case(
     "AodvNode",
     task="3",
-    needs=[test_all_data_arrives, test_a_flood_ends],
+    needs=[test_a_flood_ends],
+    after=[test_all_data_arrives],
     hint="a run ends when all data has arrived; is a piece of data lost, or sent twice?",
 )
 def test_the_run_ends_by_itself(submission):
     """Every device stops once all data has arrived, even in a network of 50 devices."""
     runs(submission, devices=(2, 5, 10), seeds=3, **SMALL).satisfy(the_run_ends)
+    require_discovered_routes(submission)
     large = runs(submission, types=("async",), devices=(50,), seeds=1, **LARGE)
     large.satisfy(arrival(submission), the_run_ends)
 
@@ -352,11 +378,13 @@ def to_the_same_device(submission, links, adversary, ends=(0,)):
     bonus=True,
     points=2,
     task="4",
-    needs=[test_all_data_arrives, test_a_flood_ends],
+    needs=[test_a_flood_ends],
+    after=[test_all_data_arrives],
     hint="when a reply arrives late, is its route newer or shorter than the known one?",
 )
 def test_no_route_leads_in_a_circle(submission):
     """No route contains a loop, even when replies overtake each other."""
+    require_discovered_routes(submission)
     if submission.is_original:
         submission.runs(devices=(12, 16), seeds=20, **SLOW).satisfy("no_loops")
     else:
@@ -375,6 +403,7 @@ def test_others_may_answer(submission):
     right = "neighbors_only", arrival(submission), the_run_ends
     submission.runs(devices=(2, 5, 12), seeds=2, **SMALL).satisfy(*right)
     submission.stress(runs=10).satisfy(*right)
+    require_discovered_routes(submission)
     slow = submission.runs(types=("async",), devices=(20,), seeds=8, latency=(0, 0.5), **SMALL)
     done = []
     for run in slow:
@@ -391,7 +420,7 @@ def test_others_may_answer(submission):
     "ImprovedAodvNode",
     bonus=True,
     task="5",
-    needs=[test_others_may_answer],
+    needs=[test_others_may_answer],  # without such answers, there is nothing to judge
     hint="how old is the route in the reply, and how many hops long is it?",
 )
 def test_answers_of_others_lead_in_no_circle(submission):
