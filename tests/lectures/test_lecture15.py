@@ -601,7 +601,7 @@ def written_values_are_read(run):
         elif operation.answer is not None:
             reads.append(operation)
             found.update(value for value in written if value == operation.value)
-    if len(found) > 1 or not reads:
+    if len(found) >= min(2, len(written)) or not reads:
         return None
     reason = f"{len(reads)} reads return only {len(found)} of the {len(written)} written values"
     return run.wrong(reason, reads[-1].answer, at_end=True, about=about_read(run, reads[-1]))
