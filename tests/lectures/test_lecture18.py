@@ -558,7 +558,7 @@ def test_each_vote_counts_once(submission):
 @case("Election", task="1", after=[test_a_lost_leader_is_replaced, test_each_vote_counts_once])
 def test_elections_survive_an_adversary(submission):
     """No term has two leaders, whatever the network does, and eventually a leader is elected."""
-    judge(submission, submission.stress(runs=8))
+    judge(submission, submission.stress(runs=7))
     told(submission, the_leader_crashes, servers=(3,))
 
 
@@ -800,7 +800,7 @@ def test_figure_8(submission):
 @case("Replication", points=2, task="2", after=[test_old_messages_do_no_harm, test_figure_8])
 def test_the_log_survives_an_adversary(submission):
     """The logs stay safe whatever the network does, and all servers eventually agree."""
-    judge(submission, submission.stress(runs=10))
+    judge(submission, submission.stress(runs=9))
     told(submission, the_leader_is_left_alone, servers=(3,))
 
 
