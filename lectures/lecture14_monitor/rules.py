@@ -15,7 +15,7 @@ _QUEUE = "rules “on request” and “release”: rn[j] never decreases, and e
 class RequestRule(Property):
     """Property that each request has the next number, and goes to all other devices.
 
-    A device may resend a request until the token has arrived.
+    A device may resend a request until the token has arrived, and may also send it to itself.
     """
 
     name = "request_rule"
@@ -33,12 +33,10 @@ class RequestRule(Property):
     def on_send(self, event: Event) -> None:
         """Report a request with a wrong number or destination."""
         device, sent = event.device, event.envelope
-        if not sent.is_a("MonitorRequest"):
+        if not sent.is_a("MonitorRequest") or sent.destination == device:
             return
         number, last = sent.required("number"), self.numbers.get(device, 0)
-        if sent.destination == device:
-            self._report(event, "asks itself for the token", "destination")
-        elif number == last + 1 and device not in self.waiting:
+        if number == last + 1 and device not in self.waiting:
             self._judge_destinations(device)
             self.numbers[device] = number
             self.unasked[device] = {*range(self.number_of_devices)} - {device}
@@ -83,8 +81,9 @@ class RequestRule(Property):
 class TokenRules(Property):
     """Property that the token goes to open requests only, and knows which ones are served.
 
-    A program does not have to use the queue, and it may count a request as served once the request
-    is in the queue. A device whose predicate is false may leave its request outstanding.
+    A program does not have to use the queue. It may also store something else there, or refill the
+    queue only when it is empty. It may count a request as served once the request is in the queue.
+    A device whose predicate is false may leave its request outstanding.
     """
 
     name = "token_rules"
@@ -100,6 +99,9 @@ class TokenRules(Property):
         self.waiting: dict[int, set[int]] = {}  # device -> who has received its open request
         self.due: set[int] = set()  # whose request the holder had before the token, or its entry
         self.has_queue = False
+        self.last_queue: tuple[Any, ...] = ()
+        self.appends = False  # whether a holder has added to a queue that was not empty
+        self.queues_only_waiting = True
         self._heard: dict[tuple[int, int], Event] = {}  # by sender and receiver
         self._sent = 0
 
@@ -168,10 +170,22 @@ class TokenRules(Property):
                 hint=_OPEN,
                 about=about.message(event, "destination"),
             )
+        came_empty = not self.last_queue
+        self._note_use_of_queue(queue)
+        if self.has_queue and self.queues_only_waiting and (came_empty or self.appends):
+            for other in sorted(self.due):
+                if other not in in_line:
+                    self._report_forgotten(event, other)
+
+    def _note_use_of_queue(self, queue: Any) -> None:
+        """Find out whether the program uses the queue as the rule "release" does."""
         self.has_queue |= bool(queue)
-        for other in sorted(self.due) if self.has_queue else ():
-            if other not in in_line:
-                self._report_forgotten(event, other)
+        waiting = list(self.waiting)  # the items of the queue need not be hashable
+        if any(item not in waiting for item in queue):
+            self.queues_only_waiting = False
+        if self.last_queue and any(item not in self.last_queue for item in queue):
+            self.appends = True
+        self.last_queue = tuple(queue)
 
     def _judge_served(self, event: Event, other: int, number: Any, is_in_line: bool) -> None:
         last = self.numbers.get(other, 0)

@@ -3,10 +3,12 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.grading.mutants import Mutant
 from emulators.kernel.time_units import Limits
 from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig, in_steps
 from emulators.SyncEmulator import SyncEmulator
+from tests.framework.grading.suites import Outcome, judging, told
 from tests.framework.walking import picture
 from tests.running import SOLUTIONS, run
 from tests.solutions.exercise14 import MonitorDevice
@@ -68,3 +70,61 @@ def test_a_device_that_fails_costs_no_addition(kind, seed):
     assert [one.entries for one in survivors(result)] == [10, 10, 10]
     done = sum(device.entries for device in result.devices)
     assert newest(result) in (done, done + 1)  # one more: done, but not yet reported as done
+
+
+# -- grading: variants of the reference solution
+
+MONITORS = (("MonitorDevice", "MonitorDevice"), ("BoundedBuffer", "BoundedBuffer"))
+QUEUE_WHO_WAITS = """\
+        for other in self.medium.ids:
+            if other not in queue and self.is_open(other):
+                queue.append(other)
+        if queue:
+            self.send_token(queue.pop(0))
+"""
+LEAST_RECENTLY_SERVED = """\
+        queue[:] = [other for other in queue if other != self.index] + [self.index]
+        never_served = [other for other in self.medium.ids if other not in queue]
+        waiting = [other for other in never_served + queue if self.is_open(other)]
+        if waiting:
+            self.send_token(waiting[0])
+"""
+IN_BATCHES = """\
+        if not queue:
+            queue.extend(other for other in self.medium.ids if self.is_open(other))
+        if queue:
+            self.send_token(queue.pop(0))
+"""
+
+
+def verdicts_after(old, new, folder):
+    Mutant(14, "variant", "", "solution", ((old, new),), (), "").write(folder)
+    return list(judging(14, folder, names=MONITORS, seeds=2, evidence=False).verdicts())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("if other != self.index:\n                number", "if True:\n                number"),
+        (QUEUE_WHO_WAITS, LEAST_RECENTLY_SERVED),
+        (QUEUE_WHO_WAITS, IN_BATCHES),
+    ],
+    ids=["asks_itself_too", "least_recently_served", "in_batches"],
+)
+def test_what_the_text_allows_costs_nothing(old, new, tmp_path):
+    verdicts = verdicts_after(old, new, tmp_path)
+    assert all(verdict.earns for verdict in verdicts), told(verdicts)
+
+
+@pytest.mark.slow
+def test_requests_that_are_sent_twice_break_only_a_rule(tmp_path):
+    send = "self.medium.send(template.MonitorRequest(self.index, other, number))"
+    verdicts = verdicts_after(send, f"{send}; {send}", tmp_path)
+    assert [verdict.only_rule for verdict in verdicts if not verdict.earns] == [True]
+
+
+@pytest.mark.slow
+def test_a_stack_in_the_token_keeps_no_case_from_running(tmp_path):
+    outcomes = {verdict.outcome for verdict in verdicts_after("pop(0)", "pop()", tmp_path)}
+    assert outcomes == {Outcome.PASSED, Outcome.FAILED}

@@ -2,14 +2,16 @@
 
 `execute`, the programs and the end are given. The task is the four methods that ask for the token
 and hand it on. What is judged: the token is one, everybody gets in, the state knows every task, and
-an entry costs no more than it must.
+the token moves because devices ask for it. How requests are numbered and queued, and what an entry
+costs, are only rules.
 """
 
 import re
 from collections import Counter
+from dataclasses import replace
 
 from emulators.api.lectures import Limits, about, index_of, required, textbook
-from emulators.api.suites import case
+from emulators.api.suites import case, graded_run
 
 BOTH = ("sync", "async")
 ASK = ("MonitorDevice.request", "MonitorDevice.handle_request")
@@ -42,6 +44,26 @@ def about_requests(run, device):
     return [*map(about.message, sent)] or [about.missing(device, "MonitorRequest")]
 
 
+def asked_by(run, device):
+    """The other devices to which a device has sent a request."""
+    requests = (message for _, message in run.messages(of="MonitorRequest"))
+    return {request.destination for request in requests if request.source == device} - {device}
+
+
+def asks_enough(run):
+    """A device that needs the token asks for it, so that the holder can hear of that."""
+    entered = {event.device for event in run.trace.of("enter")}
+    for device in range(1, run.config.devices):
+        asked = asked_by(run, device)
+        if not asked:
+            reason = f"device {device} asks nobody for the token"
+            return run.wrong(reason, about=about.missing(device, "MonitorRequest"))
+        if len(asked) < run.config.devices - 1 and device not in entered:
+            reason = f"device {device} asks only {sorted(asked)}, and never gets in"
+            return run.wrong(reason, about=about_requests(run, device))
+    return None
+
+
 def asks_everybody(run):
     """A device that needs the token asks every other device."""
     for device in range(1, run.config.devices):
@@ -69,7 +91,67 @@ def asks_everybody(run):
 )
 def test_who_needs_the_token_asks_all_others(submission):
     """A device that needs the token asks every other device and numbers its requests."""
-    submission.runs(devices=(2, 3, 5), seeds=2, **BRIEF).satisfy("request_rule", asks_everybody)
+    runs = submission.runs(devices=(2, 3, 5), seeds=2, **BRIEF)
+    runs.satisfy(asks_enough, rules=["request_rule", asks_everybody])
+
+
+def unheard_device(devices, seed):
+    """The device whose messages are lost. It is never the one that starts with the token."""
+    return 1 + seed % (devices - 1)
+
+
+def one_is_not_heard(devices, seed):
+    """A scenario: all messages of one device are lost."""
+    return {"link": [{"from": unheard_device(devices, seed), "to": "all", "loss": 1}]}
+
+
+def only_requests_move_the_token(run):
+    """The token does not go to a device whose request has reached nobody."""
+    unheard = unheard_device(run.config.devices, run.config.seed)
+    for event, token in run.messages(of="MonitorToken"):
+        if token.destination == unheard:
+            return run.wrong(
+                f"device {event.device} sends the token to device {unheard}, "
+                "although all requests of that device were lost",
+                event,
+                hint="the requests that have arrived decide where the token goes",
+                about=about.message(event, "destination"),
+            )
+    return None
+
+
+def nobody_lends_the_token(run):
+    """The token goes from one waiting device to the next, without a central server."""
+    passes = [event for event, _ in run.messages(of="MonitorToken")]
+    links = [{event.device, event.envelope.destination} for event in passes]
+    if len(links) < 6 or len(set().union(*links)) < 4:  # so few may have a center by chance
+        return None
+    for center in set.intersection(*links):
+        returns = [event for event in passes if event.envelope.destination == center]
+        requests = (event for event, _ in run.messages(of="MonitorRequest"))
+        times_asked = {event.time for event in requests if event.device == center}
+        if len(returns) > len(times_asked):
+            return run.wrong(
+                f"the token always returns to device {center}, which acts as a central server",
+                *passes[:6],
+                about=about.message(returns[0], "destination"),
+            )
+    return None
+
+
+def demand_that_requests_count(submission, *checks):
+    """Fail a token that circles by itself or that a server lends out, which pass other checks."""
+    runs = submission.runs(
+        types=("async",),
+        devices=(5,),
+        seeds=1,
+        network=one_is_not_heard,
+        settings={"ENTRIES": 8, "THINKING": 10},
+        mix=(),
+        max_time=5,
+        max_messages=1_000,
+    )
+    runs.satisfy(only_requests_move_the_token, nobody_lends_the_token, *checks)
 
 
 def gives_it_away(run):
@@ -90,13 +172,14 @@ def gives_it_away(run):
     points=1,
     task="2",
     parts=ASK,
-    needs=[test_who_needs_the_token_asks_all_others],
+    after=[test_who_needs_the_token_asks_all_others],
     hint="if you have the token, do not need it, and the request is open, why wait?",
 )
 def test_a_token_that_is_not_used_is_given_away(submission):
     """A device that has the token but does not need it gives it to a device that asks."""
     submission.runs(devices=(2, 3), seeds=1, **TOO_LATE).satisfy("one_token", gives_it_away)
     submission.runs(devices=(2, 3), seeds=2, **BRIEF).satisfy("one_token", gives_it_away)
+    demand_that_requests_count(submission)
 
 
 def about_the_token(run):
@@ -127,7 +210,7 @@ def the_token_is_used(run):
     points=1,
     task="3",
     parts=ALL,
-    needs=[test_a_token_that_is_not_used_is_given_away],
+    after=[test_a_token_that_is_not_used_is_given_away],
     hint="a device that has sent the token does not have it anymore",
 )
 def test_never_two_are_inside(submission):
@@ -143,7 +226,7 @@ def test_never_two_are_inside(submission):
     points=2,
     task="3",
     parts=ALL,
-    needs=[test_never_two_are_inside],
+    after=[test_never_two_are_inside],
     hint="who is waiting, and whose rn has its request? A request is open if rn is ln + 1",
 )
 def test_everybody_gets_in(submission):
@@ -163,9 +246,10 @@ def test_everybody_gets_in(submission):
         return None
 
     submission.runs(devices=(2, 3, 8), seeds=1, **LONG).satisfy(
-        "token_rules", textbook.Termination, all_tasks_are_executed
+        textbook.Termination, all_tasks_are_executed, rules=["token_rules"]
     )
-    attacked(submission, runs=10).satisfy("token_rules", "termination")
+    attacked(submission, runs=10).satisfy("termination", rules=["token_rules"])
+    demand_that_requests_count(submission)
 
 
 @case(
@@ -173,14 +257,15 @@ def test_everybody_gets_in(submission):
     points=1,
     task="3",
     parts=ALL,
-    needs=[test_everybody_gets_in],
+    after=[test_everybody_gets_in],
     hint="every device keeps asking here: which requests does the holder forget?",
 )
 def test_everybody_gets_in_when_all_want_to(submission):
     """Every device gets in and none starves, even when all of them keep asking."""
     busy = submission.runs(devices=(2, 5, 12), seeds=1, settings=BUSY, **LONG)
-    busy.satisfy(textbook.Termination, "no_task_lost", "no_starvation", *RULES)
-    attacked(submission, runs=8, settings=BUSY).satisfy()
+    busy.satisfy(textbook.Termination, "no_task_lost", "no_starvation", rules=RULES)
+    attacked(submission, runs=8, settings=BUSY).satisfy(rules=RULES)
+    demand_that_requests_count(submission, the_token_is_used)
 
 
 def nothing_twice(items):
@@ -210,12 +295,13 @@ def nothing_twice(items):
     points=2,
     task="3",
     parts=ALL,
-    needs=[test_everybody_gets_in],
+    after=[test_everybody_gets_in],
     hint="where does the state come from when the token arrives?",
 )
 def test_no_task_is_lost(submission):
     """{algorithm}: the state in the token reflects every task that was executed."""
     attacked(submission, runs=6, types=BOTH).satisfy("no_task_lost")
+    demand_that_requests_count(submission, the_token_is_used)
 
 
 @case(
@@ -223,21 +309,27 @@ def test_no_task_is_lost(submission):
     points=1,
     task="3",
     parts=ALL,
-    needs=[test_no_task_is_lost],
+    after=[test_no_task_is_lost],
     hint="restore the state from the token's bytes, and send the current state with the token",
 )
 def test_every_item_is_consumed_once(submission):
     """Every item that is produced is consumed once."""
     each_once = nothing_twice(submission.constant("ITEMS", 20))
     submission.runs(devices=(2, 3, 6), seeds=1, **LONG).satisfy(each_once)
+    demand_that_requests_count(submission)
 
 
 def one_request_for_an_entry(run):
     """An entry costs at most one request to each other device, and one token."""
     others = run.config.devices - 1
+    requests = Counter(
+        event.device
+        for event, request in run.messages(of="MonitorRequest")
+        if request.destination != event.device
+    )
     for device in range(run.config.devices):
         entries = sum(event.device == device for event in run.trace.of("enter"))
-        asked = sum(event.device == device for event, _ in run.messages(of="MonitorRequest"))
+        asked = requests[device]
         if asked > others * entries:
             reason = f"device {device} has sent {asked} requests for {entries} entries"
             hint = "ask every other device once, and only without the token"
@@ -270,12 +362,14 @@ def in_vain(run):
     points=1,
     task="3",
     parts=ALL,
-    needs=[test_everybody_gets_in],
+    after=[test_everybody_gets_in],
     hint="a request that was already served must not be served again, even if it arrives late",
 )
 def test_an_entry_costs_no_more_than_it_must(submission):
     """An entry costs at most one request to every other device, plus the token."""
-    attacked(submission, runs=10, types=BOTH).satisfy(one_request_for_an_entry)
+    runs = attacked(submission, runs=10, types=BOTH)
+    runs.satisfy("termination", rules=[one_request_for_an_entry])
+    demand_that_requests_count(submission, the_token_is_used)
 
 
 @case(
@@ -283,7 +377,7 @@ def test_an_entry_costs_no_more_than_it_must(submission):
     points=1,
     task="3",
     parts=ALL,
-    needs=[test_no_task_is_lost],
+    after=[test_no_task_is_lost],
     hint="an old request may arrive after a newer one, or after it was served: check rn and ln",
 )
 def test_late_requests_do_no_harm(submission):
@@ -293,8 +387,9 @@ def test_late_requests_do_no_harm(submission):
         settings = {"FINISH_ROUNDS": 400, "THINKING": thinking, "ENTRIES": 8}
         options = {"types": ("async",), "devices": (3, 4), "settings": settings, **LONG}
         submission.runs(seeds=5, network=late, **options).satisfy(
-            *RULES, textbook.Termination, "no_task_lost"
+            textbook.Termination, "no_task_lost", rules=RULES
         )
+    demand_that_requests_count(submission, the_token_is_used)
 
 
 # -- bonus: readers and writers
@@ -323,6 +418,16 @@ def all_read_and_write(run):
     return None
 
 
+def nobody_works_unheard(run):
+    """A device reads or writes only after the monitor has let it."""
+    unheard = unheard_device(run.config.devices, run.config.seed)
+    for event in run.trace.of("log"):
+        if event.device == unheard and str(event.subject) in ("reads", "writes"):
+            reason = f"device {unheard} {event.subject}, although all its requests were lost"
+            return run.wrong(reason, event, about=about.call(unheard, "execute"))
+    return None
+
+
 @case(READERS, bonus=True, task="5", hint="a writer waits until the number of readers is 0")
 def test_a_writer_is_alone(submission):
     """ReadersWriters: every device does its reads or writes, and a writer is alone."""
@@ -330,6 +435,10 @@ def test_a_writer_is_alone(submission):
         "mutual_exclusion", "writer_alone", all_read_and_write
     )
     attacked(submission, runs=8).satisfy("mutual_exclusion", "writer_alone")
+    runs = submission.runs(
+        types=("sync",), devices=(3,), seeds=2, network=one_is_not_heard, **BRIEF
+    )
+    runs.satisfy(nobody_works_unheard)
 
 
 @case(
@@ -400,11 +509,44 @@ def the_counter_is_right(run):
 REPAIRED = (textbook.MutualExclusion, those_that_live_are_done, the_counter_is_right)
 
 
+def first_entries(run):
+    """The first entry of each device that enters, in the order of time."""
+    entries = {}
+    for event in run.trace.of("enter"):
+        entries.setdefault(event.device, event)
+    return list(entries.values())
+
+
+def demand_that_messages_count(submission):
+    """Fail devices that take turns by the clock, which do as well without any message.
+
+    When nothing arrives, the devices of a real monitor wait for a timeout, or get in each other's
+    way. Both are allowed here.
+    """
+    once = replace(submission, seeds=1)
+    options = {"types": ("sync",), "devices": (3,), "settings": SIX, "max_rounds": 600}
+    silent_runs = once.runs(network={"loss": 1}, max_messages=2_000, **options)
+    silent = graded_run(silent_runs.configs[0])
+    entries = first_entries(silent)
+    if silent.failures or len(entries) < 3:
+        return
+    usual = first_entries(graded_run(once.runs(max_messages=2_000, **options).configs[0]))
+    if len(usual) == 3 and entries[-1].seconds <= usual[-1].seconds:
+        wrong = silent.wrong(
+            "all messages are lost, but the devices take turns as quickly as with messages",
+            *entries,
+            hint="only the token lets a device enter, and the clock does not",
+            about=about.event(entries[-1]),
+        )
+        raise silent_runs.blame(silent, "the run without messages", wrong)
+
+
 @case(SAFE, bonus=True, points=1, task="6", hint="a request can be repeated with the same number")
 def test_lost_messages_stop_nobody(submission):
     """Every device executes all its tasks, even when messages are lost."""
     lossy = {"network": {"loss": 0.05}, **LONG, "max_rounds": 3000, "max_time": 300}
     submission.runs(devices=(3, 4), seeds=3, settings=SIX, **lossy).satisfy(*REPAIRED)
+    demand_that_messages_count(submission)
 
 
 @case(
@@ -419,3 +561,4 @@ def test_a_device_that_fails_stops_nobody(submission):
     attacked(submission, 300, runs=16, types=BOTH, faults=("crash",), settings=SIX).satisfy(
         *REPAIRED
     )
+    demand_that_messages_count(submission)
