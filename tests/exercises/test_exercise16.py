@@ -5,8 +5,10 @@ from itertools import combinations
 
 import pytest
 
+from emulators.grading.mutants import Mutant
 from emulators.network.scenario import Network
 from exercises.exercise16 import coterie_of
+from tests.framework.grading.suites import judging, told
 from tests.running import run
 
 KINDS = ["sync", "async"]
@@ -128,3 +130,16 @@ def test_the_log_has_the_deferred_requests_of_each_voter():
     for device in result.devices:
         queue = ", ".join(f"{index} (asked at {time})" for time, index in sorted(device.queue))
         assert last[device.index] == f"deferred: {queue or 'nobody'}"
+
+
+@pytest.mark.slow
+def test_a_channel_that_waits_for_two_acknowledgments_breaks_only_a_rule(tmp_path):
+    forget = "self.unanswered.pop(message.number, None)"
+    on_the_second = f"""\
+if message.number in self.handled:
+                    {forget}
+                self.handled.add(message.number)"""
+    Mutant(16, "variant", "", "solution", ((forget, on_the_second),), (), "").write(tmp_path)
+    names = (("ReliableSanders", "ReliableSanders"),)
+    verdicts = list(judging(16, tmp_path, names=names, seeds=1, evidence=False).verdicts())
+    assert [verdict.points for verdict in verdicts] == [1, 0.75, 1.5, 1.5], told(verdicts)

@@ -7,7 +7,7 @@ channel below: the algorithm goes on although messages are lost.
 from collections import Counter
 from dataclasses import replace
 
-from emulators.api.lectures import about, frozen
+from emulators.api.lectures import ROUND, about, frozen
 from emulators.api.suites import NotYetImplemented, case
 
 LONG = {"max_rounds": 400, "max_time": 40, "max_messages": 10_000}
@@ -15,6 +15,8 @@ LOSSY = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}
 RELIABLE = "ReliableSanders"
 GOES_ON = ("mutual_exclusion", "deadlock", "everyone_enters")
 RULES = ("vote_rules", "channel_rules")
+SHORT_OUTAGE = 40  # rounds
+LONG_OUTAGE = 300
 
 
 def name_of(event):
@@ -87,54 +89,85 @@ def about_flood(run):
     return [*map(about.ignored, heard[:1]), about.message((again or copies)[0])]
 
 
-def what_is_lost_is_sent_again(run):
-    """A message that is not acknowledged is sent again."""
-    first = {}
+def about_lost_request(run):
+    """The first message, of which no copy has come through."""
     for event in run.trace.of("send"):
-        way = (event.device, event.envelope.destination)
-        if first.setdefault(way, event).time < event.time:
-            return None
-    return run.wrong(
-        "all messages are lost, and none is sent again",
-        *list(first.values())[:1],
-        about=[
-            subject
-            for event in list(first.values())[:1]
-            for subject in (
-                about.missing(event.device, event.envelope.cls.__name__),
-                about.call(event.device, "messages"),
-                about.message(event),
-            )
-        ],
-    )
+        again = about.missing(event.device, event.envelope.cls.__name__)
+        return [again, about.call(event.device, "messages"), about.message(event)]
+    return [about.missing(None, "Request")]
+
+
+def what_is_lost_is_sent_again(run):
+    """A message that is not acknowledged is sent again, so that it arrives in the end."""
+    if any(run.trace.of("enter")):
+        return None
+    reason = "all messages are lost for a while, and nobody gets in afterward"
+    if not any(run.trace.of("receive")):
+        reason = "all messages are lost for a while, and none is sent again afterward"
+    return run.wrong(reason, at_end=True, about=about_lost_request(run))
 
 
 def nobody_gives_up(run):
     """A message is resent until it is acknowledged, although the intervals may grow."""
+    if any(run.trace.of("enter")):
+        return None
     last = {event.device: event for event in run.trace.of("send")}
     for device, event in last.items():
-        if event.time < run.statistics.time / 10:
+        if event.time < LONG_OUTAGE * ROUND:
             return run.wrong(
                 f"device {device} gives up without an acknowledgment (rule 2: keep resending)",
                 event,
                 at_end=True,
                 about=[about.missing(device, event.envelope.cls.__name__), about.message(event)],
             )
-    return None
+    return what_is_lost_is_sent_again(run)
 
 
-def all_is_lost(submission, rounds=400):
-    """A run in which no message arrives."""
-    once = replace(submission, seeds=1)
-    return once.runs(types=("sync",), devices=(2,), network={"loss": 1}, max_rounds=rounds)
+def after_outage(submission, rounds):
+    """A run of two devices in which all messages are lost for some rounds, and none after that.
+
+    It lasts ten times as long as the outage, because a channel may wait longer and longer. The
+    first device that gets in stays inside, which keeps the rest of the run cheap.
+    """
+    return replace(submission, seeds=1).runs(
+        types=("sync",),
+        devices=(2,),
+        network={"partition": [{"groups": [[0], [1]], "heal": f"{rounds}r"}]},
+        settings={"P": 1.0, "TIME_INSIDE": 10 * rounds},
+        max_rounds=10 * rounds,
+    )
 
 
 def has_a_channel(submission):
     """Whether messages are answered or sent again: without either, the class is `Sanders`."""
-    if any(what_is_lost_is_sent_again(run) is None for run in all_is_lost(submission)):
+    if any(any(run.trace.of("enter")) for run in after_outage(submission, SHORT_OUTAGE)):
         return True
     runs = replace(submission, seeds=1).runs(types=("sync",), devices=(2,), max_rounds=100)
     return any(any(run.messages(of="Received")) for run in runs)
+
+
+def nobody_enters_without_a_quorum(run):
+    """A device enters only with the votes of its whole quorum."""
+    for event in run.trace.of("enter"):
+        return run.wrong(
+            f"device {event.device} enters, although it can reach only one of the five others",
+            event,
+            hint="leave the algorithm as it is: only `send` and `messages` change",
+            about=about.event(event),
+        )
+    return None
+
+
+def demand_that_votes_count(submission):
+    """Fail a class in which a central server or the clock lets devices in.
+
+    The devices are cut into pairs. One pair has the server, but no pair is a quorum.
+    """
+    pairs = {"partition": [{"groups": [[0, 1], [2, 3], [4, 5]]}]}
+    runs = replace(submission, seeds=1).runs(
+        types=("sync",), devices=(6,), network=pairs, max_rounds=100, max_messages=2_000
+    )
+    runs.satisfy(nobody_enters_without_a_quorum)
 
 
 # -- given
@@ -187,6 +220,7 @@ def test_the_channel_changes_nothing(submission):
     many = submission.runs(devices=(12,), seeds=1, mix=(), **LONG | {"max_messages": 20_000})
     for some in (runs, many):
         some.satisfy("mutual_exclusion", everyone_enters_again_and_again)
+    demand_that_votes_count(submission)
     if not has_a_channel(submission):
         reason = f"{submission.name_of(RELIABLE)} neither acknowledges nor resends any message"
         if submission.is_unfinished():
@@ -199,39 +233,46 @@ def test_the_channel_changes_nothing(submission):
 @case(
     RELIABLE,
     task="4.2",
-    needs=[test_the_channel_changes_nothing],
+    after=[test_the_channel_changes_nothing],
     hint="a Received can be lost, so acknowledge every copy, but never acknowledge a Received",
 )
 def test_what_is_answered_is_not_sent_again(submission):
     """ReliableSanders: a message is resent until it is acknowledged, but not after that."""
-    all_is_lost(submission).satisfy(what_is_lost_is_sent_again)
     for seeds, network in ((2, None), (3, {"loss": 0.3})):
         runs = submission.runs(devices=(4,), seeds=seeds, network=network, **LONG)
-        runs.satisfy("channel_rules", the_network_is_not_flooded)
-    all_is_lost(submission, rounds=3_000).satisfy(nobody_gives_up)
+        runs.satisfy(the_network_is_not_flooded, rules=["channel_rules"])
+    after_outage(submission, SHORT_OUTAGE).satisfy(what_is_lost_is_sent_again)
+    after_outage(submission, LONG_OUTAGE).satisfy(nobody_gives_up)
+    demand_that_votes_count(submission)
 
 
 @case(
     RELIABLE,
     points=2,
     task="4.2",
-    needs=[test_what_is_answered_is_not_sent_again],
+    after=[test_what_is_answered_is_not_sent_again],
     hint="any copy may be lost, and so may any acknowledgment",
 )
 def test_it_goes_on_when_messages_are_lost(submission):
     """ReliableSanders: however many messages are lost for a while, every device gets in."""
     runs = submission.runs(devices=(4, 7), seeds=1, network={"loss": 0.2}, **LOSSY)
-    runs.satisfy("mutual_exclusion", *RULES, everyone_enters_again_and_again)
-    submission.stress(runs=24, faults=("delay", "loss")).satisfy(*GOES_ON, *RULES)
+    runs.satisfy("mutual_exclusion", everyone_enters_again_and_again, rules=RULES)
+    submission.stress(runs=21, faults=("delay", "loss")).satisfy(*GOES_ON, rules=RULES)
+    after_outage(submission, LONG_OUTAGE).satisfy(nobody_gives_up)
+    demand_that_votes_count(submission)
 
 
 @case(
     RELIABLE,
     points=2,
     task="4.2",
-    needs=[test_what_is_answered_is_not_sent_again],
+    after=[test_what_is_answered_is_not_sent_again],
     hint="a resent message keeps its number, and its receiver remembers what it has handled",
 )
 def test_a_second_copy_changes_nothing(submission):
     """ReliableSanders: a duplicate is handled only once, and at most one device is inside."""
-    submission.stress(runs=36).satisfy(*GOES_ON, *RULES)
+    copies = {"duplicate": 0.3}
+    runs = submission.runs(types=("sync",), devices=(4,), seeds=1, network=copies, **LONG)
+    runs.satisfy("mutual_exclusion", everyone_enters_again_and_again, rules=RULES)
+    submission.stress(runs=32).satisfy(*GOES_ON, rules=RULES)
+    demand_that_votes_count(submission)
