@@ -16,11 +16,12 @@ class WorkBeside(Observer):
 
     Pass it to `graded_run` in `observers`, and pass its `attach_to` method as `repair`. Afterward,
     `in_thread` says whether a thread other than `run` did the work, and `goes_on` says whether
-    `run` continued or listened for messages in the meantime.
+    `run` continued or listened for messages in the meantime. `listens` says whether a device, in
+    any thread, looked for messages while it was inside; that shows reliably only in `async`.
     """
 
     def __init__(self) -> None:
-        self.in_thread = self.goes_on = False
+        self.in_thread = self.goes_on = self.listens = False
         self._run: Any = None
         self._entered: dict[object, int] = {}  # by the task of `run`
 
@@ -41,9 +42,16 @@ class WorkBeside(Observer):
         _, _, device, _ = event
         main = self._run.ports[device].main
         self.goes_on |= main is not None and main.waiting == "a message"
-        self._entered.pop(main, None)
+        entered_at = self._entered.pop(main, None)
+        if entered_at is not None and not self._run.in_rounds:
+            self.listens |= self._run.ports[device].polled_at > entered_at
         if not self._run.scheduler.stopped:
             self.in_thread |= self._run.scheduler.task() is not main
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note a message that a device receives while it is inside."""
+        _, _, device, _ = event
+        self.listens |= self._run.ports[device].main in self._entered
 
     def _after_step(self, task: object) -> None:
         self.goes_on |= task in self._entered and self._run.time > self._entered[task]

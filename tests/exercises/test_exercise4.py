@@ -5,10 +5,11 @@ from itertools import combinations
 
 import pytest
 
-from emulators.grading.mutants import mutants
+from emulators.grading.mutants import Mutant, mutants
 from emulators.runs.config import RunConfig
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
+from tests.framework.grading.suites import judging, told
 from tests.running import run
 
 KINDS = ["sync", "async"]
@@ -196,3 +197,23 @@ def test_stress_finds_a_ring_whose_heartbeats_go_on_without_a_token(tmp_path):
     (mutant,) = (mutant for mutant in mutants(4) if mutant.name == "lost_token_stays_lost")
     config = RunConfig(4, "HeartbeatTokenRing", exercises=mutant.write(tmp_path))
     assert stress(models_of(config), runs=10, effort=0).found.kind == ("carries_on",)
+
+
+@pytest.mark.slow
+def test_a_ring_that_listens_while_inside_without_a_thread_breaks_only_a_rule(tmp_path):
+    start_thread = "        threading.Thread(target=self.work_and_release).start()\n"
+    listen_meanwhile = """\
+        self.begin_work()
+        for _ in range(3):
+            self.medium.wait_for_next_round()
+            self.handle_messages()
+        self.end_work()
+        self._busy = False
+        self.release()
+"""
+    Mutant(4, "variant", "", "solution", ((start_thread, listen_meanwhile),), (), "").write(
+        tmp_path
+    )
+    names = (("AsyncTokenRing", "AsyncTokenRing"),)
+    verdicts = list(judging(4, tmp_path, names=names, seeds=2, evidence=False).verdicts())
+    assert [verdict.points for verdict in verdicts] == [0.75, 1], told(verdicts)

@@ -6,8 +6,10 @@ beside).
 """
 
 from collections import Counter
+from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial, wraps
+from itertools import pairwise
 
 from emulators.api.lectures import Missing, about, attribute, textbook, ticks
 from emulators.api.students import WorkerDevice
@@ -15,6 +17,7 @@ from emulators.api.suites import (
     Bounds,
     Failed,
     NotAsked,
+    NotPassed,
     NotYetImplemented,
     WorkBeside,
     case,
@@ -342,17 +345,64 @@ def demand_heartbeats(submission):
     raise runs.blame(run, "as in all others", replace(silence, sentence=sentence))
 
 
+def entries_of(run):
+    """The events in which a device enters the critical section."""
+    return list(run.trace.of("enter"))
+
+
+def handovers(run):
+    """The entries of a device that was not the last one inside."""
+    pairs = pairwise(entries_of(run))
+    return [entry for previous, entry in pairs if entry.device != previous.device]
+
+
+def demand_that_messages_count(submission):
+    """Fail devices that take turns by the clock, which do as well without any message.
+
+    When nothing arrives, the devices of a real ring wait for timeouts, or each makes a token and
+    they get in each other's way. Both are allowed here.
+    """
+    once = replace(ring_of(submission), seeds=1)
+    for kind in BOTH if submission.is_original else ("sync",):
+        runs = partial(once.runs, types=(kind,), devices=(3,), max_rounds=300, max_time=REPAIR)
+        silent_runs = runs(network={"loss": 1}, max_messages=5_000)
+        silent = graded_run(silent_runs.configs[0])
+        turns = handovers(silent)
+        if silent.failures or len(turns) < 4:
+            continue
+        usual = graded_run(runs(max_messages=50_000).configs[0])
+        if not usual.failures and len(turns) >= 0.8 * len(handovers(usual)):
+            wrong = silent.wrong(
+                "all messages are lost, but the devices take turns as quickly as with messages",
+                *turns[:3],
+                hint="only the token lets a device enter, and the clock does not",
+                about=about.event(turns[0]),
+            )
+            raise silent_runs.blame(silent, "the run without messages", wrong)
+
+
+def survives_failures(submission):
+    """Whether the ring goes on after a failure in a few runs, however it notices that."""
+    probe = replace(submission.aside(), evidence=False, until_failure=True)
+    try:
+        ring_satisfies(probe, those_that_live_go_on, devices=(3,), seeds=3, network=crash(2))
+    except NotPassed:
+        return False
+    return True
+
+
 @case(RING, bonus=True, points=1, task="5.1")
 def test_the_ring_works_while_nobody_fails(submission):
     """Without failures, devices send heartbeats and keep working, never two at once."""
-    ring_satisfies(
-        submission,
-        textbook.MutualExclusion,
-        those_that_live_go_on,
-        devices_say_that_they_live,
-        seeds=2,
-    )
-    demand_heartbeats(ring_of(submission))
+    ring_satisfies(submission, textbook.MutualExclusion, those_that_live_go_on, seeds=2)
+    demand_that_messages_count(submission)
+    try:
+        demand_heartbeats(ring_of(submission))
+    except Failed:
+        if not survives_failures(submission):
+            raise
+        with submission.only_a_rule():
+            raise
 
 
 @case(
@@ -360,12 +410,13 @@ def test_the_ring_works_while_nobody_fails(submission):
     bonus=True,
     points=2,
     task="5.2",
-    needs=[test_the_ring_works_while_nobody_fails],
+    after=[test_the_ring_works_while_nobody_fails],
     hint="two things have to be repaired when a device fails: the ring, and perhaps the token",
 )
 def test_the_ring_survives_a_failure(submission):
     """When a device fails, with or without the token, the others continue."""
-    ring_satisfies(submission, those_that_live_go_on, devices=(3, 5), seeds=8, network=crash(2))
+    ring_satisfies(submission, those_that_live_go_on, devices=(3, 5), seeds=7, network=crash(2))
+    demand_that_messages_count(submission)
 
 
 @case(
@@ -373,7 +424,7 @@ def test_the_ring_survives_a_failure(submission):
     bonus=True,
     points=2,
     task="5.2",
-    needs=[test_the_ring_survives_a_failure],
+    after=[test_the_ring_survives_a_failure],
     hint="who creates the new token, and what happens to an old one that turns up again?",
 )
 def test_a_lost_token_is_replaced_by_one_only(submission):
@@ -382,12 +433,14 @@ def test_a_lost_token_is_replaced_by_one_only(submission):
     ring_satisfies(submission, textbook.MutualExclusion, those_that_live_go_on, **twice)
     if not submission.is_original:  # whose ring need work in one type of network only
         ring_of(submission).stress(runs=16, types=BOTH).satisfy("mutual_exclusion", "carries_on")
+    demand_that_messages_count(submission)
 
 
 def late_start(devices, seed):
-    """The last device is not there before the eighth second."""
+    """One device is not there before the eighth second; never device 0, which has the token."""
+    late = devices - 1 - (seed - 1) % (devices - 1)
     start = f"{8 + 0.17 * (seed % 12):.2f}s"
-    return {"crash": [{"device": devices - 1, "at": "0s", "recovery": start, "inbox": "lost"}]}
+    return {"crash": [{"device": late, "at": "0s", "recovery": start, "inbox": "lost"}]}
 
 
 @case(
@@ -395,15 +448,17 @@ def late_start(devices, seed):
     bonus=True,
     points=2,
     task="5.3",
-    needs=[test_the_ring_works_while_nobody_fails],
+    after=[test_the_ring_works_while_nobody_fails],
     hint="how do the others hear of a new device, and how does it learn who else is there?",
 )
 def test_a_new_device_joins_the_ring(submission):
     """A device that starts late joins the ring and works, and so do all the others."""
+    demand_that_messages_count(submission)
     if submission.is_original:
         runs = partial(ring_of(submission).runs, devices=(5,), seeds=2, **MINUTE)
         if original.brings_a_newcomer(runs):
-            return  # and the runs of the case before were all right
+            ring_satisfies(submission, textbook.MutualExclusion, those_that_live_go_on, seeds=1)
+            return
     late = {"devices": (3, 5), "seeds": 3, "network": late_start}
     ring_satisfies(submission, textbook.MutualExclusion, those_that_live_go_on, **late)
 
@@ -417,41 +472,128 @@ def few_runs(submission):
     return once.runs(devices=(3,), max_rounds=100, max_time=10)
 
 
-def why_not_beside(submission):
-    """In words, why the work does not go on beside `run`; or an empty text."""
+def watch_the_work(submission):
+    """A `WorkBeside` that has seen enough runs to tell how the work is done."""
     watcher = WorkBeside()
     for config in few_runs(submission).configs:
         graded_run(config, observers=[watcher], repair=watcher.attach_to)
         if watcher.in_thread and watcher.goes_on:
-            return ""
-    if watcher.in_thread:
-        return "`run` is blocked until the thread has done the work"
-    return "no thread does the work: `run` itself enters and leaves the critical section"
+            break
+    return watcher
+
+
+def why_not_in_thread(watcher):
+    """In words, why the work does not go on beside `run`; or an empty text."""
+    if not watcher.in_thread:
+        return "no thread does the work: `run` itself enters and leaves the critical section"
+    return "" if watcher.goes_on else "`run` is blocked until the thread has done the work"
+
+
+def works_beside(watcher):
+    """Whether a device can handle messages while it is inside, with a thread or without."""
+    return watcher.listens or not why_not_in_thread(watcher)
 
 
 def beside(submission):
     """The submission; who has changed an algorithm in its place has no second class for it."""
     changed = submission.or_improved(submission.algorithm.removeprefix("Async"))
-    return submission if changed is submission or why_not_beside(changed) else changed
+    if changed is not submission and works_beside(watch_the_work(changed)):
+        return changed
+    return submission
+
+
+def demand_thread(submission, watcher):
+    """Fail unless a thread does the work while `run` goes on."""
+    if reason := why_not_in_thread(watcher):
+        runs = few_runs(submission)
+        run = graded_run(runs.configs[0])
+        first = entries_of(run)[:1]
+        hint = "do_work() should start a thread and return immediately"
+        working = [about.call(event.device, "do_work") for event in first]
+        wrong = run.wrong(reason, *first, hint=hint, about=working)
+        raise runs.blame(run, "as in all others", wrong)
+
+
+def nobody_enters_unheard(run):
+    """Without messages, only a device that has the right from the start can enter."""
+    entries = entries_of(run)
+    for entry in entries:
+        if entry.device != entries[0].device:
+            return run.wrong(
+                f"devices {entries[0].device} and {entry.device} enter, "
+                "although all messages are lost",
+                entries[0],
+                entry,
+                about=about.event(entry),
+            )
+    return None
+
+
+def has_no_coordinator(run):
+    """The devices agree among themselves, as in the given algorithm, without a coordinator."""
+    sends = run.trace.of("send")
+    links = [{event.device, event.envelope.destination} for event in sends]
+    links = [link for link in links if len(link) == 2]
+    if len(set().union(*links)) < 4:  # so few may have a center by chance
+        return None
+    for center in set.intersection(*links):
+        reason = f"every message comes from device {center} or goes to it"
+        return run.wrong(reason, at_end=True, about=about.device(center))
+    return None
+
+
+def needs_every_permission(run):
+    """As in RicartAgrawala, a device enters only with the permission of all others."""
+    for entry in entries_of(run):
+        reason = f"device {entry.device} enters without the permission of device 2, which is down"
+        return run.wrong(reason, entry, about=about.event(entry))
+    return None
+
+
+def needs_no_idle_device(run):
+    """As in the given algorithm, nobody waits for a device that has no part in a request."""
+    if len(entries_of(run)) > run.config.devices:  # more than a ring gets before its gap
+        return None
+    reason = "the devices stop entering because device 2 is down, which has never asked"
+    return run.wrong(reason, at_end=True, about=about.device(2))
+
+
+WITHOUT_DEVICE_2 = {
+    "AsyncCentralised": needs_no_idle_device,
+    "AsyncRicartAgrawala": needs_every_permission,
+    "AsyncSuzukiKasami": needs_no_idle_device,
+}
+
+
+def demand_the_given_algorithm(submission):
+    """Fail a class in which the clock, or another algorithm than its own, lets devices in."""
+    checks = [(nobody_enters_unheard, {"loss": 1})]
+    if submission.algorithm != "AsyncCentralised":
+        checks.append((has_no_coordinator, None))
+    if submission.algorithm in WITHOUT_DEVICE_2:
+        down = {"crash": [{"device": 2, "at": "0r"}]}
+        checks.append((WITHOUT_DEVICE_2[submission.algorithm], down))
+    once = replace(submission, seeds=1)
+    for check, network in checks:
+        runs = once.runs(types=("sync",), devices=(4,), network=network, max_rounds=80)
+        # Iterating, unlike `satisfy`, accepts a run in which nobody has a reason to send.
+        for run in runs:
+            if wrong := check(run):
+                sentence = check.__doc__
+                raise runs.blame(run, violation=replace(wrong, sentence=sentence))
 
 
 @case(BESIDE, bonus=True, points=1, task="6")
 def test_work_beside_lets_never_two_in(submission):
     """{algorithm}: the work is done in a thread, and at most one device is inside."""
     submission = beside(submission)
-    rules = ("mutual_exclusion", "kept_while_inside")
-    submission.runs(devices=(2, 4), seeds=1, max_rounds=100, max_time=10).satisfy(*rules)
-    submission.stress(runs=14).satisfy(*rules)
-    if reason := why_not_beside(submission):
-        runs = few_runs(submission)
-        run = graded_run(runs.configs[0])
-        entries, hint = (
-            list(run.trace.of("enter")),
-            "do_work() should start a thread and return immediately",
-        )
-        working = [about.call(event.device, "do_work") for event in entries[:1]]
-        wrong = run.wrong(reason, *entries[:1], hint=hint, about=working)
-        raise runs.blame(run, "as in all others", wrong)
+    runs = submission.runs(devices=(2, 4), seeds=1, max_rounds=100, max_time=10)
+    runs.satisfy("mutual_exclusion", rules=["kept_while_inside"])
+    submission.stress(runs=12).satisfy("mutual_exclusion", rules=["kept_while_inside"])
+    demand_the_given_algorithm(submission)
+    watcher = watch_the_work(submission)
+    with submission.only_a_rule() if works_beside(watcher) else nullcontext():
+        demand_thread(submission, watcher)
 
 
 @case(
@@ -459,7 +601,7 @@ def test_work_beside_lets_never_two_in(submission):
     bonus=True,
     points=1,
     task="6",
-    needs=[test_work_beside_lets_never_two_in],
+    after=[test_work_beside_lets_never_two_in],
     hint="does the thread call release(), and which requests are never answered?",
 )
 def test_work_beside_lets_everyone_in(submission):
@@ -470,3 +612,7 @@ def test_work_beside_lets_everyone_in(submission):
     )
     submission.runs(devices=(3,), seeds=1, mix=("low_load",), **LONG).satisfy("everyone_enters")
     submission.stress(runs=12).satisfy("deadlock", "everyone_enters")
+    demand_the_given_algorithm(submission)
+    watcher = watch_the_work(submission)
+    if not works_beside(watcher):
+        demand_thread(submission, watcher)
