@@ -37,8 +37,9 @@ def _properties() -> Sequence[Declared]:
 
 def _in_groups() -> Sequence[Declared]:
     from emulators.api.lectures import configured, multicast
+    from lectures.lecture05_multicast.groups import AgreementInGroups
 
-    return (configured(multicast.Agreement, multicast.CONTENTS, multicast.ADDRESSED),)
+    return (configured(AgreementInGroups, multicast.CONTENTS, multicast.ADDRESSED),)
 
 
 def _of_isis() -> Sequence[Declared]:

@@ -11,6 +11,7 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
+from emulators.grading.mutants import Mutant
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
 from emulators.trace.events import Trace
@@ -27,6 +28,7 @@ from exercises.exercise5 import (
     TOSEQMulticast,
     Vote,
 )
+from tests.framework.grading.suites import judging, told
 from tests.running import run
 from tests.solutions.exercise5 import FifoTOSEQMulticast, ReliableFifoTOSEQMulticast
 from tests.solutions.exercise5 import ISISMulticast as SolvedISISMulticast
@@ -252,3 +254,49 @@ def test_exercise_and_solution_show_the_same_run():
         ]
         assert shapes[0] == shapes[1]
         assert len(shapes[0]) > 8
+
+
+# -- grading: variants of the reference solution
+
+STAMP = "    def stamp(self, group: str) -> dict[str, int]:\n"
+SENT_TO_ALL = """\
+    def send_to_all(self, content):
+        BasicMulticast.send_to_all(self, content)
+
+    def handle_ingoing(self, ingoing):
+        if ingoing.content()[0] in self.my_groups():
+            super().handle_ingoing(ingoing)
+
+"""
+AS_BYTES = """\
+    def send(self, content):
+        super().send(content.encode())
+
+    def handle_ingoing(self, ingoing):
+        group, stamp, data = ingoing.content()
+        decoded = type(ingoing)(ingoing.source, self.index, (group, stamp, data.decode()))
+        super().handle_ingoing(decoded)
+
+"""
+DROPS_SOME = AS_BYTES.replace(
+    "super().handle", "if ingoing.source != 1 or self.index or stamp[group] < 3: super().handle"
+)
+
+
+def verdicts_on_groups(methods, folder):
+    imports = ("    FifoGroupMulticast,\n", "    BasicMulticast,\n    FifoGroupMulticast,\n")
+    Mutant(5, "variant", "", "solution", (imports, (STAMP, methods + STAMP)), (), "").write(folder)
+    names = (("FifoOverlapMulticast", "FifoOverlapMulticast"),)
+    return list(judging(5, folder, names=names, seeds=2, evidence=False).verdicts())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("methods", [SENT_TO_ALL, AS_BYTES], ids=["sent_to_all", "as_bytes"])
+def test_groups_are_judged_by_deliveries_and_not_by_messages(methods, tmp_path):
+    verdicts = verdicts_on_groups(methods, tmp_path)
+    assert sum(verdict.points for verdict in verdicts) == 3, told(verdicts)
+
+
+@pytest.mark.slow
+def test_a_missing_delivery_is_found_although_contents_travel_as_bytes(tmp_path):
+    assert "but device 0 has not" in verdicts_on_groups(DROPS_SOME, tmp_path)[0].happened

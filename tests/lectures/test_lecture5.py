@@ -4,13 +4,14 @@ Given complete, and not to be broken, is all but three classes: FifoTOSEQMultica
 FifoOverlapMulticast and ISISMulticast are the bonus.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from dataclasses import replace
 from functools import partial
 from itertools import combinations
 
 from emulators.api.lectures import ROUND, Property, about, frozen, multicast, textbook
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case
+from lectures.lecture05_multicast.groups import AgreementInGroups, InGroups, provided_groups
 
 GIVEN = (
     "BasicMulticast",
@@ -90,6 +91,62 @@ class MostIsDelivered(multicast.Multicast):
             )
 
 
+class MostIsDeliveredInGroups(InGroups, MostIsDelivered):
+    """The same where a content is meant for one group only."""
+
+    name = MostIsDelivered.name
+    sentence = MostIsDelivered.sentence
+
+
+class AgreementInProvidedGroups(AgreementInGroups):
+    """Agreement also for contents that travel in an encoded form, so that no group is visible."""
+
+    name = "agreement_in_provided_groups"
+    sentence = AgreementInGroups.sentence
+
+    def members(self, run, content):
+        """The visible group, or else the provided one that is nearest to the deliveries."""
+        delivered_by = set(self.given.get(content, ()))
+        groups = provided_groups(self.number_of_devices)
+        nearest = min(groups, key=lambda group: len(group ^ delivered_by))
+        return super().members(run, content) or nearest
+
+
+def largest_lead(senders, devices):
+    """By how many contents one device is ahead of another, at most, in a sequence of senders."""
+    counts = Counter(dict.fromkeys(range(devices), 0))
+    lead = 0
+    for sender in senders:
+        counts[sender] += 1
+        lead = max(lead, max(counts.values()) - min(counts.values()))
+    return lead
+
+
+class NoFixedTurns(multicast.Multicast):
+    """Property that the order is not computed from indices: all first contents, all second ones.
+
+    Use it only on a quick network. With a backlog, a fair algorithm may well take turns.
+    """
+
+    name = "no_fixed_turns"
+    sentence = "The order follows from the messages, and is not fixed in advance."
+    vacuous = ("given", "nothing was delivered")
+
+    def end(self, run):
+        """Report senders that strictly take turns, although one of them was far ahead."""
+        old = [content for content in self.senders if self.is_old(run, self.sending(content))]
+        sent = [self.senders[content] for content in old]
+        delivered = [self.senders[content] for content in self.given if content in self.senders]
+        devices = self.number_of_devices
+        has_turns = len(delivered) >= 3 * devices and largest_lead(delivered, devices) <= 1
+        if has_turns and largest_lead(sent, devices) >= 4:
+            self.violated(
+                "contents are delivered in fixed turns, no matter when they are sent",
+                hint="a content must not wait for a later one, which may never come",
+                about=about.call(None, "deliver"),
+            )
+
+
 class OrderOfArrival(Property):
     """Property that device 0 delivers contents in the order in which it has received them."""
 
@@ -120,16 +177,19 @@ class OrderOfArrival(Property):
 
 
 class GroupsOverlap(multicast.Multicast):
-    """Property that there is an order between groups to keep: some device sends to two."""
+    """Property that there is an order between groups to keep: some device sends to two.
+
+    The group of a content consists of the devices that deliver it.
+    """
 
     name = "groups_overlap"
     sentence = "A device in both groups sends to each of them."
-    vacuous = ("addressed", "the contents cannot be told apart")
+    vacuous = ("given", "nothing was delivered")
 
     def end(self, run):
         """Look for a sender whose contents go to two sets of devices with a member in common."""
         groups = defaultdict(set)
-        for content, members in self.addressed.items():
+        for content, members in self.given.items():
             if self.times[content] == 1 and self.is_old(run, self.sending(content)):
                 groups[self.senders[content]].add(frozenset(members))
         pairs = (pair for own in groups.values() for pair in combinations(own, 2))
@@ -142,29 +202,55 @@ class GroupsOverlap(multicast.Multicast):
 
 
 class AllHaveAVote(multicast.Multicast):
-    """Property of a vote of all devices: none can have voted for what it has not received."""
+    """Property of a vote of all devices, whatever the messages look like.
+
+    Before a device delivers a content, a chain of messages must have led from the sender to each
+    device, and on from there to the one that delivers.
+    """
 
     name = "all_have_a_vote"
     sentence = "All devices propose a number for a content before it is delivered."
     vacuous = ("given", "nothing was delivered")
 
-    def __init__(self):
-        super().__init__()
-        self.voters = defaultdict(set)
+    def begin(self, number_of_devices):
+        """Prepare for a run."""
+        super().begin(number_of_devices)
+        # votes[device][voter]: the contents on which the voter's vote can have reached the device
+        self.votes = [(frozenset(),) * number_of_devices for _ in range(number_of_devices)]
+        self.in_transit = {}
+
+    def on_send(self, event):
+        """Let a message carry all that its sender can know."""
+        super().on_send(event)
+        self.in_transit[event.envelope.serial] = self.votes[event.device]
 
     def on_receive(self, event):
-        """Note who has received a content."""
-        for part in map(frozen, event.envelope.carried()):
-            if part in self.senders:
-                self.voters[part].add(event.device)
+        """Add what a message can carry to what its receiver can know."""
+        super().on_receive(event)
+        carried = self.in_transit.pop(event.envelope.serial)
+        pairs = zip(self.votes[event.device], carried, strict=True)
+        self.votes[event.device] = tuple(known | new for known, new in pairs)
+        self.can_vote(event.device, carried[event.envelope.sender])
+
+    def on_call(self, event):
+        """Note that a sender knows its own content."""
+        super().on_call(event)
+        own = {content for content, sender in self.senders.items() if sender == event.device}
+        self.can_vote(event.device, own)
+
+    def can_vote(self, device, contents):
+        """Note that a device can have heard of some contents."""
+        votes = list(self.votes[device])
+        votes[device] |= contents
+        self.votes[device] = tuple(votes)
 
     def delivered(self, device, content, event):
-        """Report a content that some device has not seen yet."""
-        if self.times[content] == 1 and content in self.voters:
-            unasked = {*range(self.number_of_devices)} - self.voters[content]
-            for other in sorted(unasked - {self.senders[content]}):
+        """Report a content on which some vote cannot have arrived yet."""
+        for voter, contents in enumerate(self.votes[device]):
+            if self.times[content] == 1 and content not in contents:
                 self.violated(
-                    f"device {device} delivers {content!r} before device {other} has received it",
+                    f"device {device} delivers {content!r} before it can know that "
+                    f"device {voter} has received it",
                     self.sending(content),
                     event,
                     hint="ISIS has no sequencer: a number is agreed when all devices have voted",
@@ -199,19 +285,19 @@ def together(*runs):
     return replace(runs[0], configs=[config for some in runs for config in some.configs])
 
 
-def all_is_delivered(submission, devices=(2, 4), its_kind=None):
+def all_is_delivered(submission, devices=(2, 4), its_kind=None, agreement=None):
     """Whatever the applications do, their contents are delivered, once.
 
     `its_kind` tests early that the class is the kind of multicast that its task asks for.
+    `agreement` is a stricter check of that property, for the runs in which messages overtake.
     """
     submission.runs(devices=devices[:1], seeds=1, smaller=FEW, **PATIENT).satisfy(
         *ONCE, multicast.Delivered
     )
     if its_kind is not None:
         its_kind()
-    together(submission.runs(devices=devices, seeds=2, **SHORT), *two_digits(submission)).satisfy(
-        *ONCE
-    )
+    runs = together(submission.runs(devices=devices, seeds=2, **SHORT), *two_digits(submission))
+    runs.satisfy("integrity", "validity", agreement or "agreement")
     seeds = 1 if has_last_content(submission) else 10
     for options in (PATIENT, {**OVERTAKING, "max_time": 30}):
         runs = submission.runs(devices=(2, 3), seeds=seeds, mix=(), smaller=FEW, **options)
@@ -219,12 +305,13 @@ def all_is_delivered(submission, devices=(2, 4), its_kind=None):
     submission.stress(runs=26).satisfy(*ONCE)
 
 
-def order_is_kept(submission, *names, devices=(3, 5)):
-    """An order holds for quick and slow messages, and for applications that seldom send."""
+def order_is_kept(submission, *names, devices=(3, 5), rules=(), delivery=MostIsDelivered):
+    """An order holds for quick and slow messages, and for applications that seldom send.
+
+    `delivery` checks that enough is delivered for an order to mean something.
+    """
     try:
-        submission.runs(devices=(3,), seeds=2, mix=(), **LATE).satisfy(
-            MostIsDelivered(members=multicast.ADDRESSED)
-        )
+        submission.runs(devices=(3,), seeds=2, mix=(), **LATE).satisfy(delivery)
     except Failed as missing:
         raise CouldNotRun(f"there is no order to judge: {missing.happened}") from None
     together(
@@ -232,8 +319,8 @@ def order_is_kept(submission, *names, devices=(3, 5)):
         submission.runs(devices=devices, seeds=2, **LATE),
         *two_digits(submission),
         submission.runs(devices=(3,), seeds=3, latency=(0, 8), mix=(), **PATIENT),
-    ).satisfy(*names)
-    submission.stress(runs=40).satisfy(*names)
+    ).satisfy(*names, rules=rules)
+    submission.stress(runs=40).satisfy(*names, rules=rules)
 
 
 @case(GIVEN, given=True, hint="the rules are in the docstring of the class")
@@ -287,24 +374,30 @@ def test_everything_is_delivered_once(submission):
 
 @case(
     "FifoTOSEQMulticast",
-    points=2,
-    task="3",
-    hint="who assigns the numbers, and does every device deliver in that order?",
-)
-def test_the_order_is_total(submission):
-    """FifoTOSEQMulticast: all devices deliver in the same order."""
-    order_is_kept(beyond_the_given(submission), "total_order")
-
-
-@case(
-    "FifoTOSEQMulticast",
     points=3,
     task="3",
     hint="a sender numbers its contents: which one may the sequencer number next?",
 )
 def test_the_total_order_is_fifo(submission):
-    """FifoTOSEQMulticast: each sender's contents are delivered in the order they were sent."""
-    order_is_kept(fifo(submission), "fifo")
+    """FifoTOSEQMulticast: the one order of all devices keeps each sender's contents in order."""
+    submission = fifo(submission)
+    order_is_kept(submission, "fifo")
+    # FIFO order alone is no achievement: two of the given classes have it.
+    submission.runs(devices=(3,), seeds=1, mix=(), **LATE).satisfy("total_order")
+    quick = submission.runs(types=("async",), devices=(4,), seeds=2, mix=(), max_time=12)
+    quick.satisfy(NoFixedTurns)
+
+
+@case(
+    "FifoTOSEQMulticast",
+    points=2,
+    task="3",
+    after=[test_the_total_order_is_fifo],
+    hint="who assigns the numbers, and does every device deliver in that order?",
+)
+def test_the_order_is_total(submission):
+    """FifoTOSEQMulticast: all devices deliver in the same order."""
+    order_is_kept(beyond_the_given(submission), "total_order")
 
 
 # -- bonus: task 4, groups that overlap
@@ -319,10 +412,11 @@ def test_the_total_order_is_fifo(submission):
 def test_nobody_waits_for_another_group(submission):
     """FifoOverlapMulticast: the groups overlap, and every recipient delivers a content once."""
     runs = submission.runs(devices=(6,), seeds=2, mix=(), **PATIENT)
-    has_groups = partial(
-        runs.satisfy, multicast.Grouped, GroupsOverlap(members=multicast.ADDRESSED)
-    )
-    all_is_delivered(submission, devices=(3, 6), its_kind=has_groups)
+    has_groups = partial(runs.satisfy, multicast.Grouped, GroupsOverlap)
+    agreement = None  # the original course provides no groups
+    if not submission.is_original:
+        agreement = AgreementInProvidedGroups(members=multicast.ADDRESSED)
+    all_is_delivered(submission, devices=(3, 6), its_kind=has_groups, agreement=agreement)
 
 
 @case(
@@ -330,15 +424,21 @@ def test_nobody_waits_for_another_group(submission):
     bonus=True,
     points=2,
     task="4",
-    needs=[test_nobody_waits_for_another_group],
+    needs=[test_nobody_waits_for_another_group],  # one group, or dropping what is late, would pass
     hint="what has the sender sent before, and to which of the receiver's groups?",
 )
 def test_fifo_holds_between_groups(submission):
     """FifoOverlapMulticast: each sender's contents stay in order, whichever group they go to."""
-    order_is_kept(submission, "fifo", devices=(3, 6))
+    delivery = MostIsDeliveredInGroups(members=multicast.ADDRESSED)
+    order_is_kept(submission, "fifo", devices=(3, 6), delivery=delivery)
 
 
 # -- bonus: task 5, ISIS with ties
+
+
+def demand_a_vote(submission):
+    """Fail a class that makes its order without hearing from all devices."""
+    submission.runs(devices=(4,), seeds=1, **OVERTAKING).satisfy(AllHaveAVote)
 
 
 @case(
@@ -349,8 +449,7 @@ def test_fifo_holds_between_groups(submission):
 )
 def test_isis_delivers_everything_once(submission):
     """ISISMulticast: every content is delivered once by every device, after all have voted."""
-    runs = submission.runs(devices=(4,), seeds=1, **OVERTAKING)
-    all_is_delivered(submission, its_kind=partial(runs.satisfy, AllHaveAVote))
+    all_is_delivered(submission, its_kind=partial(demand_a_vote, submission))
 
 
 @case(
@@ -358,13 +457,14 @@ def test_isis_delivers_everything_once(submission):
     bonus=True,
     points=2,
     task="5",
-    needs=[test_isis_delivers_everything_once],
+    after=[test_isis_delivers_everything_once],
     hint="if two messages have the same number, what else in a Vote could break the tie?",
 )
 def test_isis_is_total_though_numbers_tie(submission):
     """ISISMulticast: all devices deliver in the same order, even when numbers are equal."""
-    rules = ("total_order", "rising_proposals")
-    order_is_kept(submission, *rules)
+    rules = ["rising_proposals"]
+    order_is_kept(submission, "total_order", rules=rules)
     submission.runs(
         devices=(3, 4), types=("async",), seeds=6, network=a_slow_channel, max_time=12
-    ).satisfy(*rules)
+    ).satisfy("total_order", "agreement", rules=rules)
+    demand_a_vote(submission)
