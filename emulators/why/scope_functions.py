@@ -34,16 +34,25 @@ def _variables_of(frame: FrameType) -> Any:
     return variables
 
 
-def _locals() -> Any:
+# A call with arguments goes to Python's own function, which also words the error if they are wrong.
+
+
+def _locals(*arguments: object, **keywords: object) -> Any:
+    if arguments or keywords:
+        return locals(*arguments, **keywords)
     return _variables_of(sys._getframe(1))
 
 
-def _vars(*objects: object) -> Any:
-    return vars(*objects) if objects else _variables_of(sys._getframe(1))
+def _vars(*arguments: object, **keywords: object) -> Any:
+    if arguments or keywords:
+        return vars(*arguments, **keywords)
+    return _variables_of(sys._getframe(1))
 
 
-def _dir(*objects: object) -> list[str]:
-    return dir(*objects) if objects else sorted(_variables_of(sys._getframe(1)))
+def _dir(*arguments: object, **keywords: object) -> list[str]:
+    if arguments or keywords:
+        return dir(*arguments, **keywords)
+    return sorted(_variables_of(sys._getframe(1)))
 
 
 SCOPE_FUNCTIONS = {"locals": _locals, "vars": _vars, "dir": _dir}

@@ -174,6 +174,17 @@ def test_hooks_change_no_construct_of_the_language(code, tmp_path):
     assert events(config, Tracer(())) == plain
 
 
+@pytest.mark.parametrize("call", ["vars(5)", "dir(1, 2)", "locals(1)", "vars(value=5)"])
+def test_a_wrong_call_of_a_scope_function_fails_in_the_same_way_with_hooks(call, tmp_path):
+    text = f"""
+    class Node(Device):
+        def run(self):
+            {call}
+    """
+    config = config_of(tmp_path, text)
+    assert events(config, Tracer(())) == events(config)
+
+
 def test_devices_that_poll_for_ever_are_a_deadlock_with_hooks_too(tmp_path):
     text = """
     class Node(Device):
