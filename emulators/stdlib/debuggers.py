@@ -10,24 +10,12 @@ import io
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache, partial
 from importlib import import_module
 from types import ModuleType
 from typing import Any
 
 from emulators.base.errors import SourceLocation, location_of_frame
-
-_PDB_FUNCTIONS = ("set_trace", "post_mortem", "pm")
-_ENTRY_POINTS = {
-    "pdb": _PDB_FUNCTIONS,
-    "ipdb": (*_PDB_FUNCTIONS, "sset_trace"),
-    "pdbp": _PDB_FUNCTIONS,
-    "pudb": _PDB_FUNCTIONS,
-    "web_pdb": _PDB_FUNCTIONS,
-    "code": ("interact",),
-    "IPython": ("embed",),
-    "IPython.core.debugger": ("set_trace",),
-}
-"""For each module, the functions that open a prompt. A grader need not have it installed."""
 
 _skipped: dict[SourceLocation, None] | None = None
 
@@ -73,19 +61,43 @@ class _Pdb:
     set_trace = skip
 
 
+_PDB_FUNCTIONS: dict[str, object] = {"set_trace": skip, "post_mortem": skip, "pm": skip}
+_REPLACEMENTS: dict[str, dict[str, object]] = {
+    "pdb": {**_PDB_FUNCTIONS, "Pdb": _Pdb},
+    "ipdb": {**_PDB_FUNCTIONS, "sset_trace": skip},
+    "pdbp": _PDB_FUNCTIONS,
+    "pudb": _PDB_FUNCTIONS,
+    "web_pdb": _PDB_FUNCTIONS,
+    "code": {"interact": skip},
+    "IPython": {"embed": skip},
+    "IPython.core": {},
+    "IPython.core.debugger": {"set_trace": skip, "Pdb": _Pdb},
+}
+"""For each module, the names that open a prompt. A grader need not have it installed."""
+
+
 def stand_in(name: str) -> ModuleType | None:
     """Return the replacement for a debugger's module, or None if the real module will do."""
-    if name not in _ENTRY_POINTS or not is_unattended():
+    if name not in _REPLACEMENTS or not is_unattended():
         return None
+    return _module(name)
 
-    def real_attribute(attribute: str) -> Any:
-        # The import system asks for such names, and the real module may not be installed.
-        if attribute.startswith("__"):
-            raise AttributeError(attribute)
-        return getattr(import_module(name), attribute)
 
+@cache  # a search compares modules by identity
+def _module(name: str) -> ModuleType:
     module = ModuleType(name)
-    vars(module).update(dict.fromkeys(_ENTRY_POINTS[name], skip), __getattr__=real_attribute)
-    if name == "pdb":
-        vars(module)["Pdb"] = _Pdb
+    vars(module).update(_REPLACEMENTS[name], __getattr__=partial(_other_attribute, name))
     return module
+
+
+def _other_attribute(name: str, attribute: str) -> Any:
+    """Return what a replacement lacks. It comes from the real module, if that is installed."""
+    if attribute.startswith("__"):  # the import system asks for such names
+        raise AttributeError(attribute)
+    if f"{name}.{attribute}" in _REPLACEMENTS:
+        return _module(f"{name}.{attribute}")
+    try:
+        real = import_module(name)
+    except ModuleNotFoundError as error:
+        raise AttributeError(f"{name}.{attribute} is not available: {error}") from None
+    return getattr(real, attribute)

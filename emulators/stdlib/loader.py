@@ -211,6 +211,8 @@ class Loader:
         if self._stand_in(name) is module:
             builtins.__import__(name, fromlist=[part])
         elif not hasattr(module, part):
+            if debuggers.stand_in(name) is module:  # Python says if the real one is not installed
+                builtins.__import__(name, fromlist=[part])
             self._find(f"{name}.{part}", importer)
 
     def _find(self, name: str, importer: str) -> ModuleType | None:

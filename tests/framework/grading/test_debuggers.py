@@ -1,15 +1,32 @@
 """A forgotten call to a debugger costs nothing, and the report names its line."""
 
+import sys
+
 import pytest
 
 from emulators.feedback.case_results import result_of
 from emulators.grading.grader import Judging
 from emulators.grading.outcome import Outcome
-from tests.framework.commands import command
+from tests.framework.commands import command, write_exercise
 from tests.framework.grading.many.attacking import RIGHT
 from tests.framework.grading.submitting import handed_in, verdicts
 
 NOTE = "the call to a debugger in {}, line {} was skipped"
+DEBUGS = """
+import ipdb
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Node(Device):
+    def run(self):
+        import pdb; pdb.set_trace()
+        for other in range(self.number_of_devices):
+            if other != self.index:
+                self.medium.send(MessageStub(self.index, other))
+        for _ in range(self.number_of_devices - 1):
+            self.medium.wait_for_message()
+        pdb.set_trace()
+"""
 
 
 @pytest.mark.parametrize(
@@ -22,6 +39,9 @@ NOTE = "the call to a debugger in {}, line {} was skipped"
         "import ipdb; ipdb.set_trace()",
         "import code; code.interact(local=locals())",
         "from IPython import embed; embed()",
+        "import IPython.core.debugger; IPython.core.debugger.set_trace()",
+        "from IPython.core import debugger; debugger.set_trace()",
+        "from IPython.core.debugger import Pdb; Pdb().set_trace()",
         "import sys; sys.breakpointhook()",
     ],
 )
@@ -34,6 +54,20 @@ def test_a_debugger_in_a_device_is_skipped_and_named(call, tmp_path):
 def test_a_debugger_that_is_never_called_gets_no_note(tmp_path):
     first, _ = verdicts(handed_in(tmp_path, "import pdb; assert pdb.Restart", seeds=1))
     assert (first.outcome, first.notes) == (Outcome.PASSED, ())
+
+
+def test_a_program_can_still_tell_that_a_package_is_missing(tmp_path, monkeypatch):
+    monkeypatch.setitem(sys.modules, "IPython", None)
+    optional = "try: from IPython import get_ipython\nexcept ModuleNotFoundError: pass\n"
+    first, _ = verdicts(handed_in(tmp_path, f"exec({optional!r})", seeds=1))
+    assert first.outcome is Outcome.PASSED
+
+
+def test_a_search_is_complete_beside_a_debugger_that_is_not_installed(tmp_path, monkeypatch):
+    monkeypatch.setitem(sys.modules, "ipdb", None)
+    status, out, _ = command("explore", *write_exercise(tmp_path, DEBUGS), "--algorithm", "Node")
+    assert status == 0
+    assert "Searched everything" in out
 
 
 def test_a_checklist_shows_the_note(tmp_path):
