@@ -43,8 +43,10 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
 
 def pytest_collectstart(collector: pytest.Collector) -> None:
     """Turn on grading if pytest collects the suite of a course that lies anywhere else."""
-    path = collector.path
-    if path.match("tests/lectures/test_lecture*.py") and _uses_framework(path.parents[2]):
+    path = getattr(collector, "path", None)  # another project may use pytest 6, which has none
+    if path is None or not path.match("tests/lectures/test_lecture*.py"):
+        return
+    if _uses_framework(path.parents[2]):
         _register(collector.config)
 
 

@@ -89,6 +89,13 @@ def test_another_project_is_not_taken_for_a_course(files, start, tmp_path, grade
     assert not grades_in(tmp_path / start)
 
 
+def test_a_collector_of_pytest_6_is_left_alone(tmp_path, monkeypatch):
+    registered = []
+    monkeypatch.setattr("emulators.pytest_entry.register", registered.append)
+    plugin.pytest_collectstart(SimpleNamespace(fspath=tmp_path))
+    assert registered == []
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("own_package", [{}, {"emulators/__init__.py": ""}])
 def test_another_project_runs_its_tests_without_the_framework(own_package, tmp_path):
