@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import compress, groupby
 from pathlib import Path
-from time import process_time
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.errors import Unresponsive, listed, safe_str
@@ -18,6 +17,7 @@ from emulators.picture.marks import marks_of
 from emulators.picture.telling.student_calls import beside_run
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
+from emulators.simulation.suite_time import program_time
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import capture_output
 from emulators.stress.moves import MOMENT, cues_of
@@ -95,10 +95,11 @@ def story_of(config: RunConfig) -> Story:
 def save(config: RunConfig, path: Path) -> None:
     """Write a run to a file; of one that takes too long, the beginning. Raises `UsageError`."""
     with capture_output(), prepared(config, quiet=True, record=path) as run:
-        scheduler, end = run.emulator.scheduler, process_time() + 2 * MOST_SECONDS
+        scheduler = run.emulator.scheduler
+        end = program_time() + 2 * MOST_SECONDS
 
         def stop_in_time(item: Resumable | None) -> None:
-            if process_time() > end:
+            if program_time() > end:
                 scheduler.stop("interrupted")
 
         scheduler.after_step.append(stop_in_time)
