@@ -33,6 +33,8 @@ _SLEEP_FACTOR = 3
 """A suite that sleeps uses no CPU time. It may take this many times as long in real time."""
 _ASLEEP = 0.03
 """Below this share of a core, a suite is asleep rather than slowed down by a busy machine."""
+_SUSPENDED = 5.0
+"""After so many idle seconds without a sample, the whole process was suspended, as by Ctrl-Z."""
 
 _CHECKING_PARTS = (
     *("check/dispatcher.py", "check/guard.py", "check/run_watcher.py", "explore/monitors/"),
@@ -129,10 +131,9 @@ class SuiteTimer:
         """Give the time since the last sample to the owner of the code that is running."""
         if frame is not None and frame.f_globals is vars(memory):
             return  # Measuring memory releases the GIL, which attracts more than its share.
-        cpu_before, real_before = self._sampled_at
-        cpu = time.process_time()
-        real = time.monotonic()
-        self._sampled_at = (cpu, real)
+        cpu, real = self._take_elapsed_time()
+        if real > _SUSPENDED and cpu < _ASLEEP * real:
+            return
         call = self._find_suite_call(frame)
         callee = call.callee if call else None
 
@@ -140,11 +141,19 @@ class SuiteTimer:
         # from sample to sample, then the method itself is slow.
         is_slow_callee = callee is not None and callee is self._callee
         self._callee = callee
-        self._callee_seconds = self._callee_seconds + cpu - cpu_before if is_slow_callee else 0.0
+        self._callee_seconds = self._callee_seconds + cpu if is_slow_callee else 0.0
 
         self.is_suite_running = call is not None and not is_slow_callee
         if call is not None and self.is_suite_running:
-            self._charge(call.frame, cpu - cpu_before, real - real_before, is_in_run)
+            self._charge(call.frame, cpu, real, is_in_run)
+
+    def _take_elapsed_time(self) -> tuple[float, float]:
+        """Return the CPU time and the real time since the last sample, and start counting anew."""
+        cpu_before, real_before = self._sampled_at
+        cpu = time.process_time()
+        real = time.monotonic()
+        self._sampled_at = (cpu, real)
+        return cpu - cpu_before, real - real_before
 
     def _charge(self, frame: FrameType, cpu: float, real: float, is_in_run: bool) -> None:
         """Add time to the suite's account, and set `overrun` if that passes a limit."""
@@ -166,7 +175,7 @@ class SuiteTimer:
 
     def skip(self) -> None:
         """Leave the time since the last sample out of account, as it was spent in a debugger."""
-        self._sampled_at = (time.process_time(), time.monotonic())
+        self._take_elapsed_time()
         self.is_suite_running = False
 
     @property

@@ -1,7 +1,8 @@
 """Watchdog: a real thread beside a run that interrupts endless loops of student code.
 
-It looks at the progress of the run now and then. Where there are no threads (a browser) a signal
-handler calls `look_here` instead. Devices that wait for ever are found in deadlock.py.
+It looks at the progress of the run now and then. While a case is graded, it also takes the samples
+for suite_time.py, and stops a suite that does not end. Where there are no threads (a browser) a
+signal handler calls `look_here` instead. Devices that wait for ever are found in deadlock.py.
 """
 
 from __future__ import annotations

@@ -1,8 +1,10 @@
 """The time that a suite uses is not charged to the program, and an endless suite is stopped."""
 
 import csv
+import inspect
 import shutil
 import time
+from types import SimpleNamespace
 
 import pytest
 
@@ -45,8 +47,13 @@ def short_limits(monkeypatch):
     monkeypatch.setattr(effort, "MOST_CPU", 0.4)
     monkeypatch.setattr(effort, "MOST_CPU_OF_ALL", 0.6)
     monkeypatch.setattr(effort, "CPU_OF_EACH", 0.6)
-    monkeypatch.setattr(suite_time, "MAX_STALL", 1.0)
-    monkeypatch.setattr(suite_time, "MAX_OVERHEAD", 1.5)
+
+
+@pytest.fixture
+def short_suite_limits(monkeypatch):
+    """They are longer than the watchdog's patience, so that the program would be blamed first."""
+    monkeypatch.setattr(suite_time, "MAX_STALL", 0.5)
+    monkeypatch.setattr(suite_time, "MAX_OVERHEAD", 0.5)
 
 
 def in_a_condition(submission, work):
@@ -142,6 +149,7 @@ def test_a_slow_program_is_stopped_beside_a_slow_suite(tmp_path):
 
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("place", PLACES)
+@pytest.mark.usefixtures("short_suite_limits")
 def test_an_endless_suite_is_a_suite_error_that_names_its_line(place, tmp_path):
     verdict = verdict_of(tmp_path, place, loop_forever)
     assert verdict.outcome is Outcome.SUITE_ERROR
@@ -155,6 +163,7 @@ def test_a_condition_that_is_slow_at_every_step_has_a_limit_too(tmp_path, monkey
     assert verdict.outcome is Outcome.SUITE_ERROR
 
 
+@pytest.mark.usefixtures("short_suite_limits")
 def test_an_endless_story_that_calls_the_program_is_a_suite_error(tmp_path):
     def story(stage):
         while True:
@@ -167,6 +176,7 @@ def test_an_endless_story_that_calls_the_program_is_a_suite_error(tmp_path):
 
 
 @pytest.mark.parametrize("caller", ["story", "check"])
+@pytest.mark.usefixtures("short_suite_limits")
 def test_an_endless_method_that_the_suite_calls_is_the_programs_failure(caller, tmp_path):
     def call(submission, _):
         if caller == "story":
@@ -179,10 +189,34 @@ def test_an_endless_method_that_the_suite_calls_is_the_programs_failure(caller, 
     assert "in endless" in verdict.happened
 
 
+@pytest.mark.usefixtures("short_suite_limits")
 def test_a_suite_that_is_slow_only_with_this_program_is_not_blamed(tmp_path):
     verdict = verdict_of(tmp_path, in_a_check, loop_forever, sound_cases=("it",))
     assert verdict.outcome is Outcome.COULD_NOT_RUN
     assert "than checking the reference solution" in verdict.happened
+
+
+def test_a_suite_that_sleeps_forever_is_a_suite_error(tmp_path, monkeypatch):
+    monkeypatch.setattr(suite_time, "MAX_STALL", 0.2)
+    monkeypatch.setattr(suite_time, "_ASLEEP", 0.5)  # the sampling itself is ten times as busy here
+
+    def sleep_forever():
+        while True:
+            time.sleep(0.1)
+
+    assert verdict_of(tmp_path, in_an_adversary, sleep_forever).outcome is Outcome.SUITE_ERROR
+
+
+def test_a_suite_is_not_blamed_for_the_time_that_the_process_was_suspended(monkeypatch):
+    timer = suite_time.SuiteTimer([__file__])
+    an_hour_later = SimpleNamespace(
+        monotonic=lambda: time.monotonic() + 3600, process_time=time.process_time
+    )
+    monkeypatch.setattr(suite_time, "time", an_hour_later)
+    timer.sample(inspect.currentframe(), is_in_run=False)
+    timer.sample(inspect.currentframe(), is_in_run=False)
+    assert timer.is_suite_running
+    assert timer.overrun is None
 
 
 SLOW_CASE = '''
