@@ -308,7 +308,7 @@ def test_an_adversary_and_a_search_do_not_overlook_shared_memory(judge, tmp_path
 
 
 def test_a_global_does_not_survive_a_crash(tmp_path, capsys):
-    source = program(top="STARTS = []", init="STARTS.append(index); print('start', len(STARTS))")
+    source = program(top="STARTS = []", before="STARTS.append(1); print('start', len(STARTS))")
     handed_in(tmp_path, source=source)
     run(
         lecture=0,
