@@ -47,6 +47,7 @@ class Observed(consensus.Consensus):
     """
 
     clock_optional = True
+    requires_reading = False
 
     def __init__(
         self, faulty: Collection[int] = (), liars: Collection[int] = (), reads_output: bool = False

@@ -10,6 +10,7 @@ from emulators.check import subjects as about
 from emulators.check.describe_violations import devices, listed
 from emulators.check.property import Property, frozen
 from emulators.check.subjects import Subject, Subjects
+from emulators.inspection.attributes import variables_of
 from emulators.inspection.readers import class_names
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
@@ -40,6 +41,8 @@ class Consensus(Property):
     final = False
     safety = True
     vacuous = ("decisions", "no device has decided")
+    requires_reading = True
+    """Set this to False if devices may choose their values without asking their applications."""
 
     def __init__(
         self, decided: Callable[[Any], Any] | None = None, faulty: Collection[int] = ()
@@ -189,6 +192,25 @@ class Consensus(Property):
             if value is not None:
                 self.note_decision(device._id, frozen(value))
 
+    def _sees_all_proposals(self, run: RunView) -> bool:
+        """Return whether a device without a known proposal really has not read one."""
+        if not self.requires_reading or "initial_value" in self.absent_calls:
+            return False
+        # Reading a plain attribute of an application leaves no trace.
+        held = (value for device in run.devices for value in variables_of(device).values())
+        return not any("initial_value" in getattr(value, "__dict__", ()) for value in held)
+
+    def _report_unread(self, whose: str) -> None:
+        """Report a decision that cannot depend on the proposals, because none of them was read."""
+        device = min(self.decisions)
+        value = self.decisions[device][0]
+        self.violated(
+            f"device {device} decides {value!r}, but no {whose} has read its proposal",
+            *self.told((device, value)),
+            hint="a device starts with its own value, the initial_value of its application",
+            about=self.deciding(device),
+        )
+
 
 def _notes(events: Sequence[RawEvent]) -> list[str]:
     """Return for each event what is decided in it, or an empty text."""
@@ -248,7 +270,8 @@ class Validity(Consensus):
     """Checks validity: every value that is decided was proposed by some device.
 
     Only the decisions of correct devices count. The report names the devices that were left out
-    because they crashed or are Byzantine.
+    because they crashed or are Byzantine. If the application offers an `initial_value` that no
+    device ever reads, nothing was proposed, and any decision is a violation.
 
     Some algorithms promise less. With `of_correct`, validity is required only if no device is
     faulty, because Byzantine devices can make it impossible to satisfy. With `or_default`, it is
@@ -280,8 +303,7 @@ class Validity(Consensus):
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Report a decided value that no device has proposed."""
         proposed = {*self.proposals.values(), *self._replaced}
-        is_asked = proposed and not (self._or_default or (self._of_correct and self.faulty))
-        for device, value in decided if is_asked else ():
+        for device, value in decided if proposed and self._is_required else ():
             if value not in proposed:
                 self.violated(
                     f"device {device} decides {value!r}; the proposed values were "
@@ -291,12 +313,24 @@ class Validity(Consensus):
                 )
                 return
 
+    @property
+    def _is_required(self) -> bool:
+        return not (self._or_default or (self._of_correct and self.faulty))
+
+    def end(self, run: RunView) -> None:
+        """Report a decision in a run in which no device has read its proposal."""
+        super().end(run)
+        is_unfounded = self._is_required and self.decisions and not self.proposals
+        if is_unfounded and self._sees_all_proposals(run):
+            self._report_unread("device")
+
 
 class ByzantineIntegrity(Consensus):
     """Checks integrity: if all correct devices propose the same value, they decide it.
 
     There is nothing to judge if the correct devices propose different values. What a Byzantine or
-    crashed device decides is not checked.
+    crashed device decides is not checked. A proposal that is never read could have been any value,
+    so the decision must match the proposals that were read, and at least one must have been read.
 
     `proposers` restricts whose proposals count. In the Byzantine generals problem, only the
     commander's proposal counts. If one of the proposers is faulty, nothing is required.
@@ -326,6 +360,31 @@ class ByzantineIntegrity(Consensus):
                     about=self.deciding(device),
                 )
                 return
+
+    def end(self, run: RunView) -> None:
+        """Report a decision that is wrong for some values of the proposals that were not read."""
+        super().end(run)
+        proposers = set(self._proposers or self.correct)
+        readers = proposers & self.proposals.keys()
+        if readers == proposers or self.faulty & proposers or not self.decisions:
+            return
+        if not self._sees_all_proposals(run):
+            return
+        proposed = {self.proposals[reader] for reader in readers}
+        if not proposed:
+            self._report_unread("proposing device" if self._proposers else "correct device")
+        elif len(proposed) == 1:
+            self._judge_by_readers(readers, proposed.pop())
+
+    def _judge_by_readers(self, readers: set[int], proposal: Hashable) -> None:
+        for device, (value, *_) in self.decisions.items():
+            if value != proposal:
+                self.violated(
+                    f"device {device} decides {value!r}, although {devices(readers)} proposed "
+                    f"{proposal!r} and no other proposal was read",
+                    *self.told((device, value)),
+                    about=self.deciding(device),
+                )
 
     def _proposed(self) -> tuple[set[int], set[Hashable]]:
         """Return who proposes, and the values; none where a faulty or silent device proposes."""

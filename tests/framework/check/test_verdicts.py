@@ -88,6 +88,10 @@ ByzantineIntegrity(): propose 1 1; decide 1 0; propose 0 0 |
 ByzantineIntegrity(): propose 0 1 4; propose 2 3; decide 1 3
 ByzantineIntegrity(): propose 0 1 2 3; decide 0 7; crash 0; decide 1 2 3 |
 ByzantineIntegrity(proposers=(0,), faulty=(0,)): propose 0 4; decide 1 0
+ByzantineIntegrity(): propose 0 4; decide 1 2 4 |
+ByzantineIntegrity(): propose 0 4; propose 1 3; decide 2 0 |
+Validity(): propose 0 4; decide 1 2 4 |
+Validity(or_default=True): decide 0 1 2 1 |
 Decision(): decide 0 1 3; crash 2 |
 OneChosen(): accept 0 1 a; accept 0 1 a; accept 1 2 b; accept 2 2 b; accept 0 3 b
 OwnNumbers(): prepare 0 3; prepare 0 3; prepare 1 4
@@ -158,6 +162,12 @@ ByzantineIntegrity(faulty=(2,)): propose 0 1 4; propose 2 3; decide 1 3
     decides 3
 ByzantineIntegrity(proposers=(0,)): propose 0 4; decide 1 0
     decides 0
+Validity(): decide 0 1 2 1 |
+    device 0 decides 1, but no device has read its proposal
+ByzantineIntegrity(): decide 0 1 2 1 |
+    device 0 decides 1, but no correct device has read its proposal
+ByzantineIntegrity(): propose 0 4; decide 1 2 1 |
+    device 1 decides 1, although device 0 proposed 4 and no other proposal was read
 Decision(): decide 1 3 |
     devices 0 and 2 had not decided when the run ended
 OneChosen(): accept 0 1 a*; accept 1 1 a*; accept 1 2 b*; accept 2 2 b*
