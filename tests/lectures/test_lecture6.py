@@ -1,5 +1,6 @@
 """Lecture 6: consensus. The King algorithm is the task; kings that lie and Paxos go further."""
 
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from random import Random
@@ -13,8 +14,10 @@ from emulators.api.suites import (
     NotYetImplemented,
     byzantine,
     case,
+    graded_run,
 )
 from lectures.lecture06_consensus import original_properties as original
+from lectures.lecture06_consensus.paxos_safety import KeptPromises, SafeProposals
 
 APART = {"judged_apart": "consensus_reached"}  # it raises where two decide differently
 LONG = {"types": ("async",), "max_time": 60, "max_messages": 20_000, **APART}
@@ -24,6 +27,13 @@ ROUNDS = {"types": ("sync",), "max_rounds": 100, "max_messages": 20_000, **APART
 ATTACKED = Limits(rounds=200, time=100, messages=20_000)
 STEPS = ("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage")
 RULES = ("proposer_rules", "acceptor_rules")
+DECIDED = ("agreement", "validity", "termination")
+INVARIANTS = {"proposer_rules": SafeProposals, "acceptor_rules": KeptPromises}
+# Most rules of King matter only against a liar, so only the cases that try many liars can tell
+# whether a broken rule is harmless. In the others, the rules at most explain a failure.
+IGNORE = "ignore"
+EXPLAIN = "explain"
+REQUIRE = "require"
 ROLES = (
     "Proposer.check_prepare",
     "Proposer.handle_promise",
@@ -50,9 +60,21 @@ def all_propose_alike(devices, seed):
     return all_propose(seed % 2)(devices, seed)
 
 
-def only_threes(devices, seed):
-    """The same with 3, also where a liar draws many numbers."""
-    return [3] * 10 * devices
+def all_propose_more_than_one(devices, seed):
+    """The same with a value that no liar says, also where a liar draws many numbers."""
+    return [2 + seed % 8] * 10 * devices
+
+
+def split_evenly(devices, seed):
+    """The first random numbers: the devices propose 0 and 1 in turn."""
+    return [0, 1] * devices
+
+
+def one_differs(outsider):
+    """The first random numbers: all devices but one propose 5, and that one less or more."""
+    return lambda devices, seed: [
+        (1, 9)[outsider % 2] if device == outsider else 5 for device in range(devices)
+    ]
 
 
 def trial(submission, devices, number, *checks):
@@ -101,7 +123,21 @@ def liars(kind, values, *devices, **options):
     }
 
 
-def among_the_honest(submission, *kinds, faulty=(), devices, also=(), by_the_rules=True, **options):
+def satisfy_king(runs, guarantees, rules):
+    """Check runs of King. `rules` says what a broken rule means in this case."""
+    if rules == IGNORE:
+        runs.satisfy(*guarantees)
+        return
+    if rules == EXPLAIN:
+        with suppress(Failed):
+            replace(runs, shown=False, until_failure=True).satisfy(*guarantees)
+            return
+        with suppress(CouldNotRun):  # the rules may be unable to follow the program
+            runs.satisfy(rules=["king_rules"])
+    runs.satisfy(*guarantees, rules=["king_rules"])
+
+
+def among_the_honest(submission, *kinds, faulty=(), devices, also=(), rules=EXPLAIN, **options):
     """Judge runs in rounds by properties of consensus; return whether they had anything to judge.
 
     Only the original template can leave nothing: its devices may choose their values as they like,
@@ -109,11 +145,10 @@ def among_the_honest(submission, *kinds, faulty=(), devices, also=(), by_the_rul
     """
     runs = partial(submission.runs, **ROUNDS, **options)
     if not submission.is_original:
-        rules = ["king_rules"] * by_the_rules
         # Three devices have one phase. Beside a liar, some seed has the mistake in the first one.
         smaller = {"devices": devices[:1], "seeds": 30} if faulty else {"devices": (3, 4)}
         judged = runs(devices=devices, smaller=[smaller])
-        judged.satisfy(*also, *rules, *(kind(faulty=faulty) for kind in kinds))
+        satisfy_king(judged, [*also, *(kind(faulty=faulty) for kind in kinds)], rules)
         return True
     is_judged = False
     for size in devices:
@@ -134,7 +169,51 @@ def attacked(submission, **options):
     return replace(stress, plain=replace(stress.plain, **APART))
 
 
+class DecidesWhatItHasHeard(consensus.Consensus):
+    """Property of a run in which the devices of `SIDES` cannot reach each other."""
+
+    name = "decides_what_it_has_heard"
+    sentence = "A device learns the values of others only from messages."
+
+    def judge(self, decided):
+        for device, value in decided:
+            side = next(side for side in SIDES if device in side)
+            is_foreign = all(self.proposals.get(member) != value for member in side)
+            if is_foreign and value in self.proposals.values():
+                self.violated(
+                    f"device {device} decides {value}, but no message can reach it from any "
+                    f"device that proposed {value}",
+                    *self.told((device, value)),
+                    about=self.deciding(device),
+                )
+
+
+def require_messages(submission):
+    """Fail a program whose devices agree through the class variables of their application.
+
+    A partition is more than King survives, so nothing else counts in this run, not even a failure.
+    """
+    if submission.is_original:  # its devices may choose their values
+        return
+    default = submission.constant("DEFAULT_VALUE", 0)
+    first, second = [value for value in (7, 4, 5) if value != default][:2]
+    runs = replace(submission, seeds=1).runs(
+        types=("sync",),
+        devices=(5,),
+        network={"partition": [{"groups": SIDES}]},
+        decisions=lambda devices, seed: [first] * 3 + [second] * 2,
+        max_rounds=20,
+        max_messages=2_000,
+    )
+    run = graded_run(runs.configs[0], [DecidesWhatItHasHeard])
+    for violation in run.violations:
+        if violation.property == DecidesWhatItHasHeard.name:
+            raise runs.blame(run, violation=violation)
+
+
+SIDES = [[0, 1, 2], [3, 4]]
 AGREE = (consensus.Agreement, consensus.Decision)
+CONSENSUS = (*AGREE, consensus.ByzantineIntegrity)
 HAS_A_LIAR = "the original course asks for one liar, and this file already has one"
 
 
@@ -162,7 +241,7 @@ def test_king_decides(submission):
         submission,
         consensus.Decision,
         also=[everybody_listens],
-        by_the_rules=False,
+        rules=IGNORE,
         devices=(5, 6, 9),
         seeds=2,
     )
@@ -194,33 +273,38 @@ def everybody_listens(run):
     "King",
     points=2,
     task="1.2",
-    needs=[test_king_decides],
+    after=[test_king_decides],
     hint="when is a device sure enough to keep its majority value, and what does it adopt "
     "otherwise?",
 )
 def test_king_agrees(submission):
     """King: all devices decide the same value, which is their proposal if that is unanimous."""
-    among_the_honest(submission, *AGREE, devices=(5, 6, 9, 13), seeds=6)
-    among_the_honest(
-        submission, consensus.ByzantineIntegrity, devices=(5, 9), seeds=2, decisions=all_propose(3)
-    )
+    valid = [] if submission.is_original else [consensus.Validity]
+    among_the_honest(submission, *AGREE, *valid, devices=(5, 6, 9, 13), seeds=6)
+    alike = {"devices": (5, 9), "seeds": 2, "decisions": all_propose_more_than_one}
+    among_the_honest(submission, consensus.ByzantineIntegrity, **alike)
+    require_messages(submission)
 
 
 @case(
     "King",
     task="1.4",
-    needs=[test_king_agrees],
+    after=[test_king_agrees],
     hint="n - f equal votes are more than n/2 + f",
 )
 def test_king_keeps_what_all_propose(submission):
-    """King: if all honest devices propose the same value, they decide it despite the liars."""
+    """King: if all honest devices propose the same value, they decide it despite the liars.
+    If they do not, they still agree.
+    """
     kept = partial(among_the_honest, submission, consensus.ByzantineIntegrity)
     values = lies(submission)
-    alike = {"devices": (5, 9), "seeds": 4, "decisions": all_propose_alike}
-    judged = [
-        kept(faulty=[king], network=liars(byzantine.Divider, values, king), **alike)
-        for king in (0, 1, 4)
-    ]
+
+    def divides(liar):
+        return {"faulty": [liar], "network": liars(byzantine.Divider, values, liar)}
+
+    alike = {"seeds": 2, "decisions": all_propose_alike}
+    judged = [kept(devices=(5, 9), **divides(liar), **alike) for liar in (0, 1, 4)]
+    judged += [kept(devices=(5,), **divides(liar), **alike) for liar in (2, 3)]
     two = {"faulty": (0, 1), "network": liars(byzantine.Stubborn, values, 0, 1)}
     judged.append(kept(devices=(10,), seeds=2, **two, **few_values(submission, 1)))
     if not any(judged):
@@ -228,43 +312,62 @@ def test_king_keeps_what_all_propose(submission):
             "the original course lets devices choose their values, and these devices "
             "never all proposed the same one"
         )
+    # A single vote also keeps what all propose, with one king or none, but a liar can split it.
+    for liar in range(5):
+        split = {"devices": (5,), "seeds": 1, "decisions": split_evenly}
+        among_the_honest(submission, *AGREE, **divides(liar), **split)
+    require_messages(submission)
 
 
 @case(
     "King",
     points=2,
     task="1.3",
-    needs=[test_king_agrees],
+    after=[test_king_keeps_what_all_propose],
     hint="n/2 + f: how many of the votes for a value may be lies?",
 )
 def test_king_agrees_though_a_device_lies(submission):
     """King: the honest devices decide the same value no matter who lies, even the king."""
     values = lies(submission)
-    agree = partial(among_the_honest, submission, *AGREE, **few_values(submission))
+    agree = partial(
+        among_the_honest, submission, *CONSENSUS, rules=REQUIRE, **few_values(submission)
+    )
 
     def though(*kings, **options):
         network = liars(byzantine.TwoFaced, values, *kings, probability=0.7)
         return agree(faulty=kings, network=network, **options)
 
-    # The rules show a mistake in a few runs. A program that they cannot follow has to disagree.
-    seeds = 10 if "king_rules" in trial(submission, 5, 1, "king_rules").judged else 40
-    judged = [though(king, devices=(5, 6, 7), seeds=seeds) for king in (0, 1, 3)]
-    for kings in () if submission.is_original else ((0, 1), (2, 5)):  # there f may be fixed at 1
-        though(*kings, devices=(9, 10), seeds=seeds // 3)
-    if not any(judged):
-        raise NotAsked(HAS_A_LIAR)
+    def whoever_lies(seeds):
+        judged = [though(king, devices=(5, 6, 7), seeds=seeds) for king in (0, 1)]
+        judged += [though(other, devices=(5, 6, 7), seeds=seeds // 3) for other in (2, 3, 4)]
+        if not submission.is_original:  # there f may be fixed at 1
+            for pair in ((0, 1), (2, 5)):
+                though(*pair, devices=(9, 10), seeds=seeds // 3)
+        if not any(judged):
+            raise NotAsked(HAS_A_LIAR)
+
+    # The rules show a mistake in a few runs. A program that does not follow them has to disagree.
+    can_be_followed = "king_rules" in trial(submission, 5, 1, "king_rules").judged
+    if can_be_followed:
+        whoever_lies(seeds=10)
+    if not can_be_followed or submission.coverage.rules.broken:
+        whoever_lies(seeds=40)
+    require_messages(submission)
 
 
 @case(
     "King",
     task="1.3",
-    needs=[test_king_agrees_though_a_device_lies],
+    after=[test_king_agrees_though_a_device_lies],
     hint="check `source`: only one vote per device counts, and in round 2 only the king's",
 )
 def test_only_the_king_is_heard_in_its_round(submission):
     """King: the honest devices agree even if a liar votes twice or speaks out of turn."""
     if not submission.is_original:
-        attacked(submission, runs=60).satisfy("king_rules", *AGREE)
+        attacked(submission, runs=60).satisfy(*CONSENSUS, rules=["king_rules"])
+        if submission.coverage.rules.broken:  # few lies turn a broken rule into a disagreement
+            attacked(submission, runs=300, devices=(5, 6)).satisfy(*CONSENSUS)
+        require_messages(submission)
         return
     liar = min(original.seen_to_lie(trial(submission, 5, 1)), default=4)
     options = {
@@ -298,8 +401,19 @@ def test_only_the_king_is_heard_in_its_round(submission):
 def test_a_byzantine_king(submission):
     """ByzantineKing: device 0 lies, but the others still decide the same value."""
     others = partial(among_the_honest, submission, faulty=[0])
-    others(*AGREE, also=[device_0_lies], devices=(5, 6, 9), seeds=6)
-    others(consensus.ByzantineIntegrity, devices=(5, 9), seeds=2, decisions=only_threes)
+    others(*AGREE, also=[device_0_lies], devices=(5, 6, 9), seeds=4)
+    alike = {"seeds": 2, "decisions": all_propose_more_than_one}
+    others(consensus.ByzantineIntegrity, devices=(5, 9), **alike)
+    if submission.is_original:  # there f may be fixed at 1
+        return
+    # Nine devices survive a second liar, so no device is trusted because of its index.
+    values = lies(submission)
+    for liar in (1, 2, 8):
+        network = liars(byzantine.Divider, values, liar)
+        beside = partial(others, faulty=[0, liar], network=network, devices=(9,), seeds=1)
+        beside(*CONSENSUS, decisions=all_propose_more_than_one)
+        beside(*AGREE, decisions=split_evenly)
+    require_messages(submission)
 
 
 def device_0_lies(run):
@@ -327,7 +441,21 @@ def test_a_king_without_rounds(submission):
     many = {"NUMBER_OF_VALUES": (10,)}  # of votes that are tied, each device may take another
     few = {"devices": (3, 4), "seeds": 10, **LATE}
     late = attacked(submission, runs=30, devices=(4, 5, 9), constants=many, smaller=[few])
+    if submission.is_original:
+        late.satisfy(*AGREE, ValidityOfWhatIsRead)
+        return
     late.satisfy(*AGREE, consensus.Validity)
+    # A king is outvoted like anybody else. One device that decides for all is not.
+    for outsider in range(5):
+        runs = submission.runs(devices=(5,), seeds=1, decisions=one_differs(outsider), **LATE)
+        runs.satisfy(consensus.ByzantineIntegrity(faulty=[outsider]))
+    require_messages(submission)
+
+
+class ValidityOfWhatIsRead(consensus.Validity):
+    """Validity for the original template, on which a device may choose its value as it likes."""
+
+    requires_reading = False
 
 
 # -- bonus: Paxos
@@ -409,6 +537,45 @@ class CrashesTheRival(Adversary):
         self.release()
 
 
+class CrashesTheFirstProposer(Adversary):
+    """Crashes the device that makes the first attempt, as soon as it has sent one message."""
+
+    def __init__(self):
+        self.has_struck = False
+
+    def on_send(self, event):
+        if not self.has_struck and event.envelope.is_a("PrepareMessage", "RequestAcceptMessage"):
+            self.has_struck = True
+            self.crash(event.device)
+
+
+def a_rival_proposes(run):
+    """Every device is a proposer: if the first one crashes, another one makes an attempt."""
+    crashed = {event.device for event in run.trace.of("crash")}
+    if {event.device for event, _ in run.messages(of="PrepareMessage")} - crashed:
+        return None
+    return run.wrong(
+        "no device asks for a promise after the first proposer has crashed",
+        *run.trace.of("crash"),
+        about=about.missing(None, "PrepareMessage"),
+    )
+
+
+def require_rivals(submission):
+    """Fail a program with a single proposer, which keeps all rules because it has no rival."""
+    if not submission.is_original:  # that course does not ask for more than one attempt
+        runs = submission.runs(devices=(3,), seeds=1, adversary=CrashesTheFirstProposer, **LONG)
+        runs.satisfy(a_rival_proposes)
+
+
+def satisfy_paxos(submission, runs, *guarantees, rules):
+    """Check runs. Whatever breaks one of the rules must still keep the invariant behind it."""
+    if not submission.coverage.rules.broken:
+        runs.satisfy(*guarantees, rules=rules)
+    if submission.coverage.rules.broken:
+        runs.satisfy(*(INVARIANTS[rule] for rule in rules), *guarantees)
+
+
 def unless_sent(run, kind, reason):
     """What is wrong if no message of a kind is sent: it is about the step that Paxos stops at."""
     if any(run.messages(of=kind)):
@@ -437,6 +604,7 @@ def test_paxos_numbers_are_unique(submission):
     )
     if not submission.is_original:
         in_vain(submission, 1).satisfy("own_numbers")
+    require_rivals(submission)
 
 
 def proposals_are_made(run):
@@ -457,12 +625,16 @@ def test_paxos_proposers_follow_the_rules(submission):
 
     A wrong proposer is often lucky: so it is judged by what it does, and not by what comes of it.
     """
+    satisfy = partial(satisfy_paxos, submission, rules=["proposer_rules"])
     if submission.is_original:  # there nobody stays to tell a late proposer what was accepted
-        late_paxos(submission, 100).satisfy("proposer_rules", a_value_is_proposed)
-        submission.runs(devices=(5,), seeds=120, **LATE).satisfy("proposer_rules")
-    else:
-        late_paxos(submission, 30).satisfy("proposer_rules", a_value_is_proposed)
-        in_vain(submission, 8).satisfy("proposer_rules")
+        satisfy(late_paxos(submission, 100), a_value_is_proposed)
+        satisfy(submission.runs(devices=(5,), seeds=120, **LATE))
+        return
+    satisfy(late_paxos(submission, 30), "validity", a_value_is_proposed)
+    satisfy(in_vain(submission, 8))
+    if submission.coverage.rules.broken:  # it takes more runs to see whether that does harm
+        satisfy(in_vain(replace(submission, first=submission.first + 8), 16))
+    require_rivals(submission)
 
 
 def a_value_is_proposed(run):
@@ -476,16 +648,22 @@ def a_value_is_proposed(run):
     points=2,
     task="2.2",
     parts=ROLES,
+    after=[test_paxos_numbers_are_unique, test_paxos_proposers_follow_the_rules],
     hint="follow one attempt: who promises, who proposes, and who accepts?",
 )
 def test_paxos_chooses_one_value(submission):
     """PAXOS: only one value is ever accepted by a majority, and it was proposed."""
     late = late_paxos(submission, 80 if submission.is_original else 30)
-    late.satisfy("one_value_chosen", "acceptor_rules", something_is_accepted)
-    if not submission.is_original:
-        safe = ("one_value_chosen", "agreement", "validity", "own_numbers", *RULES)
-        in_vain(submission, 3).satisfy(*safe)
-        submission.stress(runs=60, limits=ATTACKED).satisfy(*safe)  # with a clock for each, too
+    if submission.is_original:
+        late.satisfy("one_value_chosen", "acceptor_rules", something_is_accepted)
+        return
+    satisfy = partial(satisfy_paxos, submission)
+    satisfy(late, "one_value_chosen", something_is_accepted, rules=["acceptor_rules"])
+    safe = ("one_value_chosen", "agreement", "validity", "own_numbers")
+    satisfy(in_vain(submission, 3), *safe, rules=RULES)
+    with_own_clocks = submission.stress(runs=60, limits=ATTACKED)
+    satisfy(with_own_clocks, *safe, rules=RULES)
+    require_rivals(submission)
 
 
 @case(
@@ -494,15 +672,16 @@ def test_paxos_chooses_one_value(submission):
     points=2,
     task="2.2",
     parts=ROLES,
-    needs=[test_paxos_numbers_are_unique, test_paxos_chooses_one_value],
+    after=[test_paxos_numbers_are_unique, test_paxos_chooses_one_value],
     hint="a rejected proposer receives no answer, so it needs a timeout, which should be "
     "partly random",
 )
 def test_paxos_decides(submission):
     """PAXOS: every device eventually decides."""
-    paxos_runs(submission, (2, 3, 5), decide=True, seeds=8, **LONG).satisfy("termination")
+    decided = ("termination",) if submission.is_original else DECIDED
+    paxos_runs(submission, (2, 3, 5), decide=True, seeds=8, **LONG).satisfy(*decided)
     if not submission.is_original:  # a first request may come too late for everybody
-        paxos_runs(submission, (3, 4, 5), seeds=12, **LATE).satisfy("termination")
+        paxos_runs(submission, (3, 4, 5), seeds=12, **LATE).satisfy(*decided)
 
 
 @case(
@@ -510,14 +689,13 @@ def test_paxos_decides(submission):
     bonus=True,
     task="2.3",
     parts=ROLES,
-    needs=[test_paxos_decides],
+    after=[test_paxos_decides],
     hint="many proposers interrupt each other: let the timeout grow, or draw it from a wide range",
 )
 def test_paxos_decides_among_many(submission):
     """PAXOS: 20 and 30 devices in async decide, too."""
-    paxos_runs(submission, (20, 30), decide=True, seeds=1, **MANY).satisfy(
-        "agreement", "termination"
-    )
+    decided = ("agreement", "termination") if submission.is_original else DECIDED
+    paxos_runs(submission, (20, 30), decide=True, seeds=1, **MANY).satisfy(*decided)
 
 
 @case(
@@ -525,13 +703,13 @@ def test_paxos_decides_among_many(submission):
     bonus=True,
     task="2.3",
     parts=ROLES,
-    needs=[test_paxos_decides],
+    after=[test_paxos_decides],
     hint="a majority is enough: are you waiting for a device that will never answer?",
 )
 def test_paxos_survives_a_crash(submission):
     """PAXOS: when one of five devices fails, at any time, the others decide the same value."""
     runs = partial(paxos_runs, submission, (5,), decide=True, seeds=8, **LONG)
-    promised = ("one_value_chosen", "agreement", "validity", "termination")
+    promised = ("one_value_chosen", *DECIDED)
     try:
         for network in (any_crashes, the_largest_crashes_early):
             runs(network=network).satisfy(*promised)
@@ -545,7 +723,8 @@ def test_paxos_survives_a_crash(submission):
         ) from None
     for late in () if submission.is_original else (("PromiseMessage",), STEPS[2:]):
         rival = partial(CrashesTheRival, late)
-        runs(adversary=rival, seeds=3, max_time=300).satisfy(*promised, *RULES)
+        attacks = runs(adversary=rival, seeds=3, max_time=300)
+        satisfy_paxos(submission, attacks, *promised, rules=RULES)
 
 
 def any_crashes(devices, seed):
