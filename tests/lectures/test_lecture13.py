@@ -5,6 +5,7 @@ its messages, and everything else that is no `Transfer` is a token.
 """
 
 import re
+from collections import Counter
 
 from emulators.api.lectures import about, textbook
 from emulators.api.suites import case
@@ -18,8 +19,10 @@ TOKENS = ("begin_snapshot", "receive_token")
 LONG = {"max_rounds": 2000, "max_time": 200, "max_messages": 20_000}
 ENDS = textbook.Termination
 """As a class, so that each run goes on to its end, past the open parts of later tasks."""
-MONEY = ("money_rules", "channel_states")
 OUTCOMES = ("complete_records", "conservation", "channel_states", "consistent_cut", "termination")
+GUARANTEES = ("closing_rule", *OUTCOMES)
+RULES = ("token_rules", "money_rules")
+"""A node may also hold its token back until it next uses a channel, or record in another way."""
 
 
 def role(event):
@@ -43,6 +46,90 @@ def crowded(snapshots):
     }
 
 
+def orders(run, name):
+    """The commands with a name that the nodes have received, each with its event."""
+    received = run.messages("receive", of="Command")
+    observer = run.config.devices - 2
+    return [
+        (event, order)
+        for event, order in received
+        if order.name == name and event.device < observer
+    ]
+
+
+def who_begins_records(run):
+    """The node that starts a snapshot records its balance."""
+    cuts = {(event.device, event.subject) for event in run.trace.of("cut")}
+    begun = orders(run, "Begin")
+    for event, order in begun:
+        if (event.device, order.arguments[0]) not in cuts:
+            return run.wrong(
+                f"device {event.device} starts snapshot {order.arguments[0]}, but never records",
+                event,
+                about=about.missing(event.device, "record"),
+            )
+    return None if begun else run.nothing_to_judge("no snapshot was started")
+
+
+def who_begins_tells_all(run):
+    """The node that starts a snapshot sends a token on each outgoing channel."""
+    created = {event.device for event, _ in orders(run, "Create")}
+    tokens = [event for event in run.trace.of("send") if role(event) == "token"]
+    for begin, _ in orders(run, "Begin"):
+        own = [token for token in tokens if token.device == begin.device]
+        reached = {token.envelope.destination for token in own if token.time >= begin.time}
+        if left_out := created - reached - {begin.device}:
+            return run.wrong(
+                f"device {begin.device} starts a snapshot, but sends device {min(left_out)} "
+                "no token",
+                begin,
+                about=about.missing(begin.device, "SnapshotToken"),
+            )
+    return None
+
+
+def no_money_separates_record_and_token(run):
+    """The node that starts a snapshot sends no money on a channel between its record and its token
+    on that channel.
+    """
+    for begin, order in orders(run, "Begin"):
+        snapshot = order.arguments[0]
+        has_recorded = False
+        told = set()
+        for event in run.trace.of("cut", "send"):
+            if event.device != begin.device:
+                continue
+            if event.kind == "cut":
+                has_recorded = has_recorded or event.subject == snapshot
+            elif role(event) == "token" and event.envelope.field("snapshot") in (snapshot, None):
+                told.add(event.envelope.destination)
+            elif role(event) == "Transfer" and has_recorded != (event.envelope.destination in told):
+                return run.wrong(
+                    f"device {event.device} sends money to device {event.envelope.destination} "
+                    f"between its record and its token for snapshot {snapshot}",
+                    event,
+                    about=about.message(event),
+                )
+    return None
+
+
+def balances_follow_the_transfers(run):
+    """In the end, each node has its first balance, plus what it received, minus what it sent."""
+    due = Counter({event.device: order.arguments[1] for event, order in orders(run, "Create")})
+    for event, transfer in run.messages("receive", of="Transfer"):
+        due[event.device] += transfer.amount
+    for event, transfer in run.messages("send", of="Transfer"):
+        due[event.device] -= transfer.amount
+    for node, amount in due.items():
+        if run.devices[node].balance != amount:
+            return run.wrong(
+                f"device {node} ends with a balance of {run.devices[node].balance}, "
+                f"but its transfers result in {amount}",
+                about=about.value(node, "balance"),
+            )
+    return None
+
+
 # -- task 2: the marker rules
 
 
@@ -54,7 +141,11 @@ def crowded(snapshots):
 )
 def test_who_begins_sends_tokens(submission):
     """The node that starts a snapshot records and immediately sends a token to all others."""
-    submission.runs(devices=(4, 6), seeds=2, **LONG).satisfy(BeginRule)
+    runs = submission.runs(devices=(4, 6), seeds=2, **LONG)
+    runs.satisfy(who_begins_records, who_begins_tells_all, rules=[BeginRule])
+    if submission.coverage.rules.broken:  # a late token does harm only if money gets ahead of it
+        busy = submission.runs(devices=(4,), seeds=2, **crowded(snapshots=4))
+        busy.satisfy(no_money_separates_record_and_token)
 
 
 @case(
@@ -62,12 +153,13 @@ def test_who_begins_sends_tokens(submission):
     points=2,
     task="2.1",
     parts=TOKENS,
-    needs=[test_who_begins_sends_tokens],
+    after=[test_who_begins_sends_tokens],
     hint="the first token of a snapshot makes a node record; each token closes one channel",
 )
 def test_every_record_is_completed(submission):
     """Every node records for each snapshot and closes all its channels."""
-    against_the_adversary(submission, 10).satisfy("closing_rule", "complete_records", ENDS)
+    runs = against_the_adversary(submission, 10)
+    runs.satisfy("closing_rule", "complete_records", ENDS, who_begins_records)
 
 
 @case(
@@ -75,51 +167,60 @@ def test_every_record_is_completed(submission):
     points=2,
     task="2.1",
     parts=TOKENS,
-    needs=[test_every_record_is_completed],
+    after=[test_every_record_is_completed],
     hint="at the first token, record immediately, and send your tokens before anything else",
 )
 def test_every_cut_is_consistent(submission):
     """Money that is received before a cut was also sent before it."""
-    against_the_adversary(submission, 12).satisfy("token_rules", "consistent_cut", ENDS)
+    runs = against_the_adversary(submission, 12)
+    runs.satisfy("consistent_cut", ENDS, who_begins_records, rules=["token_rules"], each=True)
+    if submission.coverage.rules.broken:
+        busy = submission.runs(devices=(5,), seeds=3, **crowded(snapshots=4))
+        busy.satisfy("consistent_cut", ENDS)
 
 
 @case(
     BANK,
     points=2,
     task="2.2",
-    needs=[test_every_record_is_completed],
+    after=[test_every_record_is_completed],
     hint="record an amount only in the state of its own channel, and only while that is open",
 )
 def test_channels_are_exactly_what_is_on_its_way(submission):
     """The state of a channel is the money that was in transit."""
-    against_the_adversary(submission, 10, settings={"SNAPSHOTS": 1}).satisfy(*MONEY)
-    submission.runs(devices=(4, 5), seeds=2, **crowded(snapshots=1)).satisfy(*MONEY)
+    exact = ("channel_states", "conservation", "complete_records")
+    attacked = against_the_adversary(submission, 10, settings={"SNAPSHOTS": 1})
+    attacked.satisfy(*exact, rules=["money_rules"])
+    busy = submission.runs(devices=(4, 5), seeds=2, **crowded(snapshots=1))
+    busy.satisfy(*exact, who_begins_records, balances_follow_the_transfers, rules=["money_rules"])
 
 
 @case(
     BANK,
     points=2,
     task="2.3",
-    needs=[test_every_cut_is_consistent, test_channels_are_exactly_what_is_on_its_way],
+    after=[test_every_cut_is_consistent, test_channels_are_exactly_what_is_on_its_way],
     hint="each snapshot has a separate record, and an amount may belong to several of them",
 )
 def test_every_snapshot_has_all_money(submission):
     """Every snapshot accounts for all the money, even when several are taken at once."""
-    against_the_adversary(submission, 24, types=("sync", "async")).satisfy("all")
-    submission.runs(devices=(5,), seeds=1, **crowded(snapshots=11)).satisfy("all")
+    attacked = against_the_adversary(submission, 24, types=("sync", "async"))
+    attacked.satisfy(*GUARANTEES, rules=RULES)
+    busy = submission.runs(devices=(5,), seeds=1, **crowded(snapshots=11))
+    busy.satisfy(*GUARANTEES, who_begins_records, rules=RULES)
 
 
 @case(
     BANK,
     task="2.3",
-    needs=[test_every_snapshot_has_all_money],
+    after=[test_every_snapshot_has_all_money],
     hint="what in your rules depends on the number of nodes? Each sends a token to every other",
 )
 def test_twenty_nodes(submission):
     """With twenty nodes, every snapshot accounts for all the money."""
     few = {"SNAPSHOTS": 2}
     runs = submission.runs(devices=(22,), types=("async",), seeds=1, settings=few, **LONG)
-    runs.satisfy(*OUTCOMES)
+    runs.satisfy(*OUTCOMES, who_begins_records)
 
 
 # -- scripts: one message after the other, so that it is known what has to come out
@@ -182,6 +283,19 @@ def without_channels_to_the_newcomer(story):
         story.wait(LONG["max_time"])
 
 
+def has_other_messages(run):
+    """Whether a channel carries more than transfers and one token for each snapshot.
+
+    A script takes a fixed number of messages from each channel, so its result is then another one.
+    """
+    own = [event.envelope for event in run.trace.of("send") if role(event) == "token"]
+    between_nodes = [sent for sent in own if sent.destination != sent.sender]
+    if not all(sent.is_a("SnapshotToken") for sent in between_nodes):
+        return True
+    tokens = {(sent.sender, sent.destination, sent.field("snapshot")) for sent in between_nodes}
+    return len(tokens) < len(between_nodes)
+
+
 def prints(*expected):
     """Return a judgement: the last snapshot that is printed has these states, all others are 0."""
 
@@ -191,6 +305,8 @@ def prints(*expected):
         found = [line for line in printed if not line.endswith("= 0")]
         if found == list(expected):
             return None
+        if has_other_messages(run):
+            return run.nothing_to_judge("the nodes send further messages, which shift the cut")
         return run.wrong(
             f"the snapshot should have {_list(expected)}; it has {_list(found) or 'nothing'}",
             about=[
@@ -205,9 +321,8 @@ def prints(*expected):
 
 def about_state(run, line):
     """The part of a record that a printed line shows; for a channel, also its last transfer."""
-    orders = [event.message for event in run.trace.of("send") if role(event) == "Command"]
-    device = {order.arguments[0]: order.destination for order in orders if order.name == "Create"}
-    collected = [order.arguments[0] for order in orders if order.name == "Collect"]
+    device = {order.arguments[0]: event.device for event, order in orders(run, "Create")}
+    collected = [order.arguments[0] for _, order in orders(run, "Collect")]
     *source, node = map(device.get, map(int, re.findall(r"\d+", line.partition("=")[0])))
     if node is None or not collected:
         return []
@@ -230,35 +345,36 @@ def script(text):
     return {"devices": devices, "seeds": 1, "settings": {"SCRIPT": text}, "mix": (), **LONG}
 
 
+def finds(runs, *states):
+    """Any exact snapshot keeps the guarantees. The rules lead to the one with these states."""
+    runs.satisfy(*OUTCOMES, who_begins_records, rules=[prints(*states)])
+
+
 @case(
     BANK,
     task="2.3",
-    needs=[test_channels_are_exactly_what_is_on_its_way],
+    after=[test_channels_are_exactly_what_is_on_its_way],
     hint="draw the diagram of exercises/bank.txt: what crosses the cut?",
 )
 def test_a_script_finds_what_is_on_its_way(submission):
     """In exercises/bank.txt, the snapshot finds 100 in transit from node 2 to node 1."""
-    submission.runs(**script(ON_ITS_WAY)).satisfy(
-        prints("Node 1 = 700", "Node 2 = 700", "channel(2->1) = 100")
-    )
+    runs = submission.runs(**script(ON_ITS_WAY))
+    finds(runs, "Node 1 = 700", "Node 2 = 700", "channel(2->1) = 100")
 
 
 @case(
     BANK,
     task="2.3",
-    needs=[test_a_script_finds_what_is_on_its_way],
+    after=[test_a_script_finds_what_is_on_its_way, test_every_snapshot_has_all_money],
     hint="an amount can be in transit in one snapshot and part of a balance in another",
 )
 def test_two_snapshots_of_one_script_differ(submission):
     """Two snapshots that are taken at the same time have separate records."""
-    submission.runs(**script(TWO_AT_A_TIME.format(snapshot=1))).satisfy(
-        prints("Node 1 = 700", "Node 2 = 700", "channel(2->1) = 100")
-    )
-    submission.runs(**script(TWO_AT_A_TIME.format(snapshot=2))).satisfy(
-        prints("Node 1 = 700", "Node 2 = 400", "channel(1->2) = 300", "channel(2->1) = 100")
-    )
+    first, second = (submission.runs(**script(TWO_AT_A_TIME.format(snapshot=n))) for n in (1, 2))
+    finds(first, "Node 1 = 700", "Node 2 = 700", "channel(2->1) = 100")
+    finds(second, "Node 1 = 700", "Node 2 = 400", "channel(1->2) = 300", "channel(2->1) = 100")
     story = without_channels_to_the_newcomer
     beyond_the_story = {"max_rounds": 2 * LONG["max_rounds"], "max_time": 2 * LONG["max_time"]}
-    submission.runs(story=story, types=("async",), **script(NEWCOMER) | beyond_the_story).satisfy(
-        "all", prints("Node 2 = 500", "channel(1->10) = 1000", "channel(10->3) = 40")
-    )
+    joined = submission.runs(story=story, types=("async",), **script(NEWCOMER) | beyond_the_story)
+    states = prints("Node 2 = 500", "channel(1->10) = 1000", "channel(10->3) = 40")
+    joined.satisfy(*GUARANTEES, rules=[*RULES, states])
