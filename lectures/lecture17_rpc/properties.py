@@ -62,7 +62,9 @@ class OwnAnswers(Calls):
         self._received.pop(event.device, None)
 
     def on_log(self, event: Event) -> None:
-        """Note an execution."""
+        """Note an execution, unless it is a client's own."""
+        if event.device in self._invoked:
+            return
         for client in self.open:
             self.lines[client].add(event.subject)
 

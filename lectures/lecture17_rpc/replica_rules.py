@@ -210,5 +210,20 @@ class ReplicaRules(NumberedCalls):
         return super().not_judged() if self._knows_views else unknown
 
 
+class BackupFirst(ReplicaRules):
+    """A primary confirms a view, or replies, only after its backup has acknowledged.
+
+    This is what the rules for replicas are for. It leaves open who replies, where the result is
+    computed, and how soon a primary without a backup confirms its view.
+    """
+
+    events_only = needs_clock = True
+
+    def _report(self, deed: str, rule: str, event: Event, name: str, *before: Event | None) -> None:
+        is_about_the_result = name == "result"
+        if rule in (_TRANSFER, _BACKUP_FIRST) and not is_about_the_result:
+            super()._report(deed, rule, event, name, *before)
+
+
 def _raise(times: dict[tuple[int, int], int], link: tuple[int, int], time: int) -> None:
     times[link] = max(times.get(link, _NEVER), time)

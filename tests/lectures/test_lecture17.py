@@ -18,10 +18,12 @@ from lectures.lecture17_rpc.given import (
     StoreClient,
     ViewIs,
 )
+from lectures.lecture17_rpc.replica_rules import BackupFirst
 
 LONGEST_TIMEOUT = 2
 PATIENCE = 2 * LONGEST_TIMEOUT + 1  # seconds for one call, where all messages arrive
 OUTAGE = 35  # seconds: more than a program counts on that gives up, or forgets by the clock
+EVENTUALLY = 15  # the same for a client that breaks the rule for its timeout
 OPERATIONS = 5
 BUSY = {"OPERATIONS": OPERATIONS, "PAUSE": 0.0}
 SLOW = {"OPERATIONS": OPERATIONS, "PAUSE": 3.0}
@@ -108,7 +110,7 @@ def about_waiting(story, client):
     ]
 
 
-def all_have(story, answers, within=PATIENCE):
+def all_have(story, answers, within=EVENTUALLY):
     def subjects(devices):
         slowest = min(clients_of(devices), key=lambda client: client.calls_answered)
         return about_waiting(story, slowest.index)
@@ -122,7 +124,7 @@ def all_have(story, answers, within=PATIENCE):
     )
 
 
-def answer_for(story, client, *operation, within=PATIENCE):
+def answer_for(story, client, *operation, within=EVENTUALLY):
     """Let a client call an operation; return a function that waits for the answer."""
     before = story.device(client).calls_answered
     story.cue(client, "perform", *operation)
@@ -135,9 +137,13 @@ def answer_for(story, client, *operation, within=PATIENCE):
     )
 
 
-def tell(submission, story, devices, settings, promises, types=ASYNC, smaller=()):
+CALL_RULES = ("client_rules", "no_flood", "in_time")
+"""How calls are numbered, and when they are repeated: other ways give the same results."""
+
+
+def tell(submission, story, devices, settings, promises, types=ASYNC):
     options = {"devices": (devices,), "types": types, "seeds": 1, "settings": settings}
-    submission.runs(story=story, smaller=smaller, **options).satisfy(*promises)
+    submission.runs(story=story, **options).satisfy(*promises, rules=CALL_RULES)
 
 
 def replies_to(client):
@@ -146,7 +152,7 @@ def replies_to(client):
 
 # -- task 1: retry
 
-OF_A_CALL = ("client_rules", "own_answers", "no_flood", "in_time")
+OF_A_CALL = ("own_answers", by_hand)
 CALLS = (("get", "y"), ("put", "x", ""), *[("append", "x", "p")] * 2, ("get", "x"), ("get", "x"))
 """With empty results, and with calls that equal the one before."""
 
@@ -172,17 +178,18 @@ def test_a_call_returns_its_result(submission):
     """Without faults, a call sends one request and returns its result."""
     for settings in (BUSY, SLOW):
         runs = submission.runs(devices=(2, 3), seeds=1, settings=settings, **SHORT)
-        runs.satisfy("all", all_calls_are_made, by_hand, nothing_is_sent_twice, few_messages)
+        rules = (*CALL_RULES, nothing_is_sent_twice, few_messages)
+        runs.satisfy("all", all_calls_are_made, by_hand, rules=rules)
 
 
 def the_server_is_cut_off(story):
     story.cut([SERVER])
     story.wait(OUTAGE)
     story.heal()
-    all_have(story, 1)
+    all_have(story, 1, within=OUTAGE + EVENTUALLY)  # a timeout may have doubled all the while
 
 
-@case("Retrying", task="1", needs=[test_a_call_returns_its_result])
+@case("Retrying", task="1", after=[test_a_call_returns_its_result])
 def test_the_client_asks_until_it_is_answered(submission):
     """A client retries, neither too often nor too rarely, until it is answered."""
     tell(submission, the_server_is_cut_off, 2, BUSY, OF_A_CALL, types=("sync", "async"))
@@ -212,19 +219,19 @@ def all_old_replies_come_again(story):
     all_have(story, MANY["OPERATIONS"])
 
 
-@case("Retrying", points=2, task="1", needs=[test_the_client_asks_until_it_is_answered])
+@case("Retrying", points=2, task="1", after=[test_the_client_asks_until_it_is_answered])
 def test_an_old_reply_changes_nothing(submission):
     """A late or duplicated reply is not mistaken for another one and triggers no request."""
     tell(submission, old_replies_keep_coming, 2, ON_CUE, OF_A_CALL)
     tell(submission, the_first_replies_are_lost, 2, ON_CUE, OF_A_CALL)
     tell(submission, all_old_replies_come_again, 2, MANY | {"PAUSE": 0.1}, OF_A_CALL)
-    submission.stress(runs=16, devices=(2, 3)).satisfy()
+    submission.stress(runs=16, devices=(2, 3)).satisfy(rules=CALL_RULES)
 
 
 # -- task 2: exactly once
 
-RULES = ("at_most_once", "server_rules", *OF_A_CALL)
-ONCE = (*RULES, "linearizable=store")
+OF_A_SERVER = ("at_most_once", "server_rules", "own_answers")
+ONCE = (*OF_A_SERVER, "linearizable=store")
 
 
 def one_client_gets_no_reply(story):
@@ -245,34 +252,46 @@ def all_comes_again(answers, *pauses):
     return old_messages_come_again
 
 
+def equal_calls_and_their_duplicates(story):
+    """Only its number tells a duplicate from a new call, however old it is and before any Done."""
+    all_have(story, 1)
+    for _ in range(OPERATIONS):
+        answer_for(story, 1, "append", "x", "p")()
+    story.wait(2 * OUTAGE)
+    story.repeat(story.sent(is_request), "all requests")
+    story.wait(1)
+    answer_for(story, 1, "get", "x")()
+
+
 def executes_once(submission):
     tell(submission, the_first_replies_are_lost, 3, ON_CUE, ONCE)
     tell(submission, all_comes_again(OPERATIONS, 1, 1, 300), 2, BUSY, ONCE)
     tell(submission, one_client_gets_no_reply, 3, BUSY, ONCE)
-    tell(submission, all_comes_again(MANY["OPERATIONS"], 1), 12, MANY, RULES)
+    tell(submission, all_comes_again(MANY["OPERATIONS"], 1), 12, MANY, OF_A_SERVER)
 
 
-@case("ExactlyOnce", points=2, task="2", needs=[test_an_old_reply_changes_nothing])
+@case("ExactlyOnce", points=2, task="2", after=[test_an_old_reply_changes_nothing])
 def test_a_copy_is_answered_but_not_executed(submission):
     """A duplicate request, however late, is not executed and gets the original result."""
     runs = submission.runs(devices=(2, 4), seeds=1, settings=BUSY, **SHORT)
-    runs.satisfy("all", all_calls_are_made, few_messages)
+    runs.satisfy("all", all_calls_are_made, rules=(*CALL_RULES, few_messages))
     executes_once(submission)
 
 
-@case("ExactlyOnce", points=2, task="2", needs=[test_a_copy_is_answered_but_not_executed])
+@case("ExactlyOnce", points=2, task="2", after=[test_a_copy_is_answered_but_not_executed])
 def test_the_store_is_linearizable(submission):
     """Despite losses, delays and duplicates, the store is linearizable and every call returns."""
-    submission.stress(runs=24, devices=(2, 3, 4)).satisfy()
+    submission.stress(runs=24, devices=(2, 3, 4)).satisfy(rules=CALL_RULES)
+    tell(submission, equal_calls_and_their_duplicates, 2, ON_CUE, ONCE)
 
 
 # -- task 3: forget
 
 
-@case("Forgetful", points=2, task="3", needs=[test_an_old_reply_changes_nothing])
+@case("Forgetful", points=2, task="3", after=[test_an_old_reply_changes_nothing])
 def test_the_memory_is_bounded(submission):
     """The server's state does not grow with the number of requests."""
-    promises = ("at_most_once", "server_rules", "own_answers", "all_answered")
+    promises = (*OF_A_SERVER, "all_answered")
     short = {"types": ASYNC, "devices": (2,), "seeds": 1, "settings": BUSY, **SHORT}
     submission.runs(network=ECHO, **short).satisfy(*promises)
     for devices, network in ((2, None), (3, ECHO)):
@@ -281,6 +300,8 @@ def test_the_memory_is_bounded(submission):
             types=ASYNC, devices=(devices,), seeds=1, settings=many, network=network, **LONG
         )
         runs.satisfy(*promises, "bounded_memory", each=True)
+    # To forget by the clock also bounds the memory.
+    tell(submission, equal_calls_and_their_duplicates, 2, ON_CUE, OF_A_SERVER)
 
 
 class LosesDone(Adversary):
@@ -289,30 +310,29 @@ class LosesDone(Adversary):
             self.lose(event)
 
 
-@case("Forgetful", task="3", needs=[test_the_memory_is_bounded])
+@case("Forgetful", task="3", after=[test_the_memory_is_bounded])
 def test_answers_that_have_arrived_are_forgotten(submission):
     """Once all clients have terminated, the server holds none of their answers."""
     runs = submission.runs(devices=(2, 5), seeds=2, settings=BUSY, **SHORT)
-    runs.satisfy(*ONCE, "termination", "answers_forgotten", all_calls_are_made, few_messages)
+    forgotten = (*ONCE, "termination", "answers_forgotten", all_calls_are_made)
+    runs.satisfy(*forgotten, rules=(*CALL_RULES, few_messages))
     for faults in ({"adversary": LosesDone}, {"network": ECHO}):
         runs = submission.runs(types=ASYNC, devices=(4,), seeds=1, settings=BUSY, **faults, **SHORT)
-        runs.satisfy(*RULES, "answers_forgotten")
+        runs.satisfy(*OF_A_SERVER, "answers_forgotten", rules=CALL_RULES)
 
 
-@case("Forgetful", points=2, task="3", needs=[test_an_old_reply_changes_nothing])
+@case("Forgetful", points=2, task="3", after=[test_an_old_reply_changes_nothing])
 def test_what_is_forgotten_is_not_executed_again(submission):
     """A duplicate is not executed even after its answer is forgotten, and every call returns."""
     executes_once(submission)
     short = submission.stress(runs=24, devices=(2, 3, 4), constants={"OPERATIONS": (3, 8)})
-    short.satisfy(*ONCE, "all_answered", "termination", "answers_forgotten")
+    short.satisfy(*ONCE, "all_answered", "termination", "answers_forgotten", rules=CALL_RULES)
 
 
 # -- task 4: primary and backup
 
-REPLICATED = (
-    *("safe_views", "view_rules", "replica_rules", "one_primary", "server_rules", "client_rules"),
-    *("own_answers", "in_time", "linearizable=store"),
-)
+REPLICATED = ("safe_views", "one_primary", "server_rules", "own_answers", "linearizable=store")
+REPLICATION_RULES = ("view_rules", "replica_rules", "client_rules", "in_time")
 PRIMARY, BACKUP, SPARE, ADA, BOB = 1, 2, 3, 4, 5
 TAKEOVER = 10  # seconds within which a replica is replaced, and a call is answered
 SILENCE = 3.2  # seconds after which every view server takes a replica for silent
@@ -622,10 +642,19 @@ BRIEF_STORIES = (
 )
 
 
+def satisfy_replicated(submission, runs, *guarantees):
+    """Check runs. Replicas that break a rule must still wait for their backups."""
+    if not submission.coverage.rules.broken:
+        runs.satisfy(*guarantees, rules=REPLICATION_RULES)
+    if submission.coverage.rules.broken:
+        runs.satisfy(BackupFirst, *guarantees)
+
+
 def replicated(submission, *stories):
     smaller = [{"story": story, "devices": (5,)} for story in BRIEF_STORIES]
+    options = {"devices": (6,), "types": ASYNC, "seeds": 1, "settings": ON_CUE, "smaller": smaller}
     for story in stories:
-        tell(submission, story, 6, ON_CUE, REPLICATED, smaller=smaller)
+        satisfy_replicated(submission, submission.runs(story=story, **options), *REPLICATED)
 
 
 @case(
@@ -638,7 +667,8 @@ def replicated(submission, *stories):
 def test_the_store_survives_crashes(submission):
     """When two replicas crash, one after the other, no operation is lost or executed twice."""
     runs = submission.runs(devices=(6,), seeds=1, settings=BUSY, **SHORT)
-    runs.satisfy("all", "termination", all_calls_are_made)
+    finished = ("answered_unless_stuck", "termination", all_calls_are_made)
+    satisfy_replicated(submission, runs, *REPLICATED, *finished)
     replicated(submission, two_crash(PRIMARY, BACKUP, "append"), two_crash(BACKUP, PRIMARY, "put"))
     replicated(
         submission, the_primary_is_alone_for_a_while, *map(is_never_heard, (PRIMARY, BACKUP))
@@ -650,7 +680,7 @@ def test_the_store_survives_crashes(submission):
     bonus=True,
     points=2,
     task="4",
-    needs=[test_the_store_survives_crashes],
+    after=[test_the_store_survives_crashes],
     hint="a replica that is cut off is still alive, and believes that its old view is current",
 )
 def test_no_two_primaries_answer(submission):
@@ -665,11 +695,12 @@ def test_no_two_primaries_answer(submission):
     bonus=True,
     points=2,
     task="4",
-    needs=[test_no_two_primaries_answer],
+    after=[test_no_two_primaries_answer],
     hint="any message may be delayed or duplicated, including a view, the state and an "
     "acknowledgment",
 )
 def test_the_replicated_store_is_linearizable(submission):
     """The replicated store is linearizable despite losses, delays, partitions and crashes."""
     replicated(submission, the_backup_is_not_heard, the_backups_take_turns)
-    submission.stress(runs=10).satisfy()
+    attacked = submission.stress(runs=10)
+    satisfy_replicated(submission, attacked, *REPLICATED, "answered_unless_stuck")
