@@ -94,7 +94,7 @@ class CoordinatorRules(OfAccounts):
         banks = range(COORDINATOR + 1, self.number_of_devices)
         if not self.outcome:
             self.outcome, self._first = outcome, [event]
-            if outcome == COMMIT and (lacking := [*{*banks} - self.promised]):
+            if outcome == COMMIT and (lacking := set(banks) - self._yes_voters()):
                 self._report_lacking(min(lacking), event)
         elif outcome != self.outcome and len(self.acknowledged) < len(banks):
             first, *restart = self._first
@@ -107,6 +107,9 @@ class CoordinatorRules(OfAccounts):
                 notes=[self.outcome, *["restarts"] * len(restart), outcome],
                 about=[about.message(sent, "outcome") for sent in (first, event)],
             )
+
+    def _yes_voters(self) -> set[int]:
+        return self.promised
 
     def _report_lacking(self, bank: int, event: Event) -> None:
         noes = [vote for vote in self._votes if vote.envelope.sender == bank][-1:]
@@ -269,3 +272,31 @@ class ParticipantRules(OfAccounts):
                     prepare,
                     about=[about.ignored(prepare), about.missing(bank, "Vote")],
                 )
+
+
+class SoundDecision(CoordinatorRules):
+    """The coordinator sends COMMIT only if all accounts have prepared, and sticks to its decision.
+
+    Unlike the rules, this leaves open how the votes reach the coordinator.
+    """
+
+    events_only = True
+
+    def _yes_voters(self) -> set[int]:
+        return set(self.having(PREPARED, COMMITTED))
+
+
+class KeptPromise(ParticipantRules):
+    """A participant votes yes only if it can commit, and then decides only as it is told.
+
+    Unlike the rules, this does not make it repeat its yes: at worst, the coordinator then aborts.
+    """
+
+    events_only = safety = clock_optional = True
+
+    def _judge_no(self, bank: int, event: Event) -> None:
+        if bank not in self.promised:
+            super()._judge_no(bank, event)
+
+    def _judge_silence(self, now: float) -> None:
+        """Accept silence."""

@@ -14,18 +14,36 @@ from lectures.lecture19_commit.given import (
     Decision,
 )
 from lectures.lecture19_commit.properties import entry_of
+from lectures.lecture19_commit.rules import KeptPromise, SoundDecision
 
 NOBODY = -1
 SHORT, LONG = 0.3, 5.0  # seconds: less than any timeout of the text, and more than two
 PATIENCE, OUTAGE = 11.0, 65.0  # more than a coordinator waits for votes; more than many tries
 MOST_MESSAGES = 60  # of one run that are hit by a fault; a program that floods has more
-SAFETY = ("coordinator_rules", "participant_rules", "validity", "atomicity")
+SAFETY = ("validity", "atomicity")
+RULES = ("coordinator_rules", "participant_rules")
 ONLY_BANK_1_IS_IMPATIENT = {"clock": [{"device": [COORDINATOR, 2], "drift": -0.9}]}
 
 
 def runs(submission, closed=NOBODY, show="", **options):
     usual = {"types": ("async",), "devices": (3,), "seeds": 1, "max_messages": 3_000, "mix": ()}
     return submission.runs(settings={"CLOSED": closed, "SHOW": show}, **usual | options)
+
+
+def satisfy(submission, chosen_runs, *guarantees):
+    """Check runs, by default for all promises.
+
+    A program that breaks a rule must still keep the part of the rules that atomicity rests on.
+    """
+    guarantees = guarantees or promises_of(submission)
+    if not submission.coverage.rules.broken:
+        chosen_runs.satisfy(*guarantees, rules=RULES)
+    if submission.coverage.rules.broken:
+        chosen_runs.satisfy(SoundDecision, KeptPromise, *guarantees)
+
+
+def promises_of(submission):
+    return [name for name in submission.promises if name not in RULES]
 
 
 def far_away(bank):
@@ -138,7 +156,7 @@ class AtMessages(Adversary):
             self.hold(event, self.stalled[link] - event.seconds)
 
 
-def at_each_message(submission, *choices, promises=("all",), **options):
+def at_each_message(submission, *choices, promises=(), **options):
     """Judge a run without faults. Then add each fault of the first choice to each message of that
     run, and go on in the same way with the later messages and the other choices.
     """
@@ -146,7 +164,8 @@ def at_each_message(submission, *choices, promises=("all",), **options):
 
     def judge(faults, choices):
         sent = set()
-        replace(same_run, adversary=lambda config: AtMessages(faults, sent)).satisfy(*promises)
+        attacked = replace(same_run, adversary=lambda config: AtMessages(faults, sent))
+        satisfy(submission, attacked, *promises)
         later = sorted(number for number in sent if number > max(faults, default=-1))
         for number in later[:MOST_MESSAGES] if choices else ():
             for fault in choices[0]:
@@ -156,7 +175,7 @@ def at_each_message(submission, *choices, promises=("all",), **options):
 
 
 def against_the_adversary(submission, runs, **bounds):
-    submission.stress(runs=runs, settings={"SHOW": ""}, **bounds).satisfy("all")
+    satisfy(submission, submission.stress(runs=runs, settings={"SHOW": ""}, **bounds))
 
 
 class WhenAllHavePrepared(Adversary):
@@ -185,6 +204,23 @@ def votes_are_held(story):
     story.call("coordinator", (COORDINATOR,))
     votes = story.hold(lambda message: message.source == 1, "the messages from bank 1")
     return votes, story.lose(is_decision, "all decisions")
+
+
+def a_bank_is_never_asked(story):
+    story.call("bank", (1, 2))
+    story.lose(lambda message: message.destination == 2, "the messages to bank 2")
+    story.wait(PATIENCE)
+
+
+def an_account_is_closed_at_the_start(bank):
+    """`CLOSED` does not name this bank, so only its vote can tell the others."""
+
+    def it_is_closed_before_it_is_asked(story):
+        story.call("bank", (1, 2))
+        story.cue(bank, "close_from_outside")
+        story.wait(PATIENCE)
+
+    return it_is_closed_before_it_is_asked
 
 
 def a_vote_comes_after_the_decision(story):
@@ -302,7 +338,9 @@ def show(submission, name, judgement):
         scenarios = required(run.module, "BLOCKING")
         if isinstance(scenarios, dict) and not scenarios.get(name):
             raise NotYetImplemented(f'BLOCKING["{name}"] is empty')
-    runs(submission, show=name, types=("sync",)).satisfy(judgement)
+    # A bank that would not have decided anyway, or decides as it likes, shows nothing.
+    runs(submission, types=("sync",)).satisfy(*promises_of(submission))
+    runs(submission, show=name, types=("sync",)).satisfy(judgement, *SAFETY)
 
 
 # -- task 2
@@ -313,48 +351,51 @@ BOTH = ("sync", "async")
 @case("TwoPhaseCommit", task="2")
 def test_all_commit(submission):
     """If every bank can commit and nothing fails, they all commit."""
-    runs(submission, types=BOTH, devices=(3, 4, 6)).satisfy("all")
-    runs(submission, devices=(4,), network=far_away(2)).satisfy("all")
+    satisfy(submission, runs(submission, types=BOTH, devices=(3, 4, 6)))
+    satisfy(submission, runs(submission, devices=(4,), network=far_away(2)))
+    runs(submission, story=a_bank_is_never_asked).satisfy(*SAFETY)
 
 
-@case("TwoPhaseCommit", task="2", needs=[test_all_commit])
+@case("TwoPhaseCommit", task="2", after=[test_all_commit])
 def test_one_no_aborts_all(submission):
     """If one account refuses, all banks abort."""
     for closed in (1, 2, 3):
-        runs(submission, closed, types=BOTH, devices=(4,)).satisfy("all")
+        satisfy(submission, runs(submission, closed, types=BOTH, devices=(4,)))
     for closed, slow in ((1, 1), (1, 2), (2, 1), (2, 2)):
-        runs(submission, closed, network=far_away(slow)).satisfy("all")
+        satisfy(submission, runs(submission, closed, network=far_away(slow)))
+    for story in map(an_account_is_closed_at_the_start, (1, 2)):
+        satisfy(submission, runs(submission, story=story), *SAFETY)
     against_the_adversary(submission, 6, faults=())
 
 
 # -- task 3
 
 
-@case("TwoPhaseCommit", task="3", needs=[test_one_no_aborts_all])
+@case("TwoPhaseCommit", task="3", after=[test_one_no_aborts_all])
 def test_a_lost_message(submission):
     """All banks reach the same decision if any one or two messages are lost."""
     at_each_message(submission, [lose, link_fails(PATIENCE)], closed=2)
     at_each_message(submission, [lose], [lose])
     at_each_message(submission, [link_fails(OUTAGE)])
-    runs(submission, story=no_vote_and_no_decision_comes).satisfy(*SAFETY)
+    satisfy(submission, runs(submission, story=no_vote_and_no_decision_comes), *SAFETY)
 
 
-@case("TwoPhaseCommit", task="3", needs=[test_a_lost_message])
+@case("TwoPhaseCommit", task="3", after=[test_a_lost_message])
 def test_a_late_message(submission):
     """All banks reach the same decision, once, if any message is delayed or duplicated."""
     at_each_message(submission, [twice(LONG), late(0.7), link_stalls(PATIENCE)])
     at_each_message(submission, [twice(LONG), late(LONG)], closed=2)
     at_each_message(submission, [lose], network={**far_away(2), "duplicate": 1})
     at_each_message(submission, [link_stalls(3)], promises=SAFETY, network=ONLY_BANK_1_IS_IMPATIENT)
-    runs(submission, story=a_vote_comes_after_the_decision).satisfy(*SAFETY)
+    satisfy(submission, runs(submission, story=a_vote_comes_after_the_decision), *SAFETY)
     against_the_adversary(submission, 16, faults=("loss", "duplicate", "delay", "partition"))
 
 
-@case("TwoPhaseCommit", task="3", needs=[test_a_lost_message])
+@case("TwoPhaseCommit", task="3", after=[test_a_lost_message])
 def test_a_device_that_stays_down(submission):
     """If a device stays down, the others decide, unless they must wait for the coordinator."""
     for bank in (1, 2):
-        runs(submission, network={"crash": [{"device": bank, "at": "0s"}]}).satisfy("all")
+        satisfy(submission, runs(submission, network={"crash": [{"device": bank, "at": "0s"}]}))
     at_each_message(submission, [crash(None)], devices=(4,))
     at_each_message(submission, [together(twice(SHORT), crash(None))])
     at_once = [banks_crash(None, bank, after=0) for bank in (1, 2)]
@@ -364,7 +405,7 @@ def test_a_device_that_stays_down(submission):
 # -- task 4
 
 
-@case("TwoPhaseCommit", points=2, task="4", needs=[test_a_lost_message])
+@case("TwoPhaseCommit", points=2, task="4", after=[test_a_lost_message])
 def test_a_crash_after_each_send(submission):
     """All banks reach the same decision if a device crashes and restarts after any send."""
     at_each_message(submission, [crash(0), crash(SHORT), crash(LONG)])
@@ -372,15 +413,14 @@ def test_a_crash_after_each_send(submission):
     at_each_message(submission, [crash(SHORT)], types=("sync",), devices=(4,))
 
 
-@case("TwoPhaseCommit", task="4", needs=[test_a_crash_after_each_send])
+@case("TwoPhaseCommit", task="4", after=[test_a_crash_after_each_send])
 def test_the_uncertain_wait(submission):
     """Participants that have voted yes wait for the coordinator, however long it is down."""
-    runs(submission, devices=(3, 4), adversary=WhenAllHavePrepared).satisfy(
-        the_uncertain_wait, "all"
-    )
+    outage = runs(submission, devices=(3, 4), adversary=WhenAllHavePrepared)
+    satisfy(submission, outage, the_uncertain_wait, *promises_of(submission))
 
 
-@case("TwoPhaseCommit", points=2, task="4", needs=[test_a_crash_after_each_send])
+@case("TwoPhaseCommit", points=2, task="4", after=[test_a_crash_after_each_send])
 def test_a_crash_and_another_fault(submission):
     """All banks reach the same decision if another fault precedes or follows a crash."""
     forgets = [
@@ -395,12 +435,13 @@ def test_a_crash_and_another_fault(submission):
     at_each_message(submission, [*forgets, *others])
     at_each_message(submission, forgets[:1], closed=2)
     at_each_message(submission, [lose, crash(SHORT)], [crash(SHORT)])
-    runs(submission, story=an_abort_is_cut_short).satisfy(*SAFETY)
+    satisfy(submission, runs(submission, story=an_abort_is_cut_short), *SAFETY)
 
 
-@case("TwoPhaseCommit", task="4", needs=[test_a_late_message, test_a_crash_and_another_fault])
+@case("TwoPhaseCommit", task="4", after=[test_a_late_message, test_a_crash_and_another_fault])
 def test_against_the_adversary(submission):
     """All properties hold under a mix of losses, delays, duplicates, partitions and crashes."""
+    satisfy(submission, runs(submission))  # to abort always would survive any fault
     against_the_adversary(submission, 30)
 
 
@@ -409,13 +450,13 @@ def test_against_the_adversary(submission):
 WHEN = "follow the run without faults: in which round is each message sent and received?"
 
 
-@case("TwoPhaseCommit", task="5", needs=[test_a_device_that_stays_down], hint=WHEN)
+@case("TwoPhaseCommit", task="5", after=[test_a_device_that_stays_down], hint=WHEN)
 def test_blocked_beside_a_commit(submission):
     """In your scenario "commit", a bank is blocked while the other has committed."""
     show(submission, "commit", blocked_beside_a_commit)
 
 
-@case("TwoPhaseCommit", task="5", needs=[test_a_device_that_stays_down], hint=WHEN)
+@case("TwoPhaseCommit", task="5", after=[test_a_device_that_stays_down], hint=WHEN)
 def test_blocked_beside_an_abort(submission):
     """In your scenario "abort", a bank is blocked while the other has aborted."""
     show(submission, "abort", blocked_beside_an_abort)
@@ -435,13 +476,15 @@ def test_asking_ends_the_wait(submission):
     at_each_message(submission, [together(crash(None), banks_crash(None, 2))], devices=(4,))
 
 
-@case("CooperativeCommit", bonus=True, task="6", needs=[test_asking_ends_the_wait])
+@case("CooperativeCommit", bonus=True, task="6", after=[test_asking_ends_the_wait])
 def test_asking_is_no_guessing(submission):
     """If no running bank knows the outcome, they all wait, and the other properties still hold."""
-    runs(submission, devices=(3, 4), adversary=WhenAllHavePrepared).satisfy(
-        the_uncertain_wait, "all"
-    )
+    outage = runs(submission, devices=(3, 4), adversary=WhenAllHavePrepared)
+    satisfy(submission, outage, the_uncertain_wait, *promises_of(submission))
     at_each_message(submission, [together(crash(LONG), receiver_crashes(LONG))], devices=(4,))
     for story in map(a_bank_is_asked_before_it_votes, (False, True)):
-        runs(submission, story=story, network=ONLY_BANK_1_IS_IMPATIENT).satisfy(*SAFETY)
+        satisfy(
+            submission, runs(submission, story=story, network=ONLY_BANK_1_IS_IMPATIENT), *SAFETY
+        )
+    at_each_message(submission, [crash(None)])  # banks that never ask never guess either
     against_the_adversary(submission, 20)
