@@ -1,0 +1,88 @@
+"""Safe variants of the reference solutions break only a rule, and one bug is one failure."""
+
+import pytest
+
+from emulators.grading import Submission
+from emulators.grading.grader import Judging, judged
+from emulators.grading.mutants import SOLUTIONS
+from emulators.grading.suites import suite
+
+pytestmark = pytest.mark.slow
+
+SKIPS_PHASE_ONE = {
+    "        self._network.prepare(self._proposed_id)\n": """\
+        if self._proposed_id == 0:
+            self._has_proposed = True
+            self._network.request_accept(0, self._preference)
+        else:
+            self._network.prepare(self._proposed_id)
+"""
+}
+SENDS_TOKENS_LATER = {
+    """\
+        for other in self.others:
+            self.medium.send(SnapshotToken(self.index, other, snapshot))
+""": """\
+        self.owed = [*self.owed, *((other, snapshot) for other in self.others)]
+        self.medium.set_timer(0.05, self.send_tokens)
+
+    owed = ()
+
+    def send_tokens(self):
+        owed, self.owed = self.owed, ()
+        for other, snapshot in owed:
+            self.medium.send(SnapshotToken(self.index, other, snapshot))
+
+    def send_money(self, destination, amount):
+        self.send_tokens()
+        super().send_money(destination, amount)
+"""
+}
+RETRIES_SLOWLY = {"TIMEOUT = 0.5": "TIMEOUT = 3"}
+PREPARE = "            self.medium.send(Prepare(self.index, participant))\n"
+VOTES_ONLY_ONCE = {
+    PREPARE: 2 * PREPARE,
+    "isinstance(message, Prepare):": "isinstance(message, Prepare) and not self.has_voted_yes:",
+}
+
+
+def edited(lecture, edits, folder):
+    name = f"exercise{lecture}.py"
+    text = (SOLUTIONS / name).read_text(encoding="utf-8")
+    for old, new in edits.items():
+        assert text.count(old) == 1
+        text = text.replace(old, new)
+    (folder / name).write_text(text, encoding="utf-8")
+    return Submission(lecture, folder, evidence=False)
+
+
+def verdict_on(name, submission):
+    (case,) = (case for case in suite(submission.lecture) if case.name == name)
+    return judged(case, submission)
+
+
+@pytest.mark.parametrize(
+    ("lecture", "edits", "name"),
+    [
+        (6, SKIPS_PHASE_ONE, "paxos_chooses_one_value"),
+        (13, SENDS_TOKENS_LATER, "every_cut_is_consistent"),
+        (17, RETRIES_SLOWLY, "the_client_asks_until_it_is_answered"),
+        (19, VOTES_ONLY_ONCE, "a_device_that_stays_down"),
+    ],
+)
+def test_a_safe_variant_breaks_only_a_rule(lecture, edits, name, tmp_path):
+    assert verdict_on(name, edited(lecture, edits, tmp_path)).only_rule
+
+
+def test_further_messages_cost_nothing_in_a_script(tmp_path):
+    twice = edited(13, {"in self.others:": "in self.others * 2:"}, tmp_path)
+    assert verdict_on("two_snapshots_of_one_script_differ", twice).earns
+
+
+def test_recording_money_in_only_one_snapshot_is_one_failure(tmp_path):
+    line = ".append(message.amount)\n"
+    submission = edited(13, {line: f"{line}                break\n"}, tmp_path)
+    verdicts = list(Judging(suite(13), submission).verdicts())
+    causes = [verdict.case.name for verdict in verdicts if not (verdict.earns or verdict.blocker)]
+    assert causes == ["every_snapshot_has_all_money"]
+    assert sum(verdict.points for verdict in verdicts) == 9
