@@ -182,6 +182,22 @@ def test_a_call_returns_its_result(submission):
         runs.satisfy("all", all_calls_are_made, by_hand, rules=rules)
 
 
+def a_retry_keeps_its_number(run):
+    """A request is resent with the same number, or no server could tell that it is a duplicate."""
+    returned = min((event.time for event in run.trace.of("respond")), default=0)
+    requests = [event for event, _ in run.messages(of="Request") if event.time < returned]
+    for retry in requests[1:]:
+        if retry.message.number != requests[0].message.number:
+            return run.wrong(
+                f"device {retry.device} sends its first request again with the number "
+                f"{retry.message.number}",
+                requests[0],
+                retry,
+                about=about.message(retry, "number"),
+            )
+    return None
+
+
 def the_server_is_cut_off(story):
     story.cut([SERVER])
     story.wait(OUTAGE)
@@ -192,7 +208,8 @@ def the_server_is_cut_off(story):
 @case("Retrying", task="1", after=[test_a_call_returns_its_result])
 def test_the_client_asks_until_it_is_answered(submission):
     """A client retries, neither too often nor too rarely, until it is answered."""
-    tell(submission, the_server_is_cut_off, 2, BUSY, OF_A_CALL, types=("sync", "async"))
+    promises = (*OF_A_CALL, a_retry_keeps_its_number)
+    tell(submission, the_server_is_cut_off, 2, BUSY, promises, types=("sync", "async"))
 
 
 def old_replies_keep_coming(story):
@@ -257,7 +274,7 @@ def equal_calls_and_their_duplicates(story):
     all_have(story, 1)
     for _ in range(OPERATIONS):
         answer_for(story, 1, "append", "x", "p")()
-    story.wait(2 * OUTAGE)
+    story.wait(OUTAGE)
     story.repeat(story.sent(is_request), "all requests")
     story.wait(1)
     answer_for(story, 1, "get", "x")()
