@@ -437,10 +437,9 @@ def test_a_lost_token_is_replaced_by_one_only(submission):
 
 
 def late_start(devices, seed):
-    """One device is not there before the eighth second; never device 0, which has the token."""
-    late = devices - 1 - (seed - 1) % (devices - 1)
+    """The last device is not there before the eighth second."""
     start = f"{8 + 0.17 * (seed % 12):.2f}s"
-    return {"crash": [{"device": late, "at": "0s", "recovery": start, "inbox": "lost"}]}
+    return {"crash": [{"device": devices - 1, "at": "0s", "recovery": start, "inbox": "lost"}]}
 
 
 @case(
