@@ -308,14 +308,15 @@ def test_an_adversary_and_a_search_do_not_overlook_shared_memory(judge, tmp_path
 
 
 def test_a_global_does_not_survive_a_crash(tmp_path, capsys):
-    source = program(top="STARTS = []", before="STARTS.append(1); print('start', len(STARTS))")
+    start = "STARTS.append(1); print('start', len(STARTS)); self.medium.wait_for_next_round()"
+    source = program(top="STARTS = []", before=start)
     handed_in(tmp_path, source=source)
     run(
         lecture=0,
         algorithm="PingPong",
         exercises=tmp_path,
         separate=["STARTS"],
-        crashes=["1@1:1"],
+        crashes=["1@2:1"],
         seed=1,
     )
     assert capsys.readouterr().out.count("start 1") == 4
