@@ -136,7 +136,7 @@ def keeps_promises_if_it_makes_any(lossy: Runs) -> None:
 
     try:
         lossy.satisfy("acknowledged_stored")
-    except CouldNotRun:  # all else would have stopped the case that this one needs
+    except CouldNotRun:  # if an earlier case has failed, the grader blames that one
         raise NotAsked("nothing has to be sent again, and no client was told ok") from None
 
 

@@ -32,6 +32,8 @@ def content(found: Any) -> Content:
     """Return the content of a chunk as a list of records, whatever type the exercise uses."""
     if isinstance(found, str):
         return found
+    if isinstance(found, (bytes, bytearray)):
+        return found.decode(errors="replace")
     if isinstance(found, dict):
         numbered = all(isinstance(key, int) for key in found)
         found = [found[key] for key in sorted(found)] if numbered else found
@@ -286,10 +288,11 @@ class SameRecords(Replicas):
 class Acknowledged(Replicas):
     """Property that a record is on all replicas when its client receives ``ok``.
 
-    At that moment all replicas must have got it, and the primary must have heard so: vector clocks
-    that count the records of each replica say whether it can know. In the end it must be in every
-    replica. An ``ok`` that names no record answers a request of its client that is stored, if there
-    is one, or else the oldest. A server that has failed is no replica any more.
+    At that moment a chain of messages must lead from the request through each replica to the server
+    that answers. Vector clocks tell whether it does, so it does not matter how these messages spell
+    the record. In the end the record must be in every replica. An ``ok`` that names no record
+    answers a request of its client that is stored, if there is one, or else the oldest. A server
+    that has failed is no replica any more.
 
     An answer that is neither ``ok`` nor ``fail`` means ok if no client asks again after it, or if
     its `wording` is in `also_ok`.
@@ -303,9 +306,10 @@ class Acknowledged(Replicas):
         super().__init__()
         self._ok = {"ok", *also_ok}
         self.open: dict[int, list[Request]] = {}
-        self.records: set[str] = set()
-        self.has: dict[int, dict[str, int]] = {}  # replica -> record -> how many it had then
+        # A client counts its records, and a replica counts the messages that it receives.
         self.clocks: dict[int, dict[int, int]] = {}
+        self.numbers: dict[Request, int] = {}  # the client's count when it first asked
+        self.reached: dict[int, dict[Request, int]] = {}  # a replica's count when it could know
         self.stamps: dict[int, dict[int, int]] = {}
         self.answers: dict[tuple[Request, str], str] = {}  # with its wording -> what is in doubt
         self.last_heard: dict[int, str] = {}
@@ -314,12 +318,22 @@ class Acknowledged(Replicas):
 
     def asks(self, request: Request) -> None:
         """Note an open request; who asks again took the last answer for a refusal."""
-        client, record, _ = request
+        client = request[0]
         heard = self.last_heard.pop(client, "ok")
         if request in self._asked and heard not in self._ok:
             self.refusals.add(heard)
-        self.records.add(record)
+        if request not in self.numbers:
+            self.numbers[request] = self._tick(client)
         self.open.setdefault(client, []).append(request)
+
+    def _tick(self, device: int) -> int:
+        clock = self.clocks.setdefault(device, {})
+        clock[device] = clock.get(device, 0) + 1
+        return clock[device]
+
+    def heard_from(self, device: int, other: int) -> int:
+        """Return the latest count of another device that a device can know of."""
+        return self.clocks.get(device, {}).get(other, 0)
 
     def on_send(self, event: Event) -> None:
         """Stamp a message with what its sender knows, and check an answer to a client."""
@@ -336,25 +350,28 @@ class Acknowledged(Replicas):
             self.stamps[copy.serial] = stamp
 
     def on_receive(self, event: Event) -> None:
-        """Note which replicas have a record, and who knows that."""
+        """Note which requests can have reached a replica, and who knows that."""
         device, envelope = event.device, event.envelope
         clock = self.clocks.setdefault(device, {})
-        for replica, records in self.stamps.pop(envelope.serial, {}).items():
-            clock[replica] = max(records, clock.get(replica, 0))
+        for other, count in self.stamps.pop(envelope.serial, {}).items():
+            clock[other] = max(count, clock.get(other, 0))
         if device in self.replicas:
-            has = self.has.setdefault(device, {})
-            for text in (part.strip() for part in envelope.carried() if isinstance(part, str)):
-                possible = [text] if text in self.records else self.records - has.keys()
-                for record in sorted(new for new in possible if new in text and new not in has):
-                    has[record] = clock[device] = len(has) + 1
+            count = self._tick(device)
+            reached = self.reached.setdefault(device, {})
+            for request, number in self.numbers.items():
+                if clock.get(request[0], 0) >= number:
+                    reached.setdefault(request, count)
         elif envelope.is_a("RecordAppendRspMessage"):
             self.last_heard[device] = wording(envelope.field("result"))
 
     def _answer(self, event: Event) -> None:
         server, envelope = event.device, event.envelope
-        words, named = wording(envelope.field("result")), envelope.field("data")
+        words = wording(envelope.field("result"))
         waiting = self.open.get(envelope.destination, [])
-        possible = [asked for asked in waiting if named is None or str(named).strip() == asked[1]]
+        named = str(envelope.field("data")).strip()
+        possible = waiting
+        if any(named == record for _, record, _ in self.numbers):
+            possible = [request for request in waiting if request[1] == named]
         if not possible or words == "fail":
             return
         request = next((asked for asked in possible if not self.doubt(server, asked)), possible[0])
@@ -368,15 +385,18 @@ class Acknowledged(Replicas):
 
     def doubt(self, server: int, request: Request) -> str:
         """Return why a server cannot know that all replicas have a record, or an empty text."""
-        _, record, handle = request
-        clock = self.clocks.get(server, {})
-        for replica in self.servers.get(handle, ()):
-            got = self.has.get(replica, {}).get(record)
-            if (got is None or clock.get(replica, 0) < got) and replica not in self.failed():
-                if got is None:
-                    return f"device {replica} has not received it"
+        for replica in self.replicas_for(request):
+            count = self.reached.get(replica, {}).get(request)
+            if count is None:
+                return f"device {replica} has not received it"
+            if self.heard_from(server, replica) < count:
                 return f"it has not heard that device {replica} has it"
         return ""
+
+    def replicas_for(self, request: Request) -> list[int]:
+        """Return the replicas that have to store a record."""
+        failed = self.failed()
+        return [replica for replica in self.servers.get(request[2], ()) if replica not in failed]
 
     def _check_moment(self, answer: tuple[Request, str]) -> None:
         if doubt := self.answers[answer]:
@@ -408,7 +428,8 @@ class Acknowledged(Replicas):
                 text = as_text(copy)
                 for answer in promises:
                     client, record, chunk = answer[0]
-                    if chunk == handle and record not in text:
+                    is_missing = chunk == handle and record not in text
+                    if is_missing and not self._may_mean_another(client, copies):
                         self.violated_in_the_end(
                             f"client {client} was told ok for {in_one_line(record)}, "
                             f"but device {server} does not hold it in chunk {handle}",
@@ -416,6 +437,18 @@ class Acknowledged(Replicas):
                             self._told[answer],
                             about=[copy_at(server, handle), about.message(self._told[answer])],
                         )
+
+    def _may_mean_another(self, client: int, copies: dict[int, Content]) -> bool:
+        """Return whether all copies have a record that seems to be unanswered.
+
+        If a client has several requests open, an ok that names none may be for any of them.
+        """
+        answered = {request for request, _ in self.answers}
+        return any(
+            all(request[1] in as_text(copy) for copy in copies.values())
+            for request in self.open.get(client, ())
+            if request not in answered
+        )
 
     def not_judged(self) -> str:
         """Return why no answer was judged."""

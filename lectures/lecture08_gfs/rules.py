@@ -21,22 +21,33 @@ class StoredWhenAcknowledged(Acknowledged):
     def __init__(self) -> None:
         super().__init__()
         self.held: dict[int, dict[object, str]] = {}  # server -> handle -> content
+        self.stored: dict[int, dict[Request, int]] = {}  # a replica's count when it stored each
 
     def on_change(self, event: Event) -> None:
-        """Note what a server holds."""
-        chunks = attribute(self.device[event.device], "localchunks")
-        if isinstance(chunks, dict):
-            self.held[event.device] = {
-                handle: as_text(content(copy)) for handle, copy in chunks.items()
-            }
+        """Note what a server holds, and since when."""
+        server = event.device
+        chunks = attribute(self.device[server], "localchunks")
+        if not isinstance(chunks, dict):
+            return
+        self.held[server] = {handle: as_text(content(copy)) for handle, copy in chunks.items()}
+        stored = self.stored.setdefault(server, {})
+        for request in self.numbers:
+            if request not in stored and self._holds(server, request):
+                stored[request] = self.heard_from(server, server)
+
+    def _holds(self, server: int, request: Request) -> bool:
+        _, record, handle = request
+        return record in self.held[server].get(handle, "")
 
     def doubt(self, server: int, request: Request) -> str:
         """Return why a server cannot say that all replicas hold a record, or an empty text."""
-        _, record, handle = request
-        others = {*self.servers.get(handle, ())} & self.held.keys() - {server, *self.failed()}
-        lacking = (
-            other for other in sorted(others) if record not in self.held[other].get(handle, "")
-        )
-        return super().doubt(server, request) or next(
-            (f"device {other} has received it, but does not hold it" for other in lacking), ""
-        )
+        if doubt := super().doubt(server, request):
+            return doubt
+        for replica in self.replicas_for(request):
+            if replica == server or replica not in self.held:
+                continue
+            if not self._holds(replica, request):
+                return f"device {replica} does not hold it"
+            if self.heard_from(server, replica) < self.stored[replica].get(request, 0):
+                return f"it has not heard that device {replica} has it"
+        return ""

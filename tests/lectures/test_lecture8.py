@@ -2,17 +2,29 @@
 
 The records are those that clients ask to append, the replicas those to which the master gave space.
 How a primary tells the others is not judged: by record, by the whole chunk, one by one or at once.
+No verdict depends on what is in the messages that a student has added.
 """
 
 import re
 from collections import Counter, defaultdict
 from dataclasses import replace
-from itertools import combinations, islice, pairwise
+from itertools import combinations, islice
 
-from emulators.api.lectures import Liar, about, attribute, index_of, required, seconds, table, words
+from emulators.api.lectures import (
+    ROUND,
+    Liar,
+    about,
+    attribute,
+    frozen,
+    index_of,
+    required,
+    seconds,
+    table,
+    words,
+)
 from emulators.api.suites import Adversary, CouldNotRun, Failed, NotYetImplemented, case
 from lectures.lecture08_gfs import original
-from lectures.lecture08_gfs.properties import as_text, content, copy_at, in_one_line
+from lectures.lecture08_gfs.properties import as_text, content, copy_at, in_one_line, wording
 
 MASTER = 0
 NO_RECORD = "no client asks for a record to be appended"
@@ -59,14 +71,25 @@ def way_of(run, record, server=None):
     return asking[:1] + arriving[:1]
 
 
-def texts(event):
-    """All texts in a message."""
-    return (part for part in event.envelope.carried() if isinstance(part, str))
-
-
 def brings(event, record):
-    """Whether a message has a record in it."""
-    return any(record in text for text in texts(event))
+    """Whether a record is legible in a message. This only selects the events for a report."""
+    return any(isinstance(part, str) and record in part for part in event.envelope.carried())
+
+
+def payload(event):
+    """A value that is equal for two messages if they differ only in their addresses."""
+    return event.envelope.cls.__name__, frozen(list(event.envelope.carried()))
+
+
+def between_servers(run):
+    """The events in which one chunk server sends a message to another, or receives it."""
+    everybody = servers(run)
+    return [
+        event
+        for event in run.trace.of("send", "receive")
+        if event.envelope.sender != event.envelope.destination
+        and {event.envelope.sender, event.envelope.destination} <= everybody
+    ]
 
 
 def arrivals(run, record):
@@ -98,9 +121,11 @@ def allocation(run):
 def without_record(run, server, handle, record, reason):
     """The violation that a server does not have a record, with the way that the record took."""
     way = way_of(run, record, server)
-    hint = f"it never reached chunk server {server}: who should have sent it there?"
+    hint = ""
     if way[1:]:
         hint = f"it reached chunk server {server}: what happened to it there?"
+    elif not any(event.envelope.destination == server for event in between_servers(run)):
+        hint = f"it never reached chunk server {server}: who should have sent it there?"
     subjects = [*map(about.ignored, way[-1:]), copy_at(server, handle)]
     return run.wrong(reason, *way, *run.trace.of("crash"), hint=hint, at_end=True, about=subjects)
 
@@ -263,6 +288,72 @@ def test_every_record_is_answered(submission):
     runs(submission, **SOME, seeds=3).satisfy(everyone_is_answered)
 
 
+class UnforeseenRecords(Liar):
+    """A client whose records nobody can compute: [5.1] becomes, for example, [5.3741]."""
+
+    is_truthful = True
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.digits = str(100 + self.choices.below(900))
+
+    def sends(self, message):
+        """Return the message; in a request, the last number of the record gets more digits."""
+        is_request = any(
+            base.__name__ == "RecordAppendReqMessage" for base in type(message).__mro__
+        )
+        if is_request and isinstance(getattr(message, "data", None), str):
+            message.data = re.sub(r"\d+\D*$", lambda end: self.digits + end[0], message.data)
+        return [message]
+
+
+def is_like_a_record(run, text):
+    """Whether a text has one of the clients' records in it, but for the numbers."""
+    records = {record for own in asked(run).values() for record in own}
+    return any(wording(in_one_line(record)) in wording(text) for record in records)
+
+
+def copies_hold_what_was_sent(run):
+    """The chunk has several copies, and they hold the records that the clients have sent."""
+    if violation := single_copy(run):
+        return violation
+    for place, handle, records in contents(run):
+        text = in_one_line(as_text(content(chunks(run, place).get(handle, ""))))
+        if text and not records and is_like_a_record(run, text):
+            return run.wrong(
+                f"chunk server {place} holds {text[:24]!r}, which no client has sent",
+                hint="a record is whatever a client puts into the data of its request",
+                about=copy_at(place, handle),
+            )
+    return None
+
+
+def require_real_copies(submission):
+    """Demand that records are replicated, rather than computed from the indices of the clients."""
+    first_client = 5 + more_servers(submission)
+
+    def unforeseen(devices, seed):
+        clients = range(first_client, devices)
+        return {"byzantine": [{"device": client, "class": UnforeseenRecords} for client in clients]}
+
+    # A client that looks for its record in the answer waits in vain, so the run is cut short.
+    brief = {"types": ("sync",), "seeds": 1, "max_rounds": 30}
+    once = replace(submission, seeds=1)
+    runs(once, devices=(7,), network=unforeseen, **brief).satisfy(copies_hold_what_was_sent)
+
+
+def single_copy(run):
+    """The violation if a chunk has only one replica."""
+    if all(len(left) != 1 for left in replicas(run).values()):
+        return None
+    cause = "the others have failed" if failed(run) else "the master asks for no more"
+    return run.wrong(
+        f"there is only one copy: {cause}",
+        hint="a single copy is not replication",
+        about=allocation(run),
+    )
+
+
 def every_replica_has_all(run):
     """Every replica has every record, once unless its client has asked twice."""
     places = replicas(run)
@@ -270,13 +361,8 @@ def every_replica_has_all(run):
         return run.nothing_to_judge(NO_RECORD)
     if not any(places.values()):
         return run.nothing_to_judge("there are no replicas, or all of them have failed")
-    if any(len(left) < 2 for left in places.values()):
-        cause = "the others have failed" if failed(run) else "the master asks for no more"
-        return run.wrong(
-            f"there is only one copy: {cause}",
-            hint="a single copy is not replication",
-            about=allocation(run),
-        )
+    if violation := single_copy(run):
+        return violation
     for first, second in combinations(sorted(set().union(*places.values())), 2):
         if chunks(run, first) is chunks(run, second):
             return run.wrong(
@@ -348,12 +434,14 @@ def test_all_replicas_have_all_records(submission):
     runs(submission, **SOME, seeds=3).satisfy(every_replica_has_all)
     backlog = runs(submission, devices=(6,), seeds=1, mix=("long_backlog",), **LONG)
     backlog.satisfy(every_replica_has_all)
+    require_real_copies(submission)
 
 
 @case(
     "GfsNetwork",
     points=3,
     task="4",
+    after=[test_all_replicas_have_all_records],
     hint="two records are in transit to a replica: which one comes first, and how does the "
     "replica know?",
 )
@@ -365,37 +453,40 @@ def test_all_replicas_have_the_same_order(submission):
     except CouldNotRun:  # copies without a record are in no order: say which one they lack
         runs(submission, **SOME, seeds=1).satisfy(every_replica_has_all)
         raise
+    require_real_copies(submission)
 
 
 @case(
     "GfsNetwork",
     points=3,
     task="4",
-    needs=[test_every_record_is_answered],
+    after=[test_every_record_is_answered, test_all_replicas_have_all_records],
     hint="what must the primary have heard, and from whom, before it answers?",
 )
 def test_ok_means_stored_everywhere(submission):
     """A client is told ok when all replicas have its record, and not before."""
     runs(submission, **SOME, seeds=3).satisfy("acknowledged_stored", who_is_left_has_all, each=True)
     runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("acknowledged_stored")
+    require_real_copies(submission)
 
 
-class LosesARecord(Adversary):
-    """Once a client has been answered, the next record never reaches the last replica."""
+class IsolatesAReplica(Adversary):
+    """From the first request after an answer on, only the master reaches the last replica."""
 
-    replica = record = None
-    has_answered = False
+    replica = None
+    has_answered = is_isolated = False
 
     def on_send(self, event):
-        """Choose replica and record, or lose a message that brings the one to the other."""
+        """Choose the replica and the moment, or lose a message to that replica."""
         message = event.envelope
         if message.is_a("AllocateChunkReqMessage"):
-            self.replica = event.envelope.destination
+            self.replica = message.destination
         elif message.is_a("RecordAppendRspMessage"):
             self.has_answered = True
-        elif message.is_a("RecordAppendReqMessage") and self.has_answered and not self.record:
-            self.record = str(message.field("data")).strip()
-        if self.record and message.destination == self.replica and brings(event, self.record):
+        elif message.is_a("RecordAppendReqMessage") and self.has_answered:
+            self.is_isolated = True
+        is_for_replica = message.destination == self.replica
+        if self.is_isolated and is_for_replica and event.device not in (MASTER, self.replica):
             self.lose(event)
 
 
@@ -417,52 +508,61 @@ class LosesConfirmations(Adversary):
                 self.lose(event)
 
 
+def ignored_repetition(run, replica):
+    """The last confirmation of a replica, and a repetition of its cause that gets no reply.
+
+    The cause is whatever the replica received last before it confirmed. If that were several
+    messages, all of them must have come again.
+    """
+    events = [event for event in between_servers(run) if event.device == replica]
+    sends = [position for position, event in enumerate(events) if event.kind == "send"]
+    if not sends:
+        return []
+    received = [event for event in events[: sends[-1]] if event.kind == "receive"]
+    causes = [event for event in received if event.time == received[-1].time]
+    later = events[sends[-1] + 1 :]
+    in_time = run.statistics.time - 5 * ROUND  # a reply need not be sent at once
+    repeated = {payload(event): event for event in reversed(later) if event.time < in_time}
+    if not causes or any(payload(cause) not in repeated for cause in causes):
+        return []
+    return [causes[-1], events[sends[-1]], repeated[payload(causes[-1])]]
+
+
 def what_comes_again_is_confirmed_again(run):
     """No client asks in vain because a replica says nothing when a record comes again."""
-    everybody = servers(run)
-    between = [
-        event
-        for event in run.trace.of("send", "receive")
-        if {event.envelope.sender, event.envelope.destination} <= everybody
-    ]
+    answers = answered(run)
+    primaries = {request.destination for _, request in run.messages(of="RecordAppendReqMessage")}
     for client, own in asked(run).items():
-        for record, times in list(own.items())[answered(run)[client] :]:
-            for server in sorted(everybody) if times > 1 else ():
-                steps = [
-                    event
-                    for event in between
-                    if event.device == server and (event.kind == "send" or brings(event, record))
-                ]
-                is_replica = steps and steps[0].kind == "receive"  # the primary begins
-                for before, after in pairwise(steps[1:] if is_replica else ()):
-                    if before.kind == after.kind == "receive" and before.time < after.time:
-                        return run.wrong(
-                            f"client {client} is not answered: {in_one_line(record)} is "
-                            f"resent to chunk server {server}, which does not confirm it "
-                            "again",
-                            *steps[:2],
-                            before,
-                            hint="the first confirmation was lost: how else can the primary know?",
-                            about=about.ignored(before),
-                            at_end=True,
-                        )
+        unanswered_records = list(own)[answers[client] :]
+        if not any(own[record] > 1 for record in unanswered_records):
+            continue
+        for replica in sorted(servers(run) - primaries):
+            if events := ignored_repetition(run, replica):
+                return run.wrong(
+                    f"client {client} is not answered: a message is resent to chunk server "
+                    f"{replica}, which does not confirm it again",
+                    *events,
+                    hint="the first confirmation was lost: how else can the primary know?",
+                    about=about.ignored(events[-1]),
+                    at_end=True,
+                )
     return None
 
 
 @case(
     "GfsNetwork",
     task="4",
-    needs=[test_ok_means_stored_everywhere],
+    after=[test_ok_means_stored_everywhere],
     hint="a silent replica may still be alive, and may not have the record",
 )
 def test_ok_means_stored_though_messages_are_lost(submission):
     """Even if messages are lost, every acknowledged record is on all replicas."""
+    require_real_copies(submission)
     if submission.is_original:
         original.keeps_promises_if_it_makes_any(runs(submission, devices=(9,), seeds=5, **LOSSY))
         return
-    runs(submission, devices=(9,), seeds=1, adversary=LosesARecord, mix=(), **SHORT).satisfy(
-        "acknowledged_stored"
-    )
+    isolated = runs(submission, devices=(9,), seeds=1, adversary=IsolatesAReplica, mix=(), **SHORT)
+    isolated.satisfy("acknowledged_stored")
     runs(submission, devices=(6,), seeds=1, adversary=LosesConfirmations, mix=(), **SHORT).satisfy(
         what_comes_again_is_confirmed_again
     )
@@ -478,7 +578,7 @@ def test_ok_means_stored_though_messages_are_lost(submission):
     "GfsNetwork",
     points=2,
     task="5",
-    needs=[
+    after=[
         test_all_replicas_have_the_same_order,
         test_every_record_is_answered,
         test_all_replicas_have_all_records,
@@ -488,6 +588,7 @@ def test_ok_means_stored_though_messages_are_lost(submission):
 def test_many_clients_append_at_the_same_time(submission):
     """Even with 45 clients, all records are on all replicas, in the same order."""
     runs(submission, **MANY).satisfy("same_records", everyone_is_answered, every_replica_has_all)
+    require_real_copies(submission)
 
 
 class LosesAnswers(Liar):
@@ -538,18 +639,18 @@ def who_asks_again_is_answered(run):
 @case(
     "GfsNetwork",
     task="5",
-    needs=[test_all_replicas_have_the_same_order, test_ok_means_stored_everywhere],
+    after=[test_all_replicas_have_the_same_order, test_ok_means_stored_everywhere],
     hint="a client retries while its first request is still in progress: is that one record or "
     "two?",
 )
 def test_impatient_clients_do_no_harm(submission):
     """When clients time out and retry, records are still stored in order, at least once."""
     runs(submission, devices=(9,), seeds=6, **IMPATIENT).satisfy(
-        "same_records", "acknowledged_stored"
+        "same_records", "acknowledged_stored", each=True
     )
-    runs(submission, devices=(7,), seeds=3, network=first_answers_are_lost, **LONG).satisfy(
-        who_asks_again_is_answered, "same_records"
-    )
+    retrying = runs(submission, devices=(7,), seeds=3, network=first_answers_are_lost, **LONG)
+    retrying.satisfy(who_asks_again_is_answered, "same_records", each=not submission.is_original)
+    require_real_copies(submission)
 
 
 # -- bonus: a shadow master
@@ -564,32 +665,79 @@ def master_down(devices, seed):
     return {**SLOW, "crash": [{"device": MASTER, "at": f"{DOWN}s"}]}
 
 
+WITHOUT_MASTER = {"network": master_down, "max_rounds": 300, "max_time": 30}
+
+
+def shadow_answers(run, client):
+    """The events in which a shadow tells a client the places of a chunk."""
+    return [
+        event
+        for event, message in run.messages("receive", of="File2ChunkRspMessage")
+        if event.device == client and message.source != MASTER and required(message, "locations")
+    ]
+
+
+def readings(run, client):
+    """What replicas reply to a client that has asked a shadow, and has stored its records."""
+    located = shadow_answers(run, client)
+    if not located:
+        return []
+    places = located[0].envelope.required("locations")
+    own = [event for event in run.trace.of("send", "receive") if event.device == client]
+    answers = [event for event in own if event.envelope.is_a("RecordAppendRspMessage")]
+    oks = [event.time for event in answers if event.envelope.field("result") != "fail"]
+    last_ok = max(oks[: len(asked(run)[client])], default=0)
+    replies = []
+    has_asked = False
+    for event in own[own.index(located[0]) :]:
+        message = event.envelope
+        if message.is_a("RecordAppendReqMessage", "RecordAppendRspMessage"):
+            continue
+        if message.destination in places:
+            has_asked = True
+        elif has_asked and message.sender in places and event.time >= last_ok:
+            replies.append(event)
+    return replies
+
+
 def clients_read(run):
-    """Every client gets the places of the chunk from a shadow, then all that it has stored."""
+    """Every client gets the places of the chunk from a shadow, and then reads from a replica."""
     if not asked(run):
         return no_record(run)
-    for client, own in asked(run).items():
-        shown = [
-            (event, places)
-            for event, message in run.messages("receive", of="File2ChunkRspMessage")
-            if event.device == client
-            and message.source != MASTER
-            and (places := required(message, "locations"))
-        ]
-        if not shown:
+    for client in asked(run):
+        located = shadow_answers(run, client)
+        if not located:
             reason = f"no shadow has told client {client} where the chunk is"
             return run.wrong(reason, about=last_question(run, client))
-        first, places = shown[0]
+        first = located[0]
+        places = first.envelope.required("locations")
         if set(places) not in map(set, replicas(run).values()):
             reason = f"a shadow tells client {client} that the chunk is on {places}"
             return run.wrong(reason, first, about=about.message(first, "locations"))
-        text = "\n".join(received(run, client, first.time))
-        missing = [record for record in list(own)[: answered(run)[client]] if record not in text]
-        if missing:
-            reason = f"client {client} stored {in_one_line(missing[0])}, but has not read it"
+        if not readings(run, client):
+            reason = f"client {client} stored its records, but has not read them from a replica"
             subjects = about.ignored(first), about.device(client)
-            return run.wrong(reason, *way_of(run, missing[0]), first, at_end=True, about=subjects)
+            return run.wrong(reason, first, at_end=True, about=subjects)
     return None
+
+
+def require_reading(submission, **options):
+    """Demand that the clients read, and that what they get depends on what the chunk holds."""
+    replies = {}
+
+    def note_replies(run):
+        for client in asked(run):
+            for event in readings(run, client):
+                replies[payload(event)] = run, event
+
+    for size in (8, 10):
+        reading = runs(submission, devices=(size,), seeds=2, **options)
+        replace(reading, always=(note_replies,)).satisfy(clients_read)
+    if len(replies) == 1:
+        ((run, reply),) = replies.values()
+        reason = "every client that reads gets the same reply, whatever the chunk holds"
+        violation = run.wrong(reason, reply, about=about.message(reply))
+        raise reading.blame(run, "as in all others", violation)
 
 
 def last_question(run, client):
@@ -601,13 +749,6 @@ def last_question(run, client):
     return to_shadows[-1:] or [*to_master[-1:], about.device(client)]
 
 
-def received(run, client, since):
-    """All texts in the messages that a client has received since a moment."""
-    for event, _ in run.messages("receive"):
-        if event.device == client and event.time >= since:
-            yield from texts(event)
-
-
 def only_the_master_creates(run):
     """Only the first master asks chunk servers for space."""
     for event, _ in run.messages(of="AllocateChunkReqMessage"):
@@ -615,7 +756,9 @@ def only_the_master_creates(run):
             return run.wrong(
                 f"device {event.device} creates a chunk", event, about=about.message(event)
             )
-    return None
+    if any(shadow_answers(run, client) for client in asked(run)):
+        return None
+    return run.nothing_to_judge("no shadow tells a client where a chunk is")
 
 
 def there_is_a_shadow(run):
@@ -638,12 +781,12 @@ def test_records_are_stored_as_before(submission):
     bonus=True,
     points=2,
     task="6",
-    needs=[test_records_are_stored_as_before],
+    after=[test_records_are_stored_as_before],
     hint="how does the shadow learn what the master knows, and what do clients ask a replica?",
 )
 def test_clients_read_with_the_help_of_the_shadow(submission):
     """The clients find the file with the help of the shadow, and read it."""
-    runs(submission, devices=(8, 10), seeds=2, **LONG).satisfy(clients_read)
+    require_reading(submission, **LONG)
 
 
 @case(
@@ -651,26 +794,25 @@ def test_clients_read_with_the_help_of_the_shadow(submission):
     bonus=True,
     points=2,
     task="6",
-    needs=[test_clients_read_with_the_help_of_the_shadow],
+    after=[test_clients_read_with_the_help_of_the_shadow],
     hint="whom does the shadow ask, and whom do the clients?",
 )
 def test_clients_read_while_the_master_is_down(submission):
     """When the master has failed, clients still find the file, and read it."""
-    runs(
-        submission, devices=(8, 10), seeds=2, network=master_down, max_rounds=300, max_time=30
-    ).satisfy(clients_read)
+    require_reading(submission, **WITHOUT_MASTER)
 
 
 @case(
     SHADOW,
     bonus=True,
     task="6",
-    needs=[test_clients_read_with_the_help_of_the_shadow],
+    after=[test_clients_read_while_the_master_is_down],
     hint="a client asks the shadow for a chunk that does not exist, or does not exist yet",
 )
 def test_the_shadow_is_read_only(submission):
     """The shadow creates no chunk when the clients ask it."""
-    runs(submission, devices=(8, 10), seeds=2, **LONG).satisfy(only_the_master_creates)
+    runs(submission, devices=(8, 10), seeds=1, **LONG).satisfy(only_the_master_creates)
+    runs(submission, devices=(8,), seeds=1, **WITHOUT_MASTER).satisfy(only_the_master_creates)
 
 
 # -- bonus: a chunk server fails
@@ -704,12 +846,12 @@ def who_is_left_has_all(run):
     )
 
 
-def serves(submission, seeds, devices=(7, 9), **options):
+def serves(submission, *checks, seeds, devices=(7, 9), **options):
     """Demand that all clients are served, and that the replicas which are left have all."""
     if submission.constant("ATTEMPTS", 0):
         options["settings"] = {"ATTEMPTS": 20}  # a master may take its time before it is sure
     some = runs(submission, devices=devices, seeds=seeds, **options, **LONG)
-    some.satisfy(everyone_is_answered, who_is_left_has_all, each=True)
+    some.satisfy(everyone_is_answered, who_is_left_has_all, *checks, each=True)
 
 
 def serves_without_a_replica(submission):
@@ -736,8 +878,8 @@ def test_clients_are_served_though_a_chunk_server_fails(submission):
         own = replace(own, evidence=False)
     try:
         serves_without_a_replica(own)
-        serves(own, 1)
-        serves(own, 12, network=one_fails)
+        serves(own, "same_records", "acknowledged_stored", seeds=1)
+        serves(own, seeds=12, network=one_fails)
     except (Failed, CouldNotRun) as verdict:
         if own is submission:
             raise
