@@ -1,10 +1,10 @@
 """Lecture 9: a word count by MapReduce. Client, master and mapping are given; the rest is the task.
 
 Most runs count small books, and write their results to a folder of their own. There are so many
-devices that each reducer has its own, and so many mappers as a case says.
+devices that each reducer has its own, and so many mappers as a case says. No verdict
+depends on how a student's own messages spell the counts: only their ways and sizes matter.
 """
 
-import re
 import tempfile
 from collections import Counter, defaultdict
 from collections.abc import Iterable
@@ -12,8 +12,8 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.api.lectures import Limits, Missing, about, attribute, required
-from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case
+from emulators.api.lectures import Liar, Limits, Missing, about, attribute, required
+from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case, graded_run
 from ex9data.files import books_folder
 from lectures.lecture09_mapreduce import original
 from lectures.lecture09_mapreduce.properties import (
@@ -24,15 +24,16 @@ from lectures.lecture09_mapreduce.properties import (
 )
 
 BOOKS = "tests/lectures/books"  # as with --set: relative to the project, and there for a replay
+WORD_LISTS = f"{BOOKS}/word_lists"  # two books without a common word
 MASTER = 1
 BRIEF = {"max_time": 20, "max_messages": 20_000}
 LONG = {"max_time": 60, "max_messages": 20_000}
 OVERTAKING = {"types": ("async",), "latency": (0, 2), **LONG}
 COUNTS = (3, 5, 9)  # reducers, for 12 devices
 OTHERS = 2  # devices that are no workers: the client and the master
-AS_IN_JSON = re.compile(r"\\u([0-9a-f]{4})")
 PATIENT = {"max_time": 600, "max_rounds": 6000}  # where a file makes its own workers slow
 VISITS = ("do_some_work", "handle_ingoing")
+BYTES_PER_WORD = 1.5  # no compression gets a list of different words and their counts below this
 
 
 @contextmanager
@@ -83,17 +84,19 @@ def withstand(submission, runs, number):
         submission.stress(runs=number, settings=settings, **bounds).satisfy("word_counts")
 
 
-def demand(runs, *judgements):
+def demand(runs, *judgements, rules=()):
     """Judge runs; with more time where the program keeps its own workers busy beyond the limit."""
     busy = []
     watched = replace(runs, always=(*runs.always, lambda run: busy.append(is_busy(run))))
     try:
-        watched.satisfy(*judgements, each=True)
+        # A rule must not be noted as broken yet: the run may just have been too short.
+        watched.satisfy(*rules, *judgements, each=True)
     except (Failed, CouldNotRun):
-        if not any(busy):
+        if any(busy):
+            runs = replace(runs, configs=[replace(config, **PATIENT) for config in runs.configs])
+        elif not rules:
             raise
-        patient = [replace(config, **PATIENT) for config in runs.configs]
-        replace(runs, configs=patient).satisfy(*judgements, each=True)
+        runs.satisfy(*judgements, each=True, rules=rules)
 
 
 def is_busy(run):
@@ -259,14 +262,19 @@ def require_partitions(mapper):
 
 def results_are_partitions(run):
     """Whether the result files show a right shuffle: each word is in one, with its total."""
-    folder = run.config.settings.get("RESULTS_FOLDER", "ex9data/results")
-    try:
-        parts = [written_counts(text) for text in WordCounts(results=folder).texts(results(run))]
-    except (OSError, ValueError):
-        return False
+    parts = counts_in_files(run)
     total = sum(parts, Counter())
     is_split = run.is_original or sum(map(len, parts)) == len(total)
     return bool(total) and is_split and total == job_of(run)
+
+
+def counts_in_files(run):
+    """The counts in each result file, or an empty list if one of them cannot be read."""
+    folder = run.config.settings.get("RESULTS_FOLDER", "ex9data/results")
+    try:
+        return [written_counts(text) for text in WordCounts(results=folder).texts(results(run))]
+    except (OSError, ValueError):
+        return []
 
 
 def stored(mapper):
@@ -331,6 +339,17 @@ def every_reducer_visits_every_mapper(run):
     return None
 
 
+def every_reducer_hears_from_every_mapper(run):
+    """Every mapper sends a message to every reducer."""
+    links = {(event.device, event.envelope.destination) for event in run.trace.of("send")}
+    for reducer in told(run, "ReduceTaskMessage"):
+        for mapper in sorted(told(run, "MapTaskMessage").keys() - taken_over(run)):
+            if (mapper, reducer) not in links:
+                reason = f"mapper {mapper} sends nothing to reducer {reducer}"
+                return run.wrong(reason, at_end=True, about=about.device(mapper))
+    return None
+
+
 def between(run, sender, receiver):
     """The events in which one device receives a message of another."""
     arrivals = run.trace.of("receive")
@@ -366,42 +385,116 @@ def lost_before(run):
     return words - left if words & left else set()
 
 
+def size_of(event):
+    """A generous estimate of the bytes that a message carries."""
+    size = 0
+    for part in event.envelope.carried():
+        if isinstance(part, (str, bytes, bytearray)):
+            size += len(part)
+        elif isinstance(part, int):
+            size += part.bit_length() // 8 + 1
+        elif not isinstance(part, (dict, list, tuple, set, frozenset)):
+            size += len(repr(part))
+    return size
+
+
+def too_little_arrives(run, words):
+    """The violation if what the reducers get from other workers is too small for these words."""
+    reducers = told(run, "ReduceTaskMessage")
+    answers = [
+        event
+        for event in run.trace.of("receive")
+        if event.device in reducers and event.envelope.sender not in (MASTER, event.device)
+    ]
+    size = 0
+    for answer in answers:
+        size += size_of(answer)
+        if size >= BYTES_PER_WORD * len(words):
+            return None
+    return run.wrong(
+        f"the mappers send the reducers about {size} bytes, which is too little for "
+        f"{len(words)} different words",
+        hint="the counts must be in the mappers' answers, and must not pass through the master",
+        at_end=True,
+        about=[*map(about.message, answers[:1]), *stored_at(run, min(words))[:1]],
+    )
+
+
 def words_come_by_visits(run):
-    """The words go from mappers to reducers by messages, and not through the master."""
-    words = job_of(run)
+    """The words go from the mappers to the reducers by messages."""
+    words = job_of(run).keys() - lost_before(run)
     if not words:
         return run.nothing_to_judge("the mappers are given no words")
-    for event, _ in run.messages("receive"):
-        found = [text for text in texts(event) if text in words]
-        if event.device == MASTER and len(found) > 2:  # one or two may be there by chance
-            reason = f"the master is sent words from the books: {found[0]!r}"
-            hint = "the master only says which mapper has finished"
-            return run.wrong(reason, event, hint=hint, about=about.message(event))
-    reducers = told(run, "ReduceTaskMessage")
-    brought = {
-        text
-        for event, _ in run.messages("receive")
-        if event.device in reducers
-        for text in texts(event)
-    }
-    everything = " ".join(brought)
-    for word in sorted(words.keys() - brought - lost_before(run)):
-        if word not in everything:
-            mappers = told(run, "MapTaskMessage")
-            answers = [
-                event for one in mappers for to in reducers for event in between(run, one, to)
-            ]
-            subjects = [*map(about.message, answers[:1]), *stored_at(run, word)[:1]]
-            return run.wrong(f"no message brings the word {word!r} to a reducer", about=subjects)
+    return too_little_arrives(run, words)
+
+
+class DealsOutOneBook(Liar):
+    """A master that gives every mapper the same book, which the reducers have no way to know."""
+
+    is_truthful = True
+    book = None
+
+    def sends(self, message):
+        """Return the message; a mapper's task has the first book instead of its share."""
+        is_task = any(base.__name__ == "MapTaskMessage" for base in type(message).__mro__)
+        if is_task and getattr(message, "filenames", None):
+            self.book = self.book or next(iter(message.filenames))
+            message.filenames = [self.book]
+        return [message]
+
+
+def results_come_from_the_mappers(run):
+    """The reducers share the work, and their results are what the mappers have sent them."""
+    parts = counts_in_files(run)
+    words = set().union(*parts)
+    if not words:
+        return None  # other checks demand results
+    reports = [about.message(event) for event, _ in run.messages(of="ReducingDoneMessage")]
+    foreign = words - job_of(run).keys()
+    if len(foreign) > len(words) / 4:  # a few may come from another way to split words
+        return run.wrong(
+            f"the results have the word {min(foreign)!r}, which is in no book that a mapper is "
+            "given",
+            hint="a reducer adds up the answers of the mappers, and reads no book itself",
+            about=reports[:1],
+        )
+    if len(parts) > 1 and len(words) > 100 and sum(1 for part in parts if part) == 1:
+        return run.wrong(
+            f"one reducer has all {len(words)} words, and the other result files are empty",
+            hint="mapper_partition_function tells where each word belongs",
+            about=stored_at(run, min(words))[:1],
+        )
+    return too_little_arrives(run, words)
+
+
+def the_master_gets_no_counts(run):
+    """No data passes through the master."""
+    words = job_of(run)
+    mappers = told(run, "MapTaskMessage")
+    for event in run.trace.of("receive"):
+        is_from_mapper = event.device == MASTER and event.envelope.sender in mappers
+        if is_from_mapper and words and size_of(event) >= BYTES_PER_WORD * len(words):
+            return run.wrong(
+                f"mapper {event.envelope.sender} sends the master about {size_of(event)} bytes",
+                event,
+                hint="the master only needs to know that a mapper has finished",
+                about=about.message(event),
+            )
     return None
 
 
-def texts(event):
-    """All texts in a message, in small letters; bytes as if they were texts."""
-    for part in event.envelope.carried():
-        text = part.decode("utf-8", "replace") if isinstance(part, bytes) else part
-        if isinstance(text, str):
-            yield AS_IN_JSON.sub(lambda code: chr(int(code[1], 16)), text).lower()
+def probe(submission, check):
+    """Apply a check to a job with many words, in which the mappers count only one of the books.
+
+    Nothing but this check counts: a master that keeps track of its books may be confused.
+    """
+    one_book = {"byzantine": [{"device": MASTER, "class": DealsOutOneBook}]}
+    with job(replace(submission, seeds=1), BOOKS_FOLDER=WORD_LISTS) as runs:
+        single = runs(mappers=(2,), types=("sync",), seeds=1, network=one_book, **LONG)
+        run = graded_run(single.configs[0], [check, remove_results])
+        for violation in run.violations:
+            if violation.property == check.__name__:
+                raise single.blame(run, "its mappers all count the first book", violation)
 
 
 @case(
@@ -415,48 +508,46 @@ def test_reducers_visit_the_mappers(submission):
     """Every reducer visits every mapper: it sends a request and receives an answer."""
     with job(submission) as runs:
         with_books = runs(mappers=(2, 5), seeds=2, mix=(), **LONG)
-        demand(with_books, every_reducer_visits_every_mapper)
+        visits = [every_reducer_visits_every_mapper]
+        demand(with_books, every_reducer_hears_from_every_mapper, rules=visits)
 
 
-@contextmanager
-def after_visits(submission):
-    """A case that can pass without visits; where both fail, only the visits are blamed."""
-    try:
-        yield
-    except Failed:
-        visits = replace(submission.case, parts=VISITS)
-        try:
-            test_reducers_visit_the_mappers(replace(submission, case=visits, evidence=False))
-        except Failed:
-            raise CouldNotRun("the case for the reducers' visits has to pass first") from None
-        raise
+def require_right_counts(submission, rules=()):
+    """Demand right counts of a few ordinary jobs."""
+    with job(submission) as runs:
+        demand(runs(mappers=(2, 3, 5), seeds=3, **LONG), "word_counts", rules=rules)
+
+
+THE_PARTS = [test_the_shuffle_gives_each_word_its_partition, test_reducers_visit_the_mappers]
 
 
 @case(
     "MapReduceNetwork",
     points=3,
     task="4",
-    needs=[test_the_shuffle_gives_each_word_its_partition],
+    after=THE_PARTS,
     hint="when is a mapper visited, what does it answer, and when does a reducer have everything?",
 )
 def test_every_word_is_counted_once(submission):
     """Every word of every book is counted exactly once."""
-    with after_visits(submission), job(submission) as runs:
-        demand(runs(mappers=(2, 3, 5), seeds=3, **LONG), "reduce_rule", "word_counts")
+    require_right_counts(submission, rules=["reduce_rule"])
+    probe(submission, results_come_from_the_mappers)
 
 
 @case(
     "MapReduceNetwork",
     task="4",
     parts=VISITS,
-    needs=[test_the_shuffle_gives_each_word_its_partition],
-    anyway=True,
+    after=[test_every_word_is_counted_once],
     hint="a reducer learns its words from the answers to its visits, and in no other way",
 )
 def test_words_travel_by_visits_only(submission):
     """The words reach the reducers in messages from the mappers, not through the master."""
-    with after_visits(submission), job(submission) as runs:
-        demand(runs(mappers=(2, 5), seeds=2, **LONG), words_come_by_visits)
+    with job(submission) as runs:
+        demand(runs(mappers=(2, 5), seeds=1, **LONG), words_come_by_visits)
+    probe(submission, results_come_from_the_mappers)
+    with submission.only_a_rule():
+        probe(submission, the_master_gets_no_counts)
 
 
 def steps_of_reducers(run):
@@ -515,7 +606,7 @@ def do_the_whole_job(submission, runs, *judgements, attacks=0):
             withstand(submission, runs, attacks)
     except Failed:
         try:
-            test_every_word_is_counted_once(replace(submission, evidence=False))
+            require_right_counts(replace(submission, evidence=False))
         except (Failed, CouldNotRun):
             kind = original.word_counts() if submission.is_original else WordCounts
             demand(runs, no_further_harm(kind, runs.configs[0].settings), *judgements)
@@ -523,19 +614,11 @@ def do_the_whole_job(submission, runs, *judgements, attacks=0):
             raise
 
 
-THE_JOB = [
-    test_the_shuffle_gives_each_word_its_partition,
-    test_reducers_visit_the_mappers,
-    test_every_word_is_counted_once,
-]
-
-
 @case(
     "MapReduceNetwork",
     points=2,
     task="4",
-    needs=THE_JOB,
-    anyway=True,
+    after=[test_every_word_is_counted_once],
     hint="in which order may messages reach a reducer? Its ReduceTaskMessage need not be first",
 )
 def test_messages_may_overtake_each_other(submission):
@@ -544,18 +627,20 @@ def test_messages_may_overtake_each_other(submission):
     with job(submission) as runs:
         some = runs(mappers=(2, 5), seeds=3, **in_turn, **OVERTAKING)
         do_the_whole_job(submission, some, attacks=20)
+    probe(submission, results_come_from_the_mappers)
 
 
 @case(
     "MapReduceNetwork",
     task="4",
-    needs=[test_every_word_is_counted_once],
+    after=[test_every_word_is_counted_once],
     hint="count the words of ex9data/books without MapReduce, and compare",
 )
 def test_the_books_are_counted(submission):
     """The words of the 20 books in ex9data/books are counted correctly."""
     with job(submission, BOOKS_FOLDER="ex9data/books", NUMBER_OF_BOOKS=0) as runs:
         demand(runs(mappers=(4,), types=("async",), seeds=1, **LONG), "word_counts")
+    probe(submission, results_come_from_the_mappers)
 
 
 # -- task 5: other numbers
@@ -574,8 +659,7 @@ def each_partition_has_a_reducer(run):
     "MapReduceNetwork",
     points=2,
     task="5",
-    needs=THE_JOB,
-    anyway=True,
+    after=[test_every_word_is_counted_once],
     hint="does your code assume how many mappers or reducers there are, or which devices they are?",
 )
 def test_any_number_of_mappers_and_reducers(submission):
@@ -583,11 +667,12 @@ def test_any_number_of_mappers_and_reducers(submission):
     if submission.is_original:
         with job(submission) as runs:
             do_the_whole_job(submission, runs(mappers=(1, 4), seeds=2, **LONG))
-        return
-    for reducers in COUNTS:
-        with job(submission, NUMBER_OF_PARTITIONS=reducers) as runs:
-            some = runs(devices=(12, 20), seeds=1, **LONG)
-            do_the_whole_job(submission, some, each_partition_has_a_reducer)
+    else:
+        for reducers in COUNTS:
+            with job(submission, NUMBER_OF_PARTITIONS=reducers) as runs:
+                some = runs(devices=(12, 20), seeds=1, **LONG)
+                do_the_whole_job(submission, some, each_partition_has_a_reducer)
+    probe(submission, results_come_from_the_mappers)
 
 
 # -- bonus: backup tasks
@@ -615,6 +700,7 @@ def outdoes_a_slow_mapper(submission):
         demand(replace(all_there, always=(*all_there.always, seen.append)), "word_counts")
         slow = one_is_slow(seen[0])
         demand(runs(mappers=(3,), seeds=10, network=slow, **LONG), "word_counts")
+    probe(submission, results_come_from_the_mappers)
 
 
 @case(
