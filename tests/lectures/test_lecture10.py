@@ -100,6 +100,45 @@ def runs(submission, *, attackers=None, begins_late=False, **options):
     return submission.runs(network=scenario, **options)
 
 
+class Forks:
+    """What the runs of a case have shown of the competition between miners."""
+
+    def __init__(self):
+        self.winners = set()  # the miners that have found a block of a final chain
+        self.has_loser = False  # whether a miner has given up a block that it found
+        self.last_run = None
+
+    def are_seen(self):
+        """Whether forks have arisen, and not always been settled for the same miner."""
+        return self.has_loser and len(self.winners) > 1
+
+    def note(self, run):
+        """Note whose blocks have stayed in a run. A block is from whoever sends it first."""
+        if self.are_seen():
+            return
+        self.last_run = run
+        finders = {}
+        for event, _ in run.messages(of="BlockchainMessage"):
+            chain = chain_in(event)
+            if len(chain) > 1:
+                finders.setdefault(hash_of(chain[-1]), event.device)
+        for miner, chain in chains(run).items():
+            kept_blocks = set(map(hash_of, chain))
+            for block, finder in finders.items():
+                if block in kept_blocks:
+                    self.winners.add(finder)
+                elif finder == miner:
+                    self.has_loser = True
+
+    def violation(self):
+        """What the runs have failed to show."""
+        reason = "no miner ever gives up a block of its own, so no fork is resolved"
+        if len(self.winners) == 1:
+            reason = f"all blocks in the chains are from miner {min(self.winners)}"
+        hint = "every miner mines its own client's transactions, and the longest chain wins"
+        return self.last_run.wrong(reason, hint=hint, about=chain_at(min(self.winners, default=0)))
+
+
 class Honest:
     """Judges the honest miners of a submission, for one case.
 
@@ -109,18 +148,31 @@ class Honest:
     def __init__(self, submission):
         self.submission = submission
         self.seen = {}
+        self.forks = Forks()
 
     def satisfy(self, *judgements, **options):
         """Demand all judgements of all runs with these options."""
         submission, sizes = self.submission, options["devices"]
         try:
             if not self.seen:
-                return satisfy(runs(submission, **options), *judgements)
+                return satisfy(runs(submission, **options), *judgements, forks=self.forks)
         except Failed:
             self.seen = original.both_sides(submission, sizes) if submission.is_original else {}
             if not self.seen:
                 raise
-        return satisfy(runs(submission, attackers=self.seen, **options), *judgements)
+        attacked = runs(submission, attackers=self.seen, **options)
+        return satisfy(attacked, *judgements, forks=self.forks)
+
+    def require_forks(self, *judgements):
+        """Demand that the judgements have held in real forks; add runs if there were none yet."""
+        if self.forks.are_seen():
+            return
+        self.submission = replace(self.submission, seeds=None, in_turns=False)
+        options = {"devices": (6,), "seeds": 8, **DEEP}
+        self.satisfy(*judgements, **options)
+        if not self.forks.are_seen():
+            asked = runs(self.submission, **options)
+            raise asked.blame(self.forks.last_run, "as in all others", self.forks.violation())
 
     def satisfy_in_forks(self, *judgements):
         """Demand all judgements of runs in which blocks are easy, and chains come late."""
@@ -134,23 +186,33 @@ class Honest:
 
 def only_messages_bring_transactions(run):
     """A miner sends no chain with a client's transaction that no message has brought to it."""
-    sent = {str(message.transaction) for _, message in run.messages(of="TransactionMessage")}
-    brought, miners = defaultdict(set), chains(run)
-    for event in run.trace:
-        if event.device not in miners:
-            continue
+    miners = chains(run)
+    sent = {
+        str(message.transaction)
+        for event, message in run.messages(of="TransactionMessage")
+        if event.device % 2
+    }
+    # Any message may bring all transactions that its sender knows, in whatever form.
+    known = defaultdict(frozenset)
+    in_transit = {}
+    for event in run.trace.of("send", "receive"):
+        device = event.device
+        message = event.envelope
         if event.kind == "receive":
-            brought[event.device].update(map(str, event.envelope.carried()))
-        elif event.kind == "send" and event.envelope.is_a("BlockchainMessage"):
-            own = {*map(str, transactions(chain_in(event)))}
-            for one in own & sent - brought[event.device]:
-                if one not in "\n".join(brought[event.device]):
-                    return run.wrong(
-                        f"miner {event.device} has “{one}” in its chain before a message brings it",
-                        event,
-                        hint="what do all miners share that each should have its own copy of?",
-                        about=[pool_at(event.device), about.message(event, "chain")],
-                    )
+            known[device] |= in_transit.get(message.serial, frozenset())
+            continue
+        if device % 2 and message.is_a("TransactionMessage"):
+            known[device] |= {str(message.field("transaction"))}
+        in_transit[message.serial] = known[device]
+        if device in miners and message.is_a("BlockchainMessage"):
+            unheard = sent.intersection(map(str, transactions(chain_in(event)))) - known[device]
+            if unheard:
+                return run.wrong(
+                    f"miner {device} has “{min(unheard)}” in its chain before a message brings it",
+                    event,
+                    hint="what do all miners share that each should have its own copy of?",
+                    about=[pool_at(device), about.message(event, "chain")],
+                )
     return None
 
 
@@ -169,11 +231,13 @@ def idleness(run):
     return None
 
 
-def satisfy(asked, *judgements):
+def satisfy(asked, *judgements, forks=None):
     """Demand all judgements of every run, and work of some: a client may quit before it has any."""
     idle = []
 
     def work(run):
+        if forks:
+            forks.note(run)
         idle.append(idleness(run) if all(idle) else None)
         return None if run.judged else run.nothing_to_judge("nothing else was checked")
 
@@ -292,11 +356,13 @@ def test_a_longer_chain_is_taken(submission):
         honest.satisfy("longest_chain", devices=(4,), seeds=1, settings=settings, **LONG)
 
 
-@case("BlockchainNetwork", task="3", needs=[test_a_longer_chain_is_taken])
+@case("BlockchainNetwork", task="3", after=[test_a_longer_chain_is_taken])
 def test_a_chain_that_is_not_valid_is_not_taken(submission):
     """A miner rejects any chain with a wrong genesis block, index, link or proof of work."""
     if submission.is_original:
-        Honest(submission).satisfy("valid_chains", devices=(4, 6), seeds=5, **FORKS)
+        honest = Honest(submission)
+        honest.satisfy("valid_chains", devices=(4, 6), seeds=5, **FORKS)
+        honest.require_forks("valid_chains")
         return
     one_lies(submission, forgers.ThoroughLiar, seeds=2).satisfy(
         nothing_invalid_is_taken, "longest_chain", each=True
@@ -307,16 +373,17 @@ def test_a_chain_that_is_not_valid_is_not_taken(submission):
     )
 
 
-@case("BlockchainNetwork", points=2, task="3", needs=[test_a_longer_chain_is_taken])
+@case("BlockchainNetwork", points=2, task="3", after=[test_a_longer_chain_is_taken])
 def test_all_miners_agree_after_a_fork(submission):
     """After every fork, all miners have the same chain, except for a tie at its very end."""
     honest, same = Honest(submission), ("valid_chains", CommonPrefix)
-    honest.satisfy(*same, devices=(4, 6, 10), seeds=2, **LONG)
+    honest.satisfy(*same, "longest_chain", devices=(4, 6, 10), seeds=2, **LONG)
     honest.satisfy_in_forks(*same, only_messages_bring_transactions)
     honest.satisfy(*same, types=("sync",), devices=(20,), seeds=1, **LONG)
+    honest.require_forks(*same)
 
 
-@case("BlockchainNetwork", task="3", needs=[test_a_longer_chain_is_taken])
+@case("BlockchainNetwork", task="3", after=[test_all_miners_agree_after_a_fork])
 def test_a_tie_does_not_last(submission):
     """All miners end with the same chain, even if two chains were equally long."""
     honest = Honest(submission)
@@ -324,9 +391,10 @@ def test_a_tie_does_not_last(submission):
     settings = settable(submission, difficulty=2, TRANSACTIONS_PER_CLIENT=1)
     # all find their only block before they hear of another one
     honest.satisfy("common_prefix", devices=(4, 6), seeds=4, settings=settings, **TIES)
+    honest.require_forks("common_prefix")
 
 
-@case("BlockchainNetwork", points=2, task="3", needs=[test_a_longer_chain_is_taken])
+@case("BlockchainNetwork", points=2, task="3", after=[test_all_miners_agree_after_a_fork])
 def test_no_transaction_is_lost_in_a_fork(submission):
     """Every transaction from every client gets into the chain, and none appears twice."""
     if submission.is_original and not takes_transactions(submission):
@@ -337,6 +405,7 @@ def test_no_transaction_is_lost_in_a_fork(submission):
     if not submission.is_original:  # rare: a miner drops two of its own blocks at once
         honest.satisfy(*kept(submission), devices=(4, 6), seeds=12, **DEEP)
         honest.satisfy(*kept(submission), devices=(12,), seeds=2, **DEEP)  # clients 1 and 11
+    honest.require_forks(*kept(submission))
 
 
 # -- bonus: signed transactions
@@ -440,12 +509,13 @@ def test_no_forged_transaction_is_taken_from_a_client(submission):
     bonus=True,
     points=2,
     task="5",
-    needs=[test_no_forged_transaction_is_taken_from_a_client],
+    needs=[test_signed_transactions_get_into_the_chain],
+    after=[test_no_forged_transaction_is_taken_from_a_client],
 )
 def test_no_chain_with_a_forged_transaction_is_taken(submission):
     """SignedBlockchainNetwork: a chain with a forged transaction is rejected, however long."""
     one_lies(submission, forgers.ForgingMiner, seeds=3).satisfy(
-        nothing_forged_is_taken, "valid_chains", each=True
+        nothing_forged_is_taken, "valid_chains", "longest_chain", each=True
     )
 
 
