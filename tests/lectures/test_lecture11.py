@@ -3,11 +3,16 @@
 Finger tables and client are given. Routing is judged in a ring that nobody joins.
 """
 
-from dataclasses import replace
-
-from emulators.api.lectures import Missing, about, required
-from emulators.api.suites import CouldNotRun, Failed, case
+from emulators.api.lectures import CannotTell, Missing, about, required
+from emulators.api.suites import case
 from lectures.lecture11_chord import original
+from lectures.lecture11_chord.knowledge import (
+    JoinsByMessages,
+    UnforeseenData,
+    answers_come_from_the_owners,
+    near_owner,
+    requests_follow_known_links,
+)
 from lectures.lecture11_chord.properties import (
     about_get,
     about_join,
@@ -15,6 +20,7 @@ from lectures.lecture11_chord.properties import (
     note_put,
     owner,
     ring_of,
+    saved,
     saved_guids,
 )
 
@@ -37,9 +43,13 @@ def runs(submission, devices, **options):
             for size in sorted({4, min(*devices, 10)})
             for puts in (1, 3)
         ]
-    most = 2 ** submission.constant("address_size", 6)
-    options["devices"] = {min(size, most) for size in options["devices"]}
+    options["devices"] = {fitting(submission, size) for size in options["devices"]}
     return submission.runs(**options)
+
+
+def fitting(submission, devices):
+    """So many devices, or fewer if the circle has too few addresses."""
+    return min(devices, 2 ** submission.constant("address_size", 6))
 
 
 def with_every_address(submission, devices, **options):
@@ -53,19 +63,40 @@ def way_of(run, kind, guid, since=-1):
     return [event for event, request in arrivals if request.guid == guid and event.time >= since]
 
 
+def has_saved(run, node, guid):
+    """Whether a node has saved a guid, whatever message has brought it there."""
+    return not run.is_original and any(guid == key for key, _ in saved(run.devices[node]))
+
+
+def hops_can_be_counted(run):
+    """Requests travel as PutMessages, if they travel at all."""
+    ring = ring_of(run)
+    bits = getattr(run.module, "address_size", 6)
+    heard = {(event.device, put.guid) for event, put in run.messages("receive", of="PutMessage")}
+    for guid in sorted({guid for _, guid in heard} - {None}):
+        is_near = any((node, guid) in heard for node in near_owner(ring, guid, bits))
+        if not is_near and has_saved(run, owner(ring, guid, bits)[0], guid):
+            raise CannotTell(
+                f"the data for {guid} reaches its owner in messages of another class, so its "
+                "hops cannot be counted",
+                "pass the PutMessage on, or a message of a subclass",
+            )
+
+
 def puts_come_near(run):
     """Every PUT reaches its owner or a node beside it: the way there is found."""
     ring, bits = ring_of(run), getattr(run.module, "address_size", 6)
     heard = {(event.device, put.guid) for event, put in run.messages("receive", of="PutMessage")}
     for guid in sorted({guid for _, guid in heard} - {None}):
-        place = ring.index(owner(ring, guid, bits))
-        if not any((ring[(place + step) % len(ring)][0], guid) in heard for step in (-1, 0, 1)):
+        right = owner(ring, guid, bits)
+        is_near = any((node, guid) in heard for node in near_owner(ring, guid, bits))
+        if not is_near and not has_saved(run, right[0], guid):
             hops = [event for event, put in run.messages(of="PutMessage") if put.guid == guid]
             return run.wrong(
-                f"the data for {guid} does not come near its owner, device {ring[place][0]}",
+                f"the data for {guid} does not come near its owner, device {right[0]}",
                 *hops[:bits],
                 at_end=True,
-                about=about_way(ring, ring[place], way_of(run, "PutMessage", guid)),
+                about=about_way(ring, right, way_of(run, "PutMessage", guid)),
             )
     if heard:
         return None
@@ -196,6 +227,35 @@ def about_the_join(submission):
     return (original.device_1_joins,) if submission.is_original else ("data_found", device_1_joins)
 
 
+def device_1_has_a_place(run):
+    """Device 1 is in the ring in the end."""
+    if run.is_original:
+        return original.device_1_joins(run)
+    if required(run.devices[1], "routing_data") is not None:
+        return None
+    subjects = [*about_join(run), about.value(1, "routing_data")]
+    return run.wrong("device 1 has no routing data at the end", at_end=True, about=subjects)
+
+
+def require_real_answers(submission):
+    """Demand that no answer to a GET is made up, or comes from a copy at the entry node."""
+    if submission.is_original:
+        return
+    network = {**ALONE["network"], "byzantine": [{"device": 0, "class": UnforeseenData}]}
+    # The client does not recognize its data and asks again and again, so the run is cut short.
+    brief = {"types": ("sync",), "seeds": 1, "max_rounds": 20, **LIMITS}
+    single = submission.runs(devices=(fitting(submission, 14),), network=network, **brief)
+    single.satisfy(answers_come_from_the_owners)
+
+
+def require_a_join_by_messages(submission, *checks):
+    """Demand that no node takes its new routing data from the template's lists of all nodes."""
+    if submission.is_original:  # that course does not say what a node may know
+        return
+    large = runs(submission, (16,), types=("async",), seeds=2, mix=("short_backlog",), **LIMITS)
+    large.satisfy(JoinsByMessages(submission.constant("entry_node", 2)), *checks)
+
+
 # -- task 3: routing
 
 
@@ -207,8 +267,9 @@ def about_the_join(submission):
 )
 def test_a_put_ends_at_the_owner(submission):
     """What the client stores is saved by the node that owns its guid."""
-    for devices, seeds in ((4, 5, 10), 8 if submission.is_original else 3), ((30,), 1):
-        runs(submission, devices, seeds=seeds, **ALONE).satisfy(*STORED)
+    seeds = 8 if submission.is_original else 3
+    runs(submission, (4, 5, 10), seeds=seeds, **ALONE).satisfy(*STORED)
+    runs(submission, (30,), seeds=1, **ALONE).satisfy(*STORED, requests_follow_known_links)
     with_every_address(submission, (4, 12), **ALONE).satisfy(*STORED)
 
 
@@ -217,13 +278,14 @@ def test_a_put_ends_at_the_owner(submission):
     points=2,
     task="3",
     parts=GET,
-    needs=[test_a_put_ends_at_the_owner],
-    anyway=True,
+    after=[test_a_put_ends_at_the_owner],
 )
 def test_the_client_finds_all_data(submission):
     """The client finds everything that it has stored."""
     found = *about_gets(submission), everything_is_stored, puts_come_near
-    runs(submission, devices=(4, 5, 10, 20), seeds=2, **ALONE).satisfy(*found)
+    runs(submission, devices=(4, 5, 10), seeds=2, **ALONE).satisfy(*found)
+    runs(submission, devices=(20,), seeds=1, **ALONE).satisfy(*found, requests_follow_known_links)
+    require_real_answers(submission)
     with_every_address(submission, (6,), **ALONE).satisfy(*found)
     if waits(submission):  # a GET overtakes its PUT
         attacked = submission.stress(runs=4, devices=(4, 6), network=ALONE["network"])
@@ -235,19 +297,15 @@ def test_the_client_finds_all_data(submission):
     points=2,
     task="3",
     parts=PUT,
+    after=[test_a_put_ends_at_the_owner],
 )
 def test_a_request_takes_few_hops(submission):
     """Even in a large ring, a request takes at most one hop per finger."""
-    rule = () if submission.is_original else ("routing_rule",)  # the original course has none
-    try:
-        large = runs(submission, devices=(20, 40), seeds=2 if rule else 4, **ALONE)
-        large.satisfy(*rule, "few_hops", puts_come_near)
-    except Failed:
-        try:
-            test_a_put_ends_at_the_owner(replace(submission, evidence=False))
-        except Failed:  # one mistake is told once
-            raise CouldNotRun("the case for routing a PUT to its owner has to pass first") from None
-        raise
+    rules = () if submission.is_original else ("routing_rule",)  # the original course has none
+    large = runs(submission, devices=(20, 40), seeds=2 if rules else 4, **ALONE)
+    guarantees = "few_hops", puts_come_near, requests_follow_known_links, hops_can_be_counted
+    large.satisfy(*guarantees, rules=rules)
+    require_real_answers(submission)
 
 
 # -- bonus: JOIN
@@ -258,11 +316,12 @@ def test_a_request_takes_few_hops(submission):
     bonus=True,
     points=2,
     task="4",
-    needs=[test_the_client_finds_all_data],
+    after=[test_the_client_finds_all_data],
 )
 def test_device_1_joins(submission):
     """JOIN: device 1 gets a place in the ring, and the client finds all data once more."""
     runs(submission, devices=(4, 5, 10), seeds=3, **LIMITS).satisfy(*about_the_join(submission))
+    require_a_join_by_messages(submission)
 
 
 @case(
@@ -270,13 +329,14 @@ def test_device_1_joins(submission):
     bonus=True,
     points=1,
     task="4",
-    needs=[test_device_1_joins, test_a_put_ends_at_the_owner],
+    after=[test_device_1_joins, test_a_put_ends_at_the_owner],
 )
 def test_data_moves_to_the_new_node(submission):
     """JOIN: the data that device 1 owns moves to it, and all other data stays where it is."""
     seeds = 8 if submission.is_original else 3
-    runs(submission, devices=(4, 5, 10), seeds=seeds, **LIMITS).satisfy(*STORED)
-    with_every_address(submission, (4, 5), **LIMITS).satisfy(*STORED)
+    moved = *STORED, device_1_has_a_place
+    runs(submission, devices=(4, 5, 10), seeds=seeds, **LIMITS).satisfy(*moved)
+    with_every_address(submission, (4, 5), **LIMITS).satisfy(*moved)
 
 
 @case(
@@ -284,12 +344,14 @@ def test_data_moves_to_the_new_node(submission):
     bonus=True,
     points=2,
     task="4",
-    needs=[test_device_1_joins],
+    after=[test_device_1_joins],
 )
 def test_the_ring_is_right_after_the_join(submission):
     """JOIN: every prev and every finger ends up correct, including device 1's."""
     few = ("short_backlog",)  # the data does not matter here
-    runs(submission, devices=(4, 5, 10, 20), seeds=5, mix=few, **LIMITS).satisfy("right_ring")
+    joins = runs(submission, devices=(4, 5, 10, 20), seeds=4, mix=few, **LIMITS)
+    joins.satisfy("right_ring", device_1_has_a_place)
+    require_a_join_by_messages(submission, "right_ring")
 
 
 @case(
@@ -297,7 +359,7 @@ def test_the_ring_is_right_after_the_join(submission):
     bonus=True,
     points=1,
     task="4",
-    needs=[test_data_moves_to_the_new_node, test_the_ring_is_right_after_the_join],
+    after=[test_data_moves_to_the_new_node, test_the_ring_is_right_after_the_join],
     hint="messages overtake each other: which step must not begin before another one is done?",
 )
 def test_a_slow_network_breaks_no_join(submission):
