@@ -62,7 +62,10 @@ def the_network_is_not_flooded(run):
     """Acknowledged messages are not resent, so the traffic does not keep growing."""
     half = run.statistics.time / 2
     sent = Counter(event.time > half for event in run.trace.of("send"))
-    if sent[True] > 2 * sent[False]:
+    # A channel that backs off may stall early on. More entries then explain more messages.
+    entries = Counter(event.time > half for event in run.trace.of("enter"))
+    more_work = max(1, entries[True] / max(1, entries[False]))
+    if sent[True] > 2 * more_work * sent[False]:
         return run.wrong(
             f"{sent[False]} messages are sent in the first half of the run, "
             f"and {sent[True]} in the second half",
