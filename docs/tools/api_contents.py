@@ -94,7 +94,8 @@ MEMBERS = {
     "commands.Progress": "__init__ update",
     "commands.RunRequest": "is_quiet",
     "Submission": """runs stress schedules algorithm promises constant has_constant has name_of
-        is_as_given is_unfinished is_original require_work or_improved aside only_a_rule""",
+        is_as_given is_unfinished is_original require_work or_improved aside only_a_rule
+        has_broken_a_rule""",
     "Runs": "satisfy blame configs",
     "GradedRun": """trace messages results number_printed output ended stopped_by devices module
         config statistics failures violations liars clock_of is_original wrong nothing_to_judge

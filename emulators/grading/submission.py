@@ -207,6 +207,15 @@ class Submission:
         """
         return self.coverage.rules.in_block()
 
+    @property
+    def has_broken_a_rule(self) -> bool:
+        """Whether a rule has failed in this case so far.
+
+        A rule often exposes a bug that rarely does harm. Once it is broken, a case may therefore
+        want more runs before it accepts that the guarantees hold.
+        """
+        return self.coverage.rules.broken is not None
+
     def needs_devices(self, usual: int, few: int) -> bool:
         """Return whether the class names a device that is among `usual` but not among `few`."""
 

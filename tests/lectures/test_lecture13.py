@@ -143,7 +143,7 @@ def test_who_begins_sends_tokens(submission):
     """The node that starts a snapshot records and immediately sends a token to all others."""
     runs = submission.runs(devices=(4, 6), seeds=2, **LONG)
     runs.satisfy(who_begins_records, who_begins_tells_all, rules=[BeginRule])
-    if submission.coverage.rules.broken:  # a late token does harm only if money gets ahead of it
+    if submission.has_broken_a_rule:  # a late token does harm only if money gets ahead of it
         busy = submission.runs(devices=(4,), seeds=2, **crowded(snapshots=4))
         busy.satisfy(no_money_separates_record_and_token)
 
@@ -174,7 +174,7 @@ def test_every_cut_is_consistent(submission):
     """Money that is received before a cut was also sent before it."""
     runs = against_the_adversary(submission, 12)
     runs.satisfy("consistent_cut", ENDS, who_begins_records, rules=["token_rules"], each=True)
-    if submission.coverage.rules.broken:
+    if submission.has_broken_a_rule:
         busy = submission.runs(devices=(5,), seeds=3, **crowded(snapshots=4))
         busy.satisfy("consistent_cut", ENDS)
 

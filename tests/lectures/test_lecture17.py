@@ -661,9 +661,9 @@ BRIEF_STORIES = (
 
 def satisfy_replicated(submission, runs, *guarantees):
     """Check runs. Replicas that break a rule must still wait for their backups."""
-    if not submission.coverage.rules.broken:
+    if not submission.has_broken_a_rule:
         runs.satisfy(*guarantees, rules=REPLICATION_RULES)
-    if submission.coverage.rules.broken:
+    if submission.has_broken_a_rule:
         runs.satisfy(BackupFirst, *guarantees)
 
 

@@ -36,9 +36,9 @@ def satisfy(submission, chosen_runs, *guarantees):
     A program that breaks a rule must still keep the part of the rules that atomicity rests on.
     """
     guarantees = guarantees or promises_of(submission)
-    if not submission.coverage.rules.broken:
+    if not submission.has_broken_a_rule:
         chosen_runs.satisfy(*guarantees, rules=RULES)
-    if submission.coverage.rules.broken:
+    if submission.has_broken_a_rule:
         chosen_runs.satisfy(SoundDecision, KeptPromise, *guarantees)
 
 

@@ -350,7 +350,7 @@ def test_king_agrees_though_a_device_lies(submission):
     can_be_followed = "king_rules" in trial(submission, 5, 1, "king_rules").judged
     if can_be_followed:
         whoever_lies(seeds=10)
-    if not can_be_followed or submission.coverage.rules.broken:
+    if not can_be_followed or submission.has_broken_a_rule:
         whoever_lies(seeds=40)
     require_messages(submission)
 
@@ -365,7 +365,7 @@ def test_only_the_king_is_heard_in_its_round(submission):
     """King: the honest devices agree even if a liar votes twice or speaks out of turn."""
     if not submission.is_original:
         attacked(submission, runs=60).satisfy(*CONSENSUS, rules=["king_rules"])
-        if submission.coverage.rules.broken:  # few lies turn a broken rule into a disagreement
+        if submission.has_broken_a_rule:  # few lies turn a broken rule into a disagreement
             attacked(submission, runs=300, devices=(5, 6)).satisfy(*CONSENSUS)
         require_messages(submission)
         return
@@ -570,9 +570,9 @@ def require_rivals(submission):
 
 def satisfy_paxos(submission, runs, *guarantees, rules):
     """Check runs. Whatever breaks one of the rules must still keep the invariant behind it."""
-    if not submission.coverage.rules.broken:
+    if not submission.has_broken_a_rule:
         runs.satisfy(*guarantees, rules=rules)
-    if submission.coverage.rules.broken:
+    if submission.has_broken_a_rule:
         runs.satisfy(*(INVARIANTS[rule] for rule in rules), *guarantees)
 
 
@@ -632,7 +632,7 @@ def test_paxos_proposers_follow_the_rules(submission):
         return
     satisfy(late_paxos(submission, 30), "validity", a_value_is_proposed)
     satisfy(in_vain(submission, 8))
-    if submission.coverage.rules.broken:  # it takes more runs to see whether that does harm
+    if submission.has_broken_a_rule:  # it takes more runs to see whether that does harm
         satisfy(in_vain(replace(submission, first=submission.first + 8), 16))
     require_rivals(submission)
 

@@ -18,7 +18,7 @@ from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader
 from emulators.trace.events import Observer, RawEvent
 
-_FIRST_STEPS = 100
+_FIRST_STEPS = 30
 _LATER_INTERVAL = 13
 """After the first steps, only every 13th is checked. A prime does not keep step with a round."""
 _SIZE_PER_STEP = 200

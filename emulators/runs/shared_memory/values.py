@@ -29,12 +29,19 @@ _MACHINERY = ("logging", "typing", "typing_extensions", "pathlib")
 """Modules whose objects change only to cache something."""
 _PLAIN_CONTAINERS = frozenset({dict, list, set})
 """These have no attributes, unlike their subclasses."""
+_SIZE_OF_OBJECT = 50
+"""Looking at any other object takes about as long as comparing this many items."""
 
 
 class Snapshot:
     """The state of all mutable objects that a value consists of."""
 
     def __init__(self, value: Any) -> None:
+        self.size = 0
+        """A measure of the work of one comparison; 0 for a value that cannot change."""
+        # Python compares plain containers with their copies much faster than we can.
+        self._containers: list[Any] = []
+        self._copies: list[Any] = []
         self._objects: list[Any] = []
         self._states: list[list[Any]] = []
         seen: set[int] = set()
@@ -47,16 +54,26 @@ class Snapshot:
             if isinstance(part, (tuple, frozenset)):
                 pending.extend(part)
             elif (state := _state_of(part)) is not None:
-                self._objects.append(part)
-                self._states.append(state)
+                self._add(part, state)
                 pending.extend(state)
-        self.size = sum(len(state) + 1 for state in self._states)
-        """A measure of the work of one comparison; 0 for a value that cannot change."""
+
+    def _add(self, part: Any, state: list[Any]) -> None:
+        if type(part) in _PLAIN_CONTAINERS:
+            self._containers.append(part)
+            self._copies.append(part.copy())
+            self.size += len(state)
+        else:
+            self._objects.append(part)
+            self._states.append(state)
+            self.size += len(state) + _SIZE_OF_OBJECT
+        self.size += 1
 
     def has_changed(self) -> bool:
         """Return whether any of the objects is different now."""
         try:
-            return list(map(_state_of, self._objects)) != self._states
+            if self._containers != self._copies:
+                return True
+            return bool(self._objects) and list(map(_state_of, self._objects)) != self._states
         except Exception:  # only an item that was replaced gets its own `__eq__` called
             return True
 
