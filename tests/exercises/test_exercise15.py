@@ -251,3 +251,20 @@ def test_half_of_the_nodes_with_a_tie_breaker_breaks_only_a_rule(tmp_path):
     (case,) = (case for case in suite(15) if case.name == "no_read_misses_a_finished_write")
     verdict = judged(case, Submission(15, folder, evidence=False))
     assert (verdict.only_rule, verdict.points) == (True, 2.25)
+
+
+@pytest.mark.slow
+def test_a_leader_may_need_the_values_of_a_majority_to_take_over(tmp_path):
+    heartbeat_with_value = (
+        "self.send_message(node, AliveMessage())",
+        "alive = AliveMessage(); alive.value = self.value; self.send_message(node, alive)",
+    )
+    alive = "sum(self.signs - heard <= SILENCE for heard in self.heard.values())"
+    needs_majority = (
+        "if self.leader() == self.index:",
+        f"if self.leader() == self.index and {alive} >= self.quorum():",
+    )
+    edits = (heartbeat_with_value, needs_majority)
+    folder = Mutant(15, "careful_leader", "", "solution", edits, (), "").write(tmp_path)
+    (case,) = (case for case in suite(15) if case.name == "two_leaders_do_no_harm")
+    assert judged(case, Submission(15, folder, evidence=False)).earns

@@ -922,6 +922,7 @@ def the_leader_is_cut_off(story, place, operations):
         story.heal()
         clients.read_everywhere()
     else:  # the text requires a successor only after a crash
+        missed.end()  # the last two nodes may need each other's values to choose it
         story.crash(old)
         story.until(rivals, seconds(CALM * ROUND), "another node says that it leads")
 
