@@ -77,3 +77,9 @@ def test_a_right_comparison_earns_its_point_although_the_stamps_are_wrong(tmp_pa
 def test_an_accurate_client_that_asks_too_often_breaks_only_a_rule(tmp_path):
     verdict = verdict_on(tmp_path, "cristian_keeps_up_with_drift", "self.pause(INTERVAL)", "pass")
     assert verdict.only_rule
+
+
+def test_a_comparison_for_three_devices_only_earns_nothing(tmp_path):
+    old = "zip(first, second, strict=True)"
+    new = "[(first[i], second[i]) for i in range(3)]"
+    assert verdict_on(tmp_path, "two_stamps_are_compared", old, new).points == 0

@@ -91,6 +91,8 @@ def has_right_stamps(submission):
 
 def compares_right_stamps(run):
     """happened_before returns True if and only if the first stamp is that of a cause."""
+    if run.config.devices != 3:
+        return run.nothing_to_judge("the stamps to compare are those of three devices")
     for first, second in product(CAUSES, repeat=2):
         answer = bool(run.devices[0].happened_before(list(first), list(second)))
         if answer != (first in CAUSES[second]):
@@ -111,7 +113,7 @@ def test_two_stamps_are_compared(submission):
         if has_right_stamps(submission):
             raise
         # No comparison can be right with wrong stamps, and these have cost their points already.
-        submission.runs(devices=(3,), seeds=1, **ASYNC).satisfy(compares_right_stamps)
+        submission.runs(devices=(2, 3, 5), seeds=1, **ASYNC).satisfy(compares_right_stamps)
 
 
 # -- physical clocks
