@@ -62,12 +62,20 @@ HEARTBEATS = """
                 self.medium.wait_for_next_round()
 
     def start_election(self):"""
+KEEPS_LISTENING = """
+    def run(self):
+        super().run()
+        while True:
+            self.handle_vote(self.medium.wait_for_message())
+
+    def start_election(self):"""
 LATE_ELECTION = """
         if self._is_asked and not self._election and self._silence > 12:
             self.start_election()
         elif self._election and not self._shut_up"""
 VARIANTS = {
     "the leader sends heartbeats": {"\n    def start_election(self):": HEARTBEATS},
+    "the devices keep listening": {"\n    def start_election(self):": KEEPS_LISTENING},
     "a device that is asked waits before it starts its own election": {
         "    def start_election(self):": "    _is_asked = False\n\n    def start_election(self):",
         "if not self._election:\n                self.start_election()": "self._is_asked = True",

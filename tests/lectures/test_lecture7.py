@@ -218,7 +218,7 @@ def all_know_a_leader(run):
 
 def followers_fall_silent(run):
     """Once the leader is known, the other devices stop sending."""
-    if run.ended == "done":
+    if not run.stopped_by:  # all devices have ended, or wait for a message that never comes
         return None
     for event in run.trace.of("send"):
         is_late = 2 * event.time > run.statistics.time
