@@ -243,10 +243,12 @@ def require_discovered_routes(submission, network=None):
 
     A third of the links are slow, so the replies take other ways than a map would suggest.
     """
+    # The original course names no delays, so a program may stop after a few quiet seconds.
+    latency = "0.5s" if submission.is_original else "1.5s"
 
     def with_slow_links(size, seed):
         links = [
-            {"from": low, "to": high, "both": True, "latency": "1.5s"}
+            {"from": low, "to": high, "both": True, "latency": latency}
             for low, high in combinations(range(size), 2)
             if (low + high + seed) % 3 == 0
         ]
