@@ -185,3 +185,12 @@ def test_replaying_a_stored_commit_index_breaks_only_a_rule(tmp_path):
         (start, replay + start),
     ]
     assert_only_a_rule_is_broken(verdicts_on_variant("Recovery", edits, tmp_path))
+
+
+@pytest.mark.slow
+def test_a_deposed_leader_without_a_timer_fails_when_no_other_server_can_win(tmp_path):
+    (mutant,) = (mutant for mutant in mutants(18) if mutant.name == "deposed_leader_has_no_timer")
+    (case,) = (case for case in suite(18) if case.name == "a_follower_catches_up")
+    verdict = judged(case, Submission(18, mutant.write(tmp_path), evidence=False))
+    assert verdict.points == 0
+    assert "none of them is the leader" in verdict.happened

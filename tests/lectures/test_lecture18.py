@@ -646,10 +646,23 @@ def catch_up(story, cluster):
     cluster.agree()
 
 
+def only_the_old_leader_can_win(story, cluster):
+    """A follower with a short log deposes the leader. No third server is there to take over."""
+    leader = cluster.agree()
+    behind, other = cluster.without(leader)
+    story.cut([behind])
+    leader = cluster.agree([leader, other])
+    story.time_out(behind)
+    story.wait(ROUND_TRIP / 4)
+    cluster.regroup(cluster.without(leader, behind))
+    cluster.agree([leader, behind])
+
+
 @case("Replication", points=2, task="2", after=[test_commands_are_applied])
 def test_a_follower_catches_up(submission):
     """A follower that has missed entries is not elected, and it catches up on all of them."""
     told(submission, catch_up, servers=(3,), types=(*ASYNC, *SYNC))
+    told(submission, only_the_old_leader_can_win, servers=(3,))
 
 
 def rejoin(story, cluster):
