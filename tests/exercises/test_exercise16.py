@@ -7,9 +7,10 @@ import pytest
 
 from emulators.grading.mutants import Mutant
 from emulators.network.scenario import Network
+from emulators.runs.run import EXERCISES
 from exercises.exercise16 import coterie_of
 from tests.framework.grading.suites import judging, told
-from tests.running import run
+from tests.running import SOLUTIONS, run
 
 KINDS = ["sync", "async"]
 LONG = {"max_rounds": 600, "max_time": 60}
@@ -143,3 +144,16 @@ if message.number in self.handled:
     names = (("ReliableSanders", "ReliableSanders"),)
     verdicts = list(judging(16, tmp_path, names=names, seeds=1, evidence=False).verdicts())
     assert [verdict.points for verdict in verdicts] == [1, 0.75, 1.5, 1.5], told(verdicts)
+
+
+@pytest.mark.slow
+def test_a_renamed_constant_of_the_template_costs_nothing(tmp_path):
+    template = (EXERCISES / "exercise16.py").read_text(encoding="utf-8")
+    solution = (SOLUTIONS / "exercise16.py").read_text(encoding="utf-8")
+    provided = template[: template.index("class ReliableSanders")]
+    channel = solution[solution.index("class ReliableSanders") :]
+    program = provided.replace("TIME_INSIDE", "ROUNDS_INSIDE") + channel
+    (tmp_path / "exercise16.py").write_text(program, encoding="utf-8")
+    names = (("ReliableSanders", "ReliableSanders"),)
+    verdicts = list(judging(16, tmp_path, names=names, seeds=1, evidence=False).verdicts())
+    assert sum(verdict.points for verdict in verdicts) == 6, told(verdicts)

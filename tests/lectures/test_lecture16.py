@@ -132,11 +132,14 @@ def after_outage(submission, rounds):
     It lasts ten times as long as the outage, because a channel may wait longer and longer. The
     first device that gets in stays inside, which keeps the rest of the run cheap.
     """
+    # The template does not ask students to keep these constants, and the run works without them.
+    wanted = {"P": 1.0, "TIME_INSIDE": 10 * rounds}
+    settings = {name: value for name, value in wanted.items() if submission.has_constant(name)}
     return replace(submission, seeds=1).runs(
         types=("sync",),
         devices=(2,),
         network={"partition": [{"groups": [[0], [1]], "heal": f"{rounds}r"}]},
-        settings={"P": 1.0, "TIME_INSIDE": 10 * rounds},
+        settings=settings,
         max_rounds=10 * rounds,
     )
 
