@@ -11,7 +11,7 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
-from emulators.grading.mutants import Mutant
+from emulators.grading.mutants import Mutant, mutants
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
 from emulators.trace.events import Trace
@@ -300,3 +300,12 @@ def test_groups_are_judged_by_deliveries_and_not_by_messages(methods, tmp_path):
 @pytest.mark.slow
 def test_a_missing_delivery_is_found_although_contents_travel_as_bytes(tmp_path):
     assert "but device 0 has not" in verdicts_on_groups(DROPS_SOME, tmp_path)[0].happened
+
+
+@pytest.mark.slow
+def test_dropping_late_contents_earns_only_the_points_for_total_order(tmp_path):
+    (mutant,) = (mutant for mutant in mutants(5) if mutant.name == "late_ones_are_dropped")
+    names = (("FifoTOSEQMulticast", "FifoTOSEQMulticast"),)
+    grading = judging(5, mutant.write(tmp_path), names=names, seeds=2, evidence=False)
+    verdicts = list(grading.verdicts())
+    assert [verdict.points for verdict in verdicts] == [0, 0, 2], told(verdicts)

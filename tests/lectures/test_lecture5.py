@@ -147,6 +147,30 @@ class NoFixedTurns(multicast.Multicast):
             )
 
 
+class NothingSkipped(multicast.Multicast):
+    """Property that FIFO order comes from waiting for a late content, and not from dropping it."""
+
+    name = "nothing_skipped"
+    sentence = "A device delivers a content only after all earlier contents of its sender."
+    vacuous = ("given", "nothing was delivered")
+
+    def delivered(self, device, content, event):
+        """Report an earlier content of the same sender that the device has not delivered."""
+        if self.times[content] != 1:  # its place among the sender's contents is unknown
+            return
+        for earlier, sender in self.senders.items():
+            if earlier == content:
+                return
+            if sender == self.senders[content] and device not in self.given.get(earlier, ()):
+                self.violated(
+                    f"device {device} delivers {content!r}, but has skipped {earlier!r}",
+                    self.sending(earlier),
+                    event,
+                    hint="a content that arrives too early has to wait for the ones before it",
+                    about=about.event(event),
+                )
+
+
 class OrderOfArrival(Property):
     """Property that device 0 delivers contents in the order in which it has received them."""
 
@@ -382,8 +406,9 @@ def test_the_total_order_is_fifo(submission):
     """FifoTOSEQMulticast: the one order of all devices keeps each sender's contents in order."""
     submission = fifo(submission)
     order_is_kept(submission, "fifo")
-    # FIFO order alone is no achievement: two of the given classes have it.
-    submission.runs(devices=(3,), seeds=1, mix=(), **LATE).satisfy("total_order")
+    # FIFO order alone is easy: two of the given classes have it, and so has one that drops whatever
+    # is late.
+    submission.runs(devices=(3,), seeds=1, mix=(), **LATE).satisfy("total_order", NothingSkipped)
     quick = submission.runs(types=("async",), devices=(4,), seeds=2, mix=(), max_time=12)
     quick.satisfy(NoFixedTurns)
 
