@@ -91,8 +91,12 @@ LECTURE = Lecture(
     limits=Limits(rounds=2000, time=200.0, messages=1_000_000),
     properties=_properties,
     harness=(
-        *("MonitorDevice.program", "MonitorDevice.add_one", "BoundedBuffer.program"),
-        *("BoundedBuffer.produce", "BoundedBuffer.consume", "BoundedBuffer.take_one"),
+        "MonitorDevice.program",
+        "MonitorDevice.add_one",
+        "BoundedBuffer.program",
+        "BoundedBuffer.produce",
+        "BoundedBuffer.consume",
+        "BoundedBuffer.take_one",
     ),
     reads=(
         *("MonitorRequest", "MonitorToken", "received"),

@@ -6,7 +6,6 @@ beside).
 """
 
 from collections import Counter
-from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial, wraps
 from itertools import pairwise
@@ -399,6 +398,7 @@ def test_the_ring_works_while_nobody_fails(submission):
     try:
         demand_heartbeats(ring_of(submission))
     except Failed:
+        # Heartbeats are only a rule for a ring that notices failures in another way.
         if not survives_failures(submission):
             raise
         with submission.only_a_rule():
@@ -482,7 +482,7 @@ def watch_the_work(submission):
 
 
 def why_not_in_thread(watcher):
-    """In words, why the work does not go on beside `run`; or an empty text."""
+    """Why no thread does the work while `run` goes on, or an empty string if one does."""
     if not watcher.in_thread:
         return "no thread does the work: `run` itself enters and leaves the critical section"
     return "" if watcher.goes_on else "`run` is blocked until the thread has done the work"
@@ -551,9 +551,10 @@ def needs_every_permission(run):
 
 def needs_no_idle_device(run):
     """As in the given algorithm, nobody waits for a device that has no part in a request."""
-    if len(entries_of(run)) > run.config.devices:  # more than a ring gets before its gap
+    # A token ring gets fewer entries than this before its token reaches the device that is down.
+    if len(entries_of(run)) > run.config.devices:
         return None
-    reason = "the devices stop entering because device 2 is down, which has never asked"
+    reason = "the devices stop entering because device 2 is down, although it has never asked"
     return run.wrong(reason, at_end=True, about=about.device(2))
 
 
@@ -591,7 +592,10 @@ def test_work_beside_lets_never_two_in(submission):
     submission.stress(runs=12).satisfy("mutual_exclusion", rules=["kept_while_inside"])
     demand_the_given_algorithm(submission)
     watcher = watch_the_work(submission)
-    with submission.only_a_rule() if works_beside(watcher) else nullcontext():
+    if works_beside(watcher):  # the aim is reached, so the thread is only the text's way to it
+        with submission.only_a_rule():
+            demand_thread(submission, watcher)
+    else:
         demand_thread(submission, watcher)
 
 
