@@ -27,8 +27,10 @@ from emulators.trace.console_and_log_files import Console
 
 Attach = Callable[[Simulation], None]
 """Connects something to a run whose devices have been constructed."""
-on_load: ContextVar[Callable[[Loader], Attach] | None] = ContextVar("on_load", default=None)
-"""If set, it is called with the loader of each run, before any device is constructed."""
+on_load: ContextVar[Callable[[Loader, RunConfig], Attach | None] | None] = ContextVar(
+    "on_load", default=None
+)
+"""If set, it is called for each run that has been loaded, before any device is constructed."""
 
 
 class LoadedRun:
@@ -53,8 +55,9 @@ class LoadedRun:
             self._network = network_of(config, self._loader)
             self._judges, self._witnesses = _judges(config, self._loader, self._kind, properties)
         self._attachments: list[Attach] = []
-        if watch := on_load.get():
-            self._attachments.append(watch(self._loader))
+        watch = on_load.get()
+        if watch and (attach := watch(self._loader, config)):
+            self._attachments.append(attach)
         if config.separate:
             from emulators.runs.shared_memory.separation import SeparateMemory
 

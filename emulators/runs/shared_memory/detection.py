@@ -6,10 +6,12 @@ are worth separating.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from types import FunctionType
 
+from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import Attach, on_load
 from emulators.runs.shared_memory.provided import TemplateVariables, template_variables
 from emulators.runs.shared_memory.values import Snapshot, captures_state
@@ -18,6 +20,9 @@ from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader
 from emulators.trace.events import Observer, RawEvent
 
+_FIRST_RUNS = 3
+_RUN_INTERVAL = 3
+"""Of a series of similar runs, the first three are watched, and then every third."""
 _FIRST_STEPS = 30
 _LATER_INTERVAL = 13
 """After the first steps, only every 13th is checked. A prime does not keep step with a round."""
@@ -33,6 +38,7 @@ def changed_variables(lecture: int) -> Iterator[set[str]]:
     The variables that the lecture's template shares are left out.
     """
     changed: set[str] = set()
+    runs: Counter[object] = Counter()
     templates: dict[str, list[TemplateVariables]] = {}
 
     def is_provided(variable: Variable) -> bool:
@@ -40,7 +46,11 @@ def changed_variables(lecture: int) -> Iterator[set[str]]:
             templates[variable.file] = template_variables(lecture, variable.file)
         return any(variable in template for template in templates[variable.file])
 
-    def watch(loader: Loader) -> Attach:
+    def watch(loader: Loader, config: RunConfig) -> Attach | None:
+        series = (config.algorithm, config.type, config.checks, config.limits, not config.network)
+        runs[series] += 1
+        if runs[series] > _FIRST_RUNS and runs[series] % _RUN_INTERVAL:
+            return None
         return _Watcher(ProgramVariables(loader), is_provided, changed).attach_to
 
     token = on_load.set(watch)
