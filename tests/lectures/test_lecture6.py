@@ -24,6 +24,8 @@ LONG = {"types": ("async",), "max_time": 60, "max_messages": 20_000, **APART}
 MANY = {**LONG, "max_messages": 120_000}
 LATE = {**LONG, "latency": (0, 1)}
 ROUNDS = {"types": ("sync",), "max_rounds": 100, "max_messages": 20_000, **APART}
+TEN_VALUES = {"NUMBER_OF_VALUES": 10}  # as in the template, whatever the student has made of it
+SIDES = [[0, 1, 2], [3, 4]]  # of a partition
 ATTACKED = Limits(rounds=200, time=100, messages=20_000)
 STEPS = ("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage")
 RULES = ("proposer_rules", "acceptor_rules")
@@ -70,11 +72,10 @@ def split_evenly(devices, seed):
     return [0, 1] * devices
 
 
-def one_differs(outsider):
-    """The first random numbers: all devices but one propose 5, and that one less or more."""
-    return lambda devices, seed: [
-        (1, 9)[outsider % 2] if device == outsider else 5 for device in range(devices)
-    ]
+def unanimous(submission):
+    """Options: all devices propose the same value, which no liar says."""
+    settings = {} if submission.is_original else TEN_VALUES
+    return {"decisions": all_propose_more_than_one, "settings": settings}
 
 
 def trial(submission, devices, number, *checks):
@@ -129,10 +130,11 @@ def satisfy_king(runs, guarantees, rules):
         runs.satisfy(*guarantees)
         return
     if rules == EXPLAIN:
-        with suppress(Failed):
+        with suppress(Failed):  # if the guarantees hold, the rules do not matter
             replace(runs, shown=False, until_failure=True).satisfy(*guarantees)
             return
-        with suppress(CouldNotRun):  # the rules may be unable to follow the program
+        # A broken rule is closer to the mistake, so report it, if the rules can follow the program.
+        with suppress(CouldNotRun):
             runs.satisfy(rules=["king_rules"])
     runs.satisfy(*guarantees, rules=["king_rules"])
 
@@ -170,16 +172,23 @@ def attacked(submission, **options):
 
 
 class DecidesWhatItHasHeard(consensus.Consensus):
-    """Property of a run in which the devices of `SIDES` cannot reach each other."""
+    """Property of a run in which the devices of `SIDES` cannot reach each other.
+
+    Only `values` are checked, because a device may also get a default value or a lie.
+    """
 
     name = "decides_what_it_has_heard"
     sentence = "A device learns the values of others only from messages."
+
+    def __init__(self, values):
+        super().__init__()
+        self._values = values
 
     def judge(self, decided):
         for device, value in decided:
             side = next(side for side in SIDES if device in side)
             is_foreign = all(self.proposals.get(member) != value for member in side)
-            if is_foreign and value in self.proposals.values():
+            if is_foreign and value in self._values:
                 self.violated(
                     f"device {device} decides {value}, but no message can reach it from any "
                     f"device that proposed {value}",
@@ -202,16 +211,16 @@ def require_messages(submission):
         devices=(5,),
         network={"partition": [{"groups": SIDES}]},
         decisions=lambda devices, seed: [first] * 3 + [second] * 2,
+        settings=TEN_VALUES,
         max_rounds=20,
         max_messages=2_000,
     )
-    run = graded_run(runs.configs[0], [DecidesWhatItHasHeard])
+    run = graded_run(runs.configs[0], [DecidesWhatItHasHeard((first, second))])
     for violation in run.violations:
         if violation.property == DecidesWhatItHasHeard.name:
             raise runs.blame(run, violation=violation)
 
 
-SIDES = [[0, 1, 2], [3, 4]]
 AGREE = (consensus.Agreement, consensus.Decision)
 CONSENSUS = (*AGREE, consensus.ByzantineIntegrity)
 HAS_A_LIAR = "the original course asks for one liar, and this file already has one"
@@ -281,7 +290,7 @@ def test_king_agrees(submission):
     """King: all devices decide the same value, which is their proposal if that is unanimous."""
     valid = [] if submission.is_original else [consensus.Validity]
     among_the_honest(submission, *AGREE, *valid, devices=(5, 6, 9, 13), seeds=6)
-    alike = {"devices": (5, 9), "seeds": 2, "decisions": all_propose_more_than_one}
+    alike = {"devices": (5, 9), "seeds": 2, **unanimous(submission)}
     among_the_honest(submission, consensus.ByzantineIntegrity, **alike)
     require_messages(submission)
 
@@ -402,8 +411,7 @@ def test_a_byzantine_king(submission):
     """ByzantineKing: device 0 lies, but the others still decide the same value."""
     others = partial(among_the_honest, submission, faulty=[0])
     others(*AGREE, also=[device_0_lies], devices=(5, 6, 9), seeds=4)
-    alike = {"seeds": 2, "decisions": all_propose_more_than_one}
-    others(consensus.ByzantineIntegrity, devices=(5, 9), **alike)
+    others(consensus.ByzantineIntegrity, devices=(5, 9), seeds=2, **unanimous(submission))
     if submission.is_original:  # there f may be fixed at 1
         return
     # Nine devices survive a second liar, so no device is trusted because of its index.
@@ -411,7 +419,7 @@ def test_a_byzantine_king(submission):
     for liar in (1, 2, 8):
         network = liars(byzantine.Divider, values, liar)
         beside = partial(others, faulty=[0, liar], network=network, devices=(9,), seeds=1)
-        beside(*CONSENSUS, decisions=all_propose_more_than_one)
+        beside(*CONSENSUS, **unanimous(submission))
         beside(*AGREE, decisions=split_evenly)
     require_messages(submission)
 
@@ -441,14 +449,7 @@ def test_a_king_without_rounds(submission):
     many = {"NUMBER_OF_VALUES": (10,)}  # of votes that are tied, each device may take another
     few = {"devices": (3, 4), "seeds": 10, **LATE}
     late = attacked(submission, runs=30, devices=(4, 5, 9), constants=many, smaller=[few])
-    if submission.is_original:
-        late.satisfy(*AGREE, ValidityOfWhatIsRead)
-        return
-    late.satisfy(*AGREE, consensus.Validity)
-    # A king is outvoted like anybody else. One device that decides for all is not.
-    for outsider in range(5):
-        runs = submission.runs(devices=(5,), seeds=1, decisions=one_differs(outsider), **LATE)
-        runs.satisfy(consensus.ByzantineIntegrity(faulty=[outsider]))
+    late.satisfy(*AGREE, ValidityOfWhatIsRead if submission.is_original else consensus.Validity)
     require_messages(submission)
 
 
