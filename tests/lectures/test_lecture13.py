@@ -20,9 +20,10 @@ LONG = {"max_rounds": 2000, "max_time": 200, "max_messages": 20_000}
 ENDS = textbook.Termination
 """As a class, so that each run goes on to its end, past the open parts of later tasks."""
 OUTCOMES = ("complete_records", "conservation", "channel_states", "consistent_cut", "termination")
-GUARANTEES = ("closing_rule", *OUTCOMES)
-RULES = ("token_rules", "money_rules")
-"""A node may also hold its token back until it next uses a channel, or record in another way."""
+RULES = ("token_rules", "closing_rule", "money_rules")
+"""A snapshot can be exact without these, for example if a node holds its token back until it next
+uses the channel.
+"""
 
 
 def role(event):
@@ -159,7 +160,10 @@ def test_who_begins_sends_tokens(submission):
 def test_every_record_is_completed(submission):
     """Every node records for each snapshot and closes all its channels."""
     runs = against_the_adversary(submission, 10)
-    runs.satisfy("closing_rule", "complete_records", ENDS, who_begins_records)
+    runs.satisfy("complete_records", ENDS, who_begins_records, rules=["closing_rule"])
+    if submission.has_broken_a_rule:  # a channel that closes at the wrong time loses or adds money
+        busy = submission.runs(devices=(5,), seeds=3, **crowded(snapshots=4))
+        busy.satisfy("conservation", "channel_states", each=True)
 
 
 @case(
@@ -205,9 +209,9 @@ def test_channels_are_exactly_what_is_on_its_way(submission):
 def test_every_snapshot_has_all_money(submission):
     """Every snapshot accounts for all the money, even when several are taken at once."""
     attacked = against_the_adversary(submission, 24, types=("sync", "async"))
-    attacked.satisfy(*GUARANTEES, rules=RULES)
+    attacked.satisfy(*OUTCOMES, rules=RULES)
     busy = submission.runs(devices=(5,), seeds=1, **crowded(snapshots=11))
-    busy.satisfy(*GUARANTEES, who_begins_records, rules=RULES)
+    busy.satisfy(*OUTCOMES, who_begins_records, rules=RULES)
 
 
 @case(
@@ -377,4 +381,4 @@ def test_two_snapshots_of_one_script_differ(submission):
     beyond_the_story = {"max_rounds": 2 * LONG["max_rounds"], "max_time": 2 * LONG["max_time"]}
     joined = submission.runs(story=story, types=("async",), **script(NEWCOMER) | beyond_the_story)
     states = prints("Node 2 = 500", "channel(1->10) = 1000", "channel(10->3) = 40")
-    joined.satisfy(*GUARANTEES, rules=[*RULES, states])
+    joined.satisfy(*OUTCOMES, rules=[*RULES, states])
