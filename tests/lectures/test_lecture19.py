@@ -1,10 +1,11 @@
 """Lecture 19: two-phase commit, with a fault at every message of a run, and with pairs of them."""
 
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
 from emulators.api.lectures import about, required
-from emulators.api.suites import Adversary, NotYetImplemented, case
+from emulators.api.suites import Adversary, Failed, NotYetImplemented, case
 from lectures.lecture19_commit.given import (
     ABORTED,
     COMMITTED,
@@ -348,12 +349,25 @@ def show(submission, name, judgement):
 BOTH = ("sync", "async")
 
 
+def require_every_vote(submission):
+    """Fail a program that commits without the vote of a bank.
+
+    Timeouts belong to task 3, so a device may get stuck or fail while it waits for that vote.
+    """
+    with suppress(NotYetImplemented):
+        try:
+            runs(submission, story=a_bank_is_never_asked).satisfy(*SAFETY)
+        except Failed as failure:
+            if failure.check in SAFETY:
+                raise
+
+
 @case("TwoPhaseCommit", task="2")
 def test_all_commit(submission):
-    """If every bank can commit and nothing fails, they all commit."""
+    """If every bank can commit and nothing fails, they all commit, but not before all vote."""
     satisfy(submission, runs(submission, types=BOTH, devices=(3, 4, 6)))
     satisfy(submission, runs(submission, devices=(4,), network=far_away(2)))
-    runs(submission, story=a_bank_is_never_asked).satisfy(*SAFETY)
+    require_every_vote(submission)
 
 
 @case("TwoPhaseCommit", task="2", after=[test_all_commit])
