@@ -23,7 +23,7 @@ from lectures.lecture17_rpc.replica_rules import BackupFirst
 LONGEST_TIMEOUT = 2
 PATIENCE = 2 * LONGEST_TIMEOUT + 1  # seconds for one call, where all messages arrive
 OUTAGE = 35  # seconds: more than a program counts on that gives up, or forgets by the clock
-EVENTUALLY = 15  # the same for a client that breaks the rule for its timeout
+EVENTUALLY = 15  # seconds for one call, even if the timeout is longer than rule 3 allows
 OPERATIONS = 5
 BUSY = {"OPERATIONS": OPERATIONS, "PAUSE": 0.0}
 SLOW = {"OPERATIONS": OPERATIONS, "PAUSE": 3.0}
