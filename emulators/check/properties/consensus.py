@@ -371,7 +371,8 @@ class ByzantineIntegrity(Consensus):
         if not self._sees_all_proposals(run):
             return
         proposed = {self.proposals[reader] for reader in readers}
-        if not proposed:
+        # If only faulty devices have read a proposal, they may be the only ones that propose.
+        if not proposed and (self._proposers or not self.proposals):
             self._report_unread("proposing device" if self._proposers else "correct device")
         elif len(proposed) == 1:
             self._judge_by_readers(readers, proposed.pop())

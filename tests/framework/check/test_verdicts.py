@@ -89,6 +89,7 @@ ByzantineIntegrity(): propose 0 1 4; propose 2 3; decide 1 3
 ByzantineIntegrity(): propose 0 1 2 3; decide 0 7; crash 0; decide 1 2 3 |
 ByzantineIntegrity(proposers=(0,), faulty=(0,)): propose 0 4; decide 1 0
 ByzantineIntegrity(): propose 0 4; decide 1 2 4 |
+ByzantineIntegrity(faulty=(0,)): propose 0 4; decide 1 2 0 |
 ByzantineIntegrity(): propose 0 4; propose 1 3; decide 2 0 |
 Validity(): propose 0 4; decide 1 2 4 |
 Validity(or_default=True): decide 0 1 2 1 |
