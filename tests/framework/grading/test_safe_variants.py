@@ -38,6 +38,17 @@ SENDS_TOKENS_LATER = {
         super().send_money(destination, amount)
 """
 }
+CLOSES_CHANNELS_LATER = {
+    "        self.records[message.snapshot].open.discard(message.source)\n": """\
+        record = self.records[message.snapshot]
+        record.finished = {*getattr(record, "finished", ()), message.source}
+
+    def _collect(self, command, snapshot):
+        self.records[snapshot].open -= self.records[snapshot].finished
+        super()._collect(command, snapshot)
+""",
+    "in record.open:": 'not in getattr(record, "finished", ()):',
+}
 RETRIES_SLOWLY = {"TIMEOUT = 0.5": "TIMEOUT = 3"}
 PREPARE = "            self.medium.send(Prepare(self.index, participant))\n"
 VOTES_ONLY_ONCE = {
@@ -66,12 +77,32 @@ def verdict_on(name, submission):
     [
         (6, SKIPS_PHASE_ONE, "paxos_chooses_one_value"),
         (13, SENDS_TOKENS_LATER, "every_cut_is_consistent"),
+        (13, CLOSES_CHANNELS_LATER, "every_record_is_completed"),
         (17, RETRIES_SLOWLY, "the_client_asks_until_it_is_answered"),
         (19, VOTES_ONLY_ONCE, "a_device_that_stays_down"),
     ],
 )
 def test_a_safe_variant_breaks_only_a_rule(lecture, edits, name, tmp_path):
     assert verdict_on(name, edited(lecture, edits, tmp_path)).only_rule
+
+
+def test_a_king_without_rounds_may_decide_any_proposal(tmp_path):
+    smallest = {"most_common(values.values())": "min(values.values()), self.number_of_devices"}
+    assert verdict_on("a_king_without_rounds", edited(6, smallest, tmp_path)).earns
+
+
+def test_a_king_may_propose_fewer_values(tmp_path):
+    template = Submission(6).template.read_text(encoding="utf-8")
+    solution = (SOLUTIONS / "exercise6.py").read_text(encoding="utf-8")
+    king = solution[solution.index("class King(") : solution.index("class Liar:")]
+    text = template.replace("VALUES = 10", "VALUES = 7") + king.replace("given.", "")
+    (tmp_path / "exercise6.py").write_text(text, encoding="utf-8")
+    assert verdict_on("king_agrees", Submission(6, tmp_path, evidence=False)).earns
+
+
+def test_a_commit_without_faults_needs_no_working_timeout(tmp_path):
+    unprepared = edited(19, {"if message is None or (": "if message.source < 0 or ("}, tmp_path)
+    assert verdict_on("all_commit", unprepared).earns
 
 
 def test_further_messages_cost_nothing_in_a_script(tmp_path):
