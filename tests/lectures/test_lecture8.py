@@ -13,6 +13,7 @@ from itertools import combinations, islice
 from emulators.api.lectures import (
     ROUND,
     Liar,
+    UsageError,
     about,
     attribute,
     frozen,
@@ -22,7 +23,7 @@ from emulators.api.lectures import (
     table,
     words,
 )
-from emulators.api.suites import Adversary, CouldNotRun, Failed, NotYetImplemented, case
+from emulators.api.suites import Adversary, CouldNotRun, Failed, NotYetImplemented, case, graded_run
 from lectures.lecture08_gfs import original
 from lectures.lecture08_gfs.properties import as_text, content, copy_at, in_one_line, wording
 
@@ -336,10 +337,17 @@ def require_real_copies(submission):
         clients = range(first_client, devices)
         return {"byzantine": [{"device": client, "class": UnforeseenRecords} for client in clients]}
 
-    # A client that looks for its record in the answer waits in vain, so the run is cut short.
+    # A client that looks for its record in the answer may wait in vain or raise an exception,
+    # so the run is cut short and only one check counts.
     brief = {"types": ("sync",), "seeds": 1, "max_rounds": 30}
-    once = replace(submission, seeds=1)
-    runs(once, devices=(7,), network=unforeseen, **brief).satisfy(copies_hold_what_was_sent)
+    single = runs(replace(submission, seeds=1), devices=(7,), network=unforeseen, **brief)
+    try:
+        run = graded_run(single.configs[0], [copies_hold_what_was_sent])
+    except UsageError:  # the other runs of the case say why the file cannot be loaded
+        return
+    for violation in run.violations:
+        if violation.property == copies_hold_what_was_sent.__name__:
+            raise single.blame(run, "the grader has changed the clients' records", violation)
 
 
 def single_copy(run):
@@ -423,6 +431,24 @@ def records_are_appended(run):
     return None if stored else run.nothing_to_judge("no client is answered")
 
 
+def clients_compete(run):
+    """Two clients wait for an append to the same chunk, so that the primary has to order them."""
+    if run.is_original:  # that course does not say when the clients append
+        return None
+    waiting = {}  # client -> chunk
+    chunk_servers = servers(run)
+    for event in run.trace.of("send", "receive"):
+        if event.device in chunk_servers:
+            continue
+        if event.kind == "receive" and event.envelope.is_a("RecordAppendRspMessage"):
+            waiting.pop(event.device, None)
+        elif event.kind == "send" and event.envelope.is_a("RecordAppendReqMessage"):
+            waiting[event.device] = event.envelope.required("chunkhandle")
+            if len(set(waiting.values())) < len(waiting):
+                return None
+    return run.nothing_to_judge("no two clients append to the same chunk at the same time")
+
+
 @case(
     "GfsNetwork",
     points=2,
@@ -449,7 +475,8 @@ def test_all_replicas_have_the_same_order(submission):
     """All replicas have the same records, in the primary's order."""
     try:
         runs(submission, **SOME, seeds=3).satisfy("same_records", records_are_appended)
-        runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("same_records")
+        overtaking = runs(submission, devices=(10,), seeds=5, **OVERTAKING)
+        overtaking.satisfy("same_records", clients_compete, each=True)
     except CouldNotRun:  # copies without a record are in no order: say which one they lack
         runs(submission, **SOME, seeds=1).satisfy(every_replica_has_all)
         raise
@@ -587,7 +614,9 @@ def test_ok_means_stored_though_messages_are_lost(submission):
 )
 def test_many_clients_append_at_the_same_time(submission):
     """Even with 45 clients, all records are on all replicas, in the same order."""
-    runs(submission, **MANY).satisfy("same_records", everyone_is_answered, every_replica_has_all)
+    runs(submission, **MANY).satisfy(
+        "same_records", everyone_is_answered, every_replica_has_all, clients_compete, each=True
+    )
     require_real_copies(submission)
 
 
@@ -633,7 +662,10 @@ def who_asks_again_is_answered(run):
                     hint="the first answer was lost: a repeated request needs an answer, too",
                     at_end=True,
                 )
-    return None if is_repeated else run.nothing_to_judge("no client asks again")
+    # A primary may also repeat its answer before the client has to ask again.
+    if is_repeated or everyone_is_answered(run) is None:
+        return None
+    return run.nothing_to_judge("no client asks again")
 
 
 @case(
