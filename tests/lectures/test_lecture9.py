@@ -443,6 +443,17 @@ class DealsOutOneBook(Liar):
         return [message]
 
 
+def may_get_further_books(run):
+    """Whether the master sends a mapper a message of the student's own, such as a backup task."""
+    mappers = told(run, "MapTaskMessage")
+    return any(
+        event.device == MASTER
+        and event.envelope.destination in mappers
+        and not event.envelope.is_a("MapTaskMessage", "QuitMessage")
+        for event in run.trace.of("send")
+    )
+
+
 def results_come_from_the_mappers(run):
     """The reducers share the work, and their results are what the mappers have sent them."""
     parts = counts_in_files(run)
@@ -451,7 +462,8 @@ def results_come_from_the_mappers(run):
         return None  # other checks demand results
     reports = [about.message(event) for event, _ in run.messages(of="ReducingDoneMessage")]
     foreign = words - job_of(run).keys()
-    if len(foreign) > len(words) / 4:  # a few may come from another way to split words
+    # A few foreign words may come from another way to split words.
+    if len(foreign) > len(words) / 4 and not may_get_further_books(run):
         return run.wrong(
             f"the results have the word {min(foreign)!r}, which is in no book that a mapper is "
             "given",
