@@ -85,14 +85,7 @@ LECTURE = Lecture(
     assumes=_FORKS._replace(corners=_CORNERS),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
-    editable=(
-        "Block",
-        "Blockchain",
-        "BlockchainNetwork",
-        "BlockchainClient.__init__",
-        "BlockchainClient.new_transaction",
-        "BlockchainClient.send_transaction",
-    ),
+    editable=("Block", "Blockchain", "BlockchainNetwork", "BlockchainClient.__init__"),
     reads=(
         *("blockchain", "chain", "unconfirmed_transactions", "difficulty"),
         *("index", "transactions", "timestamp", "previous_hash", "nonce", "hash"),
