@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Event, Liar, Property, about, attribute, parts
-from lectures.lecture11_chord.properties import Node, owner, ring_of
+from lectures.lecture11_chord.properties import Node, owner, ring_of, saved
 
 if TYPE_CHECKING:
     from emulators.api.suites import Answer, GradedRun
@@ -58,26 +58,101 @@ def _known_at_first(run: GradedRun, ring: list[Node], place: int) -> frozenset[i
     return frozenset(node[0] for node in nodes)
 
 
-def requests_follow_known_links(run: GradedRun) -> Answer:
-    """A node passes a request on only to a node that it knows from its routing data or messages."""
+def _sends_to_strangers(run: GradedRun) -> list[Event]:
+    """Return the events in which a node sends to another node that it cannot have heard of."""
     ring = ring_of(run)
-    if any(index == _NEWCOMER for index, _ in ring):
-        return None  # the ring is no longer the one that the nodes knew at first
     entries = {put.destination for put in _puts_of_client(run)}
     known = {
         index: _known_at_first(run, ring, place) | entries for place, (index, _) in enumerate(ring)
     }
-    for event, nodes in _sends_with_knowledge(run, known):
+    return [
+        event
+        for event, nodes in _sends_with_knowledge(run, known)
+        if event.envelope.destination in known.keys() - nodes
+    ]
+
+
+def is_saved_by_owner(run: GradedRun, guid: int) -> bool:
+    """Return whether the owner has saved a guid. The original course saves data without guids."""
+    index, _ = owner(ring_of(run), guid, _bits(run))
+    return not run.is_original and any(guid == key for key, _ in saved(run.devices[index]))
+
+
+def _wrapped_puts(run: GradedRun) -> Iterator[tuple[Event, int | None]]:
+    """Yield each PUT that has reached its owner in a student's own messages, with its hops.
+
+    Such messages are not read, so the hops are those of the shortest chain of messages that can
+    have carried the PUT. They are None if every chain has a message to an unknown node.
+    """
+    ring = ring_of(run)
+    bits = _bits(run)
+    arrivals = [event for event in run.trace.of("receive") if event.envelope.is_a("PutMessage")]
+    reached = {(event.device, event.envelope.field("guid")) for event in arrivals}
+    for event in arrivals:
+        guid = event.envelope.field("guid")
+        if event.envelope.sender != _CLIENT or not isinstance(guid, int):
+            continue
+        is_near = any((node, guid) in reached for node in near_owner(ring, guid, bits))
+        if not is_near and is_saved_by_owner(run, guid):
+            index, _ = owner(ring, guid, bits)
+            yield event, _fewest_hops(run, event).get(index)
+
+
+def _fewest_hops(run: GradedRun, start: Event) -> dict[int, int]:
+    """Return the hops to each node since an event, without GETs and messages to unknown nodes."""
+    to_strangers = {event.envelope.serial for event in _sends_to_strangers(run)}
+    hops = {start.device: 0}
+    in_transit: dict[int, int] = {}
+    for event in run.trace.of("send", "receive"):
+        message = event.envelope
+        if event.time < start.time or event.device == _CLIENT or message.serial in to_strangers:
+            continue
+        if event.kind == "receive" and message.serial in in_transit:
+            count = in_transit[message.serial]
+            hops[event.device] = min(count, hops.get(event.device, count))
+        elif event.kind == "send" and event.device in hops and not message.is_a("GetReqMessage"):
+            in_transit[message.serial] = hops[event.device] + 1
+    return hops
+
+
+def wrapped_puts_take_few_hops(run: GradedRun) -> Answer:
+    """A PUT that travels in a student's own messages takes at most one hop per finger."""
+    for event, hops in _wrapped_puts(run):
+        if hops is not None and hops > _bits(run):
+            return run.wrong(
+                f"the data for {event.envelope.field('guid')} takes at least {hops} hops to its "
+                f"owner; {_bits(run)} are enough",
+                event,
+                hint="a request goes to the farthest finger that is not past the guid",
+                about=about.message(event),
+            )
+    return None
+
+
+def requests_follow_known_links(run: GradedRun) -> Answer:
+    """A node passes a request on only to a node that it knows from its routing data or messages."""
+    if any(index == _NEWCOMER for index, _ in ring_of(run)):
+        return None  # the ring is no longer the one that the nodes knew at first
+    hint = "a node knows only its own routing_data, and not the lists of all nodes"
+    for event in _sends_to_strangers(run):
         request = event.envelope
-        is_request = request.is_a("PutMessage", "GetReqMessage")
-        if is_request and request.destination in known.keys() - nodes:
+        if request.is_a("PutMessage", "GetReqMessage"):
             return run.wrong(
                 f"device {event.device} sends the request for {request.field('guid')} to device "
                 f"{request.destination}, which is not among its fingers, and of which no message "
                 "can have told it",
                 event,
-                hint="a node knows only its own routing_data, and not the lists of all nodes",
+                hint=hint,
                 about=about.message(event, "destination"),
+            )
+    for event, hops in _wrapped_puts(run):
+        if hops is None:
+            return run.wrong(
+                f"the data for {event.envelope.field('guid')} reaches its owner, but not by "
+                "messages between nodes that know each other",
+                event,
+                hint=hint,
+                about=about.message(event),
             )
     return None
 

@@ -3,15 +3,17 @@
 Finger tables and client are given. Routing is judged in a ring that nobody joins.
 """
 
-from emulators.api.lectures import CannotTell, Missing, about, required
-from emulators.api.suites import case
+from emulators.api.lectures import Missing, about, required
+from emulators.api.suites import case, graded_run
 from lectures.lecture11_chord import original
 from lectures.lecture11_chord.knowledge import (
     JoinsByMessages,
     UnforeseenData,
     answers_come_from_the_owners,
+    is_saved_by_owner,
     near_owner,
     requests_follow_known_links,
+    wrapped_puts_take_few_hops,
 )
 from lectures.lecture11_chord.properties import (
     about_get,
@@ -20,7 +22,6 @@ from lectures.lecture11_chord.properties import (
     note_put,
     owner,
     ring_of,
-    saved,
     saved_guids,
 )
 
@@ -63,26 +64,6 @@ def way_of(run, kind, guid, since=-1):
     return [event for event, request in arrivals if request.guid == guid and event.time >= since]
 
 
-def has_saved(run, node, guid):
-    """Whether a node has saved a guid, whatever message has brought it there."""
-    return not run.is_original and any(guid == key for key, _ in saved(run.devices[node]))
-
-
-def hops_can_be_counted(run):
-    """Requests travel as PutMessages, if they travel at all."""
-    ring = ring_of(run)
-    bits = getattr(run.module, "address_size", 6)
-    heard = {(event.device, put.guid) for event, put in run.messages("receive", of="PutMessage")}
-    for guid in sorted({guid for _, guid in heard} - {None}):
-        is_near = any((node, guid) in heard for node in near_owner(ring, guid, bits))
-        if not is_near and has_saved(run, owner(ring, guid, bits)[0], guid):
-            raise CannotTell(
-                f"the data for {guid} reaches its owner in messages of another class, so its "
-                "hops cannot be counted",
-                "pass the PutMessage on, or a message of a subclass",
-            )
-
-
 def puts_come_near(run):
     """Every PUT reaches its owner or a node beside it: the way there is found."""
     ring, bits = ring_of(run), getattr(run.module, "address_size", 6)
@@ -90,7 +71,7 @@ def puts_come_near(run):
     for guid in sorted({guid for _, guid in heard} - {None}):
         right = owner(ring, guid, bits)
         is_near = any((node, guid) in heard for node in near_owner(ring, guid, bits))
-        if not is_near and not has_saved(run, right[0], guid):
+        if not is_near and not is_saved_by_owner(run, guid):
             hops = [event for event, put in run.messages(of="PutMessage") if put.guid == guid]
             return run.wrong(
                 f"the data for {guid} does not come near its owner, device {right[0]}",
@@ -242,10 +223,13 @@ def require_real_answers(submission):
     if submission.is_original:
         return
     network = {**ALONE["network"], "byzantine": [{"device": 0, "class": UnforeseenData}]}
-    # The client does not recognize its data and asks again and again, so the run is cut short.
+    # The client does not recognize its data, so the run is cut short and only one check counts.
     brief = {"types": ("sync",), "seeds": 1, "max_rounds": 20, **LIMITS}
     single = submission.runs(devices=(fitting(submission, 14),), network=network, **brief)
-    single.satisfy(answers_come_from_the_owners)
+    run = graded_run(single.configs[0], [answers_come_from_the_owners])
+    for violation in run.violations:
+        if violation.property == answers_come_from_the_owners.__name__:
+            raise single.blame(run, "the grader has changed the client's data", violation)
 
 
 def require_a_join_by_messages(submission, *checks):
@@ -303,7 +287,7 @@ def test_a_request_takes_few_hops(submission):
     """Even in a large ring, a request takes at most one hop per finger."""
     rules = () if submission.is_original else ("routing_rule",)  # the original course has none
     large = runs(submission, devices=(20, 40), seeds=2 if rules else 4, **ALONE)
-    guarantees = "few_hops", puts_come_near, requests_follow_known_links, hops_can_be_counted
+    guarantees = "few_hops", wrapped_puts_take_few_hops, puts_come_near, requests_follow_known_links
     large.satisfy(*guarantees, rules=rules)
     require_real_answers(submission)
 

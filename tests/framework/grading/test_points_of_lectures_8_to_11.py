@@ -88,3 +88,87 @@ def test_a_wrong_end_of_an_interval_is_one_failure_and_stops_no_case(tmp_path):
     assert [failure.case.name for failure in failures if not failure.blocker] == [
         "a_put_ends_at_the_owner"
     ]
+
+
+def verdict_on(name, lecture, folder):
+    grading = judging(lecture, folder, seeds=2, in_turns=True, evidence=False)
+    return grading.verdict(grading.cases[name])
+
+
+GFS_CLIENT = '    """Ignores a late answer about an earlier record."""\n'
+APPENDS_ALONE = """
+    def append_records(self):
+        if self.index == 5:
+            super().append_records()
+"""
+
+
+def test_a_single_gfs_client_earns_nothing_for_the_order(tmp_path):
+    folder = edited(8, tmp_path, {GFS_CLIENT: GFS_CLIENT + APPENDS_ALONE})
+    assert verdict_on("all_replicas_have_the_same_order", 8, folder).points == 0
+
+
+def test_a_gfs_client_may_insist_that_an_answer_names_one_of_its_records(tmp_path):
+    late = "ingoing.data != self.present_record():\n"
+    check = "            assert len(ingoing.data) <= len(self.present_record())\n"
+    folder = edited(8, tmp_path, {late: late + check})
+    assert verdict_on("all_replicas_have_all_records", 8, folder).points == 2
+
+
+def test_a_primary_may_answer_twice(tmp_path):
+    answer = (
+        "            self.medium.send(StoredMessage(self.index, pending.client, pending.data))\n"
+    )
+    folder = edited(8, tmp_path, {answer: 2 * answer})
+    assert verdict_on("impatient_clients_do_no_harm", 8, folder).points == 1
+
+
+OWN_BACKUP_TASKS = {
+    "BackupTaskMessage(template.MapTaskMessage)": "BackupTaskMessage(MessageStub)",
+    "super().__init__(sender, destination, filenames, number_partitions)": (
+        "super().__init__(sender, destination)\n        self.filenames = filenames"
+    ),
+    "        if isinstance(ingoing, template.MapTaskMessage):\n": """\
+        if isinstance(ingoing, BackupTaskMessage):
+            self.M_files_to_process = ingoing.filenames
+        elif isinstance(ingoing, template.MapTaskMessage) and self.index == 3:
+            for _ in range(60):
+                self.medium.wait_for_next_round()
+        if isinstance(ingoing, (template.MapTaskMessage, BackupTaskMessage)):
+""",
+}
+
+
+def test_a_backup_task_may_have_a_class_of_its_own(tmp_path):
+    verdicts = verdicts_of(9, edited(9, tmp_path, OWN_BACKUP_TASKS), "7")
+    assert points(verdicts) == 3, told(verdicts)
+
+
+FORWARDS_A_PUT = """\
+            self.pass_on(ingoing, self.next_hop(ingoing.guid))
+
+    def handle_get("""
+WRAPS_A_PUT = """\
+            parcel = template.MessageStub(self.index, {destination})
+            parcel.put = ingoing
+            self.medium.send(parcel)
+
+    def handle_ingoing(self, ingoing):
+        return super().handle_ingoing(getattr(ingoing, "put", ingoing))
+
+    def handle_get("""
+
+
+@pytest.mark.parametrize(
+    ("destination", "expected"),
+    [
+        ("self.next_hop(ingoing.guid)", 7),
+        ("self.routing_data.finger_table[0][0]", 5),
+        ("min(all_routing_data, key=lambda node: distance(ingoing.guid, node.chord_id)).index", 0),
+    ],
+    ids=["fingers", "successors", "list of all nodes"],
+)
+def test_a_put_in_another_message_earns_what_its_route_earns(destination, expected, tmp_path):
+    edits = {FORWARDS_A_PUT: WRAPS_A_PUT.format(destination=destination)}
+    verdicts = verdicts_of(11, edited(11, tmp_path, edits), "3")
+    assert points(verdicts) == expected, told(verdicts)
