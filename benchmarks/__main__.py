@@ -41,6 +41,7 @@ NAMES = (
     "laws",
     "mechanical_mutants",
     "any_style",
+    "shortcuts",
 )
 
 

@@ -46,19 +46,28 @@ class Program(NamedTuple):
 def planted(lecture: int, solution: Path, options: argparse.Namespace) -> Iterator[Program]:
     """Return a solution with each of its planted mistakes. Raises `UsageError`."""
     for file in sorted(solution.with_name(f"lecture{lecture}").glob("*.toml")):
-        mistake, text = read_toml(file, "mistake"), read_text(solution, "solution")
-        if missing := {"task", "old", "new"} - mistake.keys():
-            raise UsageError(f"{file} has no {min(missing)}")
-        for old, new in zip(several(mistake["old"]), several(mistake["new"]), strict=True):
-            if text.count(old) != 1:
-                raise UsageError(f"{file}: {old!r} is found {text.count(old)} times")
-            text = text.replace(old, new)
-        yield Program(file.stem, text, _of_task(suite(lecture), mistake["task"]))
+        text = edited(solution, file)
+        task = read_toml(file, "mistake")["task"]
+        yield Program(file.stem, text, _of_task(suite(lecture), task))
+
+
+def edited(solution: Path, file: Path) -> str:
+    """Return a solution with the edits of a TOML file. Raises `UsageError`."""
+    edits = read_toml(file, "mistake")
+    if missing := {"task", "old", "new"} - edits.keys():
+        raise UsageError(f"{file} has no {min(missing)}")
+    text = read_text(solution, "solution")
+    for old, new in zip(several(edits["old"]), several(edits["new"]), strict=True):
+        if text.count(old) != 1:
+            raise UsageError(f"{file}: {old!r} is found {text.count(old)} times")
+        text = text.replace(old, new)
+    return text
 
 
 def _of_task(cases: Sequence[Case], task: str) -> list[str]:
     """Return the cases of a task and its parts, and after them those that they need."""
-    own = [case.name for case in cases if _number(case.task) == _number(task) and case.points]
+    number = task_number(task)
+    own = [case.name for case in cases if task_number(case.task) == number and case.points]
     if not own:
         raise UsageError(f"no case has points for task {task}")
     needed = {*own}
@@ -68,7 +77,8 @@ def _of_task(cases: Sequence[Case], task: str) -> list[str]:
     return [*own, *(case.name for case in cases if case.name in needed - {*own})]
 
 
-def _number(task: str) -> str:
+def task_number(task: str) -> str:
+    """Return the task of which something like ``4.2`` or ``4b`` is a part."""
     return task.partition(".")[0].rstrip("abcdefgh")
 
 

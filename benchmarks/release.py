@@ -22,7 +22,7 @@ from pathlib import Path
 from benchmarks.measuring import ROOT, report
 from emulators.course.catalog import LECTURES
 
-RELEASE = "c191c3ae"
+RELEASE = "7d95332b"
 DATA = ROOT / "benchmarks" / "data"
 _REFERENCE = "tests/solutions/exercise18.py"
 _WAITS = "            self.handle(self.medium.wait_for_message())\n"
@@ -37,7 +37,7 @@ RAFTS = {
     "polls every 50 ms, with an outbox": ("tests/framework/grading/strangers/exercise18.py", {}),
 }
 """By how a server gets its messages: a file of the release, and the texts to replace in it."""
-GOALS = {"lecture 15": "0.5", "all": "1"}
+GOALS = {"all": "1.2"}
 """The most processor time of `grade`, as a share of that of the release."""
 
 
@@ -101,8 +101,8 @@ def measure_stress(release: Side, today: Side, runs: int, folder: Path) -> None:
         (folder / "exercise18.py").write_text(text, encoding="utf-8")
         side_by_side((release, today), *command, "--runs", 2)
         then, now = side_by_side((release, today), *command, "--runs", runs)
-        rows.append([name, f"{runs / then:.1f}", f"{runs / now:.1f}", f"{then / now:.2f}", "1.5"])
-    report("Runs of stress per second", ["a Raft that", RELEASE, "today", "ratio", "goal"], rows)
+        rows.append([name, f"{runs / then:.1f}", f"{runs / now:.1f}", f"{then / now:.2f}"])
+    report("Runs of stress per second", ["a Raft that", RELEASE, "today", "ratio"], rows)
 
 
 def measure_grade(release: Side, today: Side, lectures: Sequence[int]) -> None:

@@ -337,7 +337,7 @@ def _question(request: ExploreRequest, record: Path | None) -> SearchOptions:
         request.warn_of(_OF_A_SEARCH, "with --schedule")
     if record is not None and not record.parent.is_dir():
         raise UsageError(f"cannot write {record}: there is no folder {record.parent}")
-    config = config_for(request.with_lecture_of_file())
+    config = config_for(request)
     checks = tuple(name for text in config.checks for name in split_checks(text))
     if NO_CHECKS in checks:
         config.chosen_properties(checks)  # refuses others beside it

@@ -169,7 +169,7 @@ def test_a_local_class_may_use_any_parameter(value):
             self.kept = value
 
     assert run(Keeper).devices[0].kept == value
-    assert sweep(Keeper, seeds=1).status == stress(Keeper, runs=1).status == 0
+    assert sweep(Keeper, seeds=1).status == stress(Keeper, runs=1, checks="none").status == 0
 
 
 def test_a_base_class_from_another_folder_is_loaded_anew_too():

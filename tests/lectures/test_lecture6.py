@@ -451,6 +451,50 @@ def test_a_king_without_rounds(submission):
     late = attacked(submission, runs=30, devices=(4, 5, 9), constants=many, smaller=[few])
     late.satisfy(*AGREE, ValidityOfWhatIsRead if submission.is_original else consensus.Validity)
     require_messages(submission)
+    if not submission.is_original:  # there devices may choose their values
+        require_no_dictator(submission)
+
+
+class IsOutvoted(consensus.Consensus):
+    """Property of a run in which one device alone proposes `value`."""
+
+    name = "is_outvoted"
+    sentence = "No device decides for all."
+
+    def __init__(self, device, value):
+        super().__init__()
+        self._device, self._value = device, value
+
+    def judge(self, decided):
+        for device, value in decided:
+            if value == self._value:
+                self.violated(
+                    f"device {self._device} decides for all: its proposal beats four equal ones, "
+                    "whether it is smaller or larger",
+                    *self.told((device, value)),
+                    about=self.deciding(device),
+                )
+
+
+def require_no_dictator(submission):
+    """Fail a program in which one device always gets its way.
+
+    Deciding the smallest or the largest proposal is correct, so a device has to win with both.
+    """
+
+    def run_won_by(outsider, value):
+        proposals = [value if device == outsider else 5 for device in range(5)]
+        runs = replace(submission, seeds=1).runs(
+            devices=(5,), decisions=lambda devices, seed: proposals, settings=TEN_VALUES, **LONG
+        )
+        run = graded_run(runs.configs[0], [IsOutvoted(outsider, value)])
+        wins = [violation for violation in run.violations if violation.property == IsOutvoted.name]
+        return (runs, run, wins[0]) if wins else None
+
+    for outsider in range(5):
+        if run_won_by(outsider, 1) and (won := run_won_by(outsider, 9)):
+            runs, run, violation = won
+            raise runs.blame(run, violation=violation)
 
 
 class ValidityOfWhatIsRead(consensus.Validity):

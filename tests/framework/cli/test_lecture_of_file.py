@@ -1,4 +1,4 @@
-"""A search finds the lecture of an exercise file that it is given without --lecture."""
+"""`stress` finds the lecture of an exercise file that it is given without --lecture."""
 
 import pytest
 
@@ -19,8 +19,8 @@ def test_a_program_that_shares_only_one_name_with_a_lecture_has_none(name, devic
     assert lecture_of_file(tmp_path / name) is None
 
 
-@pytest.mark.parametrize("search", [("stress", "--runs", 5, "--jobs", 1), ("explore",)])
-def test_a_search_checks_what_the_lecture_promises(search, tmp_path):
+def test_stress_checks_what_the_lecture_promises(tmp_path):
+    search = ("stress", "--runs", 5, "--jobs", 1)
     forgets = pasted("exercise1").replace("self.tell(0)\n            self.listen()", "self.tell(0)")
     (file := tmp_path / "exercise1.py").write_text(forgets, "utf-8")
     status, out, _ = command(*search, "--file", file, "--algorithm", "ImprovedGossip")

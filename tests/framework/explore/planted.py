@@ -216,6 +216,7 @@ PLANTED = [
     ),
 ]
 
+_FOR_THE_GRADER = "it skips the algorithm, to show that the grader gives no points for that"
 NOT_BY_A_SEARCH = {
     "larger_ones_do_not_answer": "the largest has to fail, in rounds: a search has no crash there",
     "newcomer_only_listens": "a device stays outside: shows when a long time has passed",
@@ -251,5 +252,15 @@ NOT_BY_A_SEARCH = {
     "zero_is_no_value": "only where 0 was accepted: the suite makes devices propose it",
     "last_promise_wins_and_no_patience": "only where 0 was accepted, or two promises differ",
     "gives_up_after_one_try": "nobody decides any more, and all look for messages for ever",
+    "shortcut_async_dictator": _FOR_THE_GRADER,
+    "shortcut_constant": _FOR_THE_GRADER,
+    "shortcut_decision_of_the_application": _FOR_THE_GRADER,
+    "shortcut_one_device_dictates": _FOR_THE_GRADER,
+    "shortcut_one_vote_without_a_king": _FOR_THE_GRADER,
+    "shortcut_own_proposal": _FOR_THE_GRADER,
+    "shortcut_paxos_constant": _FOR_THE_GRADER,
+    "shortcut_proposers_take_turns": _FOR_THE_GRADER,
+    "shortcut_second_king_dictates": _FOR_THE_GRADER,
+    "shortcut_single_proposer": _FOR_THE_GRADER,
 }
 """Mutants of lectures 4, 5 and 6 that these questions do not find."""
