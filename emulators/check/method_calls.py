@@ -6,6 +6,7 @@ import functools
 from collections.abc import Iterable
 from types import CodeType, FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any
+from weakref import WeakSet
 
 from emulators.Device import Device
 from emulators.EmulatorStub import active_emulator
@@ -15,6 +16,8 @@ if TYPE_CHECKING:
 
 _DEVICE_METHODS = frozenset({"send"})
 """Methods that a device offers to its application; all others belong to the application."""
+_WRAPPERS: WeakSet[object] = WeakSet()
+"""The methods that report their calls."""
 
 
 def report_method_calls(modules: Iterable[ModuleType], properties: Iterable[Property]) -> None:
@@ -81,6 +84,8 @@ def _reporting(name: str, member: Any, running: set[tuple[str, int, int]]) -> An
         emulator = active_emulator()
         if emulator is None or (isinstance(self, Device) and not _is_outermost(self)):
             return member(self, *arguments, **named)
+        if name in _DEVICE_METHODS and _is_overridden(method, self, name):
+            return member(self, *arguments, **named)
         call = (name, id(self), id(emulator.scheduler and emulator.scheduler.current))
         if call in running:
             return member(self, *arguments, **named)
@@ -94,7 +99,17 @@ def _reporting(name: str, member: Any, running: set[tuple[str, int, int]]) -> An
         finally:
             running.discard(call)
 
+    _WRAPPERS.add(method)
     return method
+
+
+def _is_overridden(method: object, device: Device, name: str) -> bool:
+    """Return whether the application's calls reach another reporting method before this one.
+
+    Then only the device itself calls this one, for example to pass on a batch by `super().send`.
+    """
+    offered = getattr(type(device), name, None)
+    return offered is not method and offered in _WRAPPERS
 
 
 def _is_outermost(device: Device) -> bool:

@@ -309,3 +309,41 @@ def test_dropping_late_contents_earns_only_the_points_for_total_order(tmp_path):
     grading = judging(5, mutant.write(tmp_path), names=names, seeds=2, evidence=False)
     verdicts = list(grading.verdicts())
     assert [verdict.points for verdict in verdicts] == [0, 0, 2], told(verdicts)
+
+
+IN_BATCHES = """\
+class FifoTOSEQMulticast(TOSEQMulticast):
+    pending = ()
+    is_waiting = False
+
+    def send(self, content):
+        self.pending += (content,)
+        self.flush()
+
+    def flush(self):
+        if self.pending and not self.is_waiting:
+            batch, self.pending, self.is_waiting = self.pending, (), True
+            super().send(batch)
+
+    def try_deliver(self):
+        while self._order.get(self._g_seq) in self._received:
+            message_id = self._order.pop(self._g_seq)
+            self._g_seq += 1
+            for content in self._received.pop(message_id):
+                self._application.deliver(content)
+            if message_id[0] == self.index:
+                self.is_waiting = False
+                self.flush()
+
+
+"""
+
+
+@pytest.mark.slow
+def test_a_batch_that_a_device_passes_to_its_base_class_is_not_a_content(tmp_path):
+    next_class = "class FifoOverlapMulticast("
+    edits = ((next_class, IN_BATCHES + next_class),)
+    Mutant(5, "variant", "", "solution", edits, (), "").write(tmp_path)
+    names = (("FifoTOSEQMulticast", "FifoTOSEQMulticast"),)
+    verdicts = list(judging(5, tmp_path, names=names, seeds=2, evidence=False).verdicts())
+    assert sum(verdict.points for verdict in verdicts) == 6, told(verdicts)
