@@ -8,6 +8,7 @@ from emulators.trace.events import Observer
 
 if TYPE_CHECKING:
     from emulators.Device import Device
+    from emulators.kernel.scheduler import Task
     from emulators.trace.events import RawEvent
 
 
@@ -53,5 +54,12 @@ class WorkBeside(Observer):
         _, _, device, _ = event
         self.listens |= self._run.ports[device].main in self._entered
 
-    def _after_step(self, task: object) -> None:
-        self.goes_on |= task in self._entered and self._run.time > self._entered[task]
+    def _after_step(self, task: Any) -> None:
+        if task in self._entered and self._run.time > self._entered[task]:
+            self.goes_on |= not _is_in_do_work(task)
+
+
+def _is_in_do_work(task: Task) -> bool:
+    """Return whether a task has yet to return from `do_work`, where it may poll for its thread."""
+    frames = task.coroutine.frames() if task.coroutine else ()
+    return any(frame.f_code.co_name == "do_work" for frame in frames)

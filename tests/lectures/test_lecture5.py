@@ -282,6 +282,56 @@ class AllHaveAVote(multicast.Multicast):
                 )
 
 
+class NoSequencer(multicast.Multicast):
+    """Property that the votes count: no device gets its way whenever the orders of arrival differ.
+
+    Use it only where all links are alike. Contents that travel in an encoded form are not judged.
+    """
+
+    name = "no_sequencer"
+    sentence = "The largest proposal wins, whichever device has made it."
+    vacuous = ("given", "nothing was delivered")
+    ENOUGH_DISPUTES = 60  # in a real vote, each device loses about a third of them
+
+    def begin(self, number_of_devices):
+        """Prepare for a run."""
+        super().begin(number_of_devices)
+        # positions[device][content]: how many other contents have arrived at the device before it
+        self.positions = [{} for _ in range(number_of_devices)]
+
+    def on_receive(self, event):
+        """Note the contents that arrive at a device for the first time."""
+        super().on_receive(event)
+        positions = self.positions[event.device]
+        for part in map(frozen, event.envelope.carried()):
+            if self.times.get(part) == 1:
+                positions.setdefault(part, len(positions))
+
+    def disputes(self):
+        """For each pair of contents that arrive in both orders: who had the order of delivery?"""
+        for first, second in combinations(self.given, 2):
+            is_in_order = {
+                device: positions[first] < positions[second]
+                for device, positions in enumerate(self.positions)
+                if first in positions and second in positions
+            }
+            if len(set(is_in_order.values())) == 2:
+                yield {device for device, has_won in is_in_order.items() if has_won}
+
+    def end(self, run):
+        """Report a device that has won every dispute."""
+        winners = list(self.disputes())
+        if len(winners) < self.ENOUGH_DISPUTES:
+            return
+        for device in set.intersection(*winners):
+            self.violated(
+                f"contents are always delivered in the order in which they arrive at device "
+                f"{device}, although other devices received {len(winners)} pairs the other way",
+                hint="ISIS has no sequencer: the agreed number is the largest of all proposals",
+                about=about.device(device),
+            )
+
+
 def a_slow_channel(devices, seed):
     """A scenario: from one device to another messages take long, all others are quick."""
     slow = {"from": seed % devices, "to": (seed + 1) % devices, "latency": "0s:1s"}
@@ -462,8 +512,8 @@ def test_fifo_holds_between_groups(submission):
 
 
 def demand_a_vote(submission):
-    """Fail a class that makes its order without hearing from all devices."""
-    submission.runs(devices=(4,), seeds=1, **OVERTAKING).satisfy(AllHaveAVote)
+    """Fail a class that makes its order without hearing from all devices, or ignores them."""
+    submission.runs(devices=(4,), seeds=1, **LATE).satisfy(AllHaveAVote, NoSequencer)
 
 
 @case(
