@@ -9,7 +9,7 @@ from collections import defaultdict
 from typing import TYPE_CHECKING
 
 from emulators.api.lectures import Event, about
-from lectures.lecture12_aodv.hops import hops, neighbors, requests
+from lectures.lecture12_aodv.hops import Hop, hops, neighbors, requests
 
 if TYPE_CHECKING:
     from emulators.api.suites import Answer, GradedRun
@@ -68,6 +68,29 @@ def routes_come_from_messages(run: GradedRun) -> Answer:
     if not has_relayed and not run.is_original:
         return run.nothing_to_judge("no data takes more than one hop")
     return None
+
+
+def informed_replies(run: GradedRun) -> list[Hop]:
+    """Return the replies whose senders can know a route to the destination.
+
+    Such a sender is the destination or its neighbor, or a chain of messages has led to it from
+    the destination.
+    """
+    replies = {hop.event.envelope.serial: hop for hop in hops(run, "send", "AodvRrepMessage")}
+    heard_of: dict[int, frozenset[int]] = defaultdict(frozenset)
+    carried: dict[int, frozenset[int]] = {}
+    informed = []
+    for event in run.trace.of("send", "receive"):
+        message = event.envelope
+        if event.kind == "receive":
+            heard_of[message.destination] |= carried.get(message.serial, frozenset())
+            continue
+        known = heard_of[message.sender] | {message.sender}
+        carried[message.serial] = known
+        reply = replies.get(message.serial)
+        if reply and (reply.last in known or reply.last in neighbors(run, message.sender)):
+            informed.append(reply)
+    return informed
 
 
 def _is_out_of_range(run: GradedRun, event: Event) -> bool:

@@ -10,7 +10,11 @@ from itertools import combinations, product
 from emulators.api.lectures import Liar, about, attribute, frozen, words
 from emulators.api.suites import Adversary, CouldNotRun, Failed, case
 from lectures.lecture12_aodv import original
-from lectures.lecture12_aodv.discovery import requests_are_flooded, routes_come_from_messages
+from lectures.lecture12_aodv.discovery import (
+    informed_replies,
+    requests_are_flooded,
+    routes_come_from_messages,
+)
 from lectures.lecture12_aodv.hops import about_search, hops, neighbors, requests, returned
 from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
 from lectures.lecture12_aodv.rules import FloodRule
@@ -83,15 +87,18 @@ def without_flood(submission):
 
 
 def lost_requests(run):
-    """The requests that do not reach their last device, and that nobody answers."""
+    """The requests that do not reach their last device, and that nobody with a route answers."""
     heard = hops(run, "receive", "AodvRreqMessage")
     known = {(hop.first, hop.last) for hop in heard if hop.device == hop.last}
-    known |= {(hop.first, hop.last) for hop in hops(run, "send", "AodvRrepMessage")}
-    return [hop for hop in requests(run) if (hop.first, hop.last) not in known]
+    stopped = [hop for hop in requests(run) if (hop.first, hop.last) not in known]
+    if not stopped:
+        return []
+    answered = {(hop.first, hop.last) for hop in informed_replies(run)}
+    return [hop for hop in stopped if (hop.first, hop.last) not in answered]
 
 
 def requests_arrive(run):
-    """Every route request reaches its destination, unless another device answers for it."""
+    """Every route request reaches its destination, unless a device with a route answers it."""
     lost = lost_requests(run)
     if run.is_original:
         unexcused = original.unexcused(run, lost, deaf_to=[original.REQUEST])
