@@ -534,6 +534,17 @@ def long_outages(story):
     only_at_home(story, ["a3", "b1"])
 
 
+def one_node_is_not_enough(story):
+    """A client that reaches a single node must wait, however quickly that node answers."""
+    (client,) = go_shopping(story)
+    for call in (("user_puts", "a1"), ("user_gets",)):
+        story.cut([client, story.random.choice(HOME)])
+        story.cue(client, *call)
+        story.wait(ANSWER_WITHIN)
+        story.heal()
+        finish(story, client, within=CATCH_UP)
+
+
 def slow_answers(story):
     (client,) = go_shopping(story)
     finish(story, client, "user_puts", "a1", within=CATCH_UP)
@@ -574,13 +585,14 @@ def test_concurrent_puts_are_siblings(submission):
 
 @case("Dynamo", bonus=True, task="6", after=[test_concurrent_puts_are_siblings])
 def test_stand_ins_hand_off(submission):
-    """Any two nodes are enough for a client, and the stand-ins hand off what they hold."""
+    """A client needs two nodes, any two will do, and the stand-ins hand off what they hold."""
     submission.runs(devices=(7,), seeds=2, network=apart, **ASYNC).satisfy("all", rules=HOME_FIRST)
     for story, devices in (
         (a_put_overtakes_a_confirmation, 6),
         (one_home_node_gets_the_handoff, 6),
         (a_get_finds_less_than_the_one_before, 7),
         (long_outages, 7),
+        (one_node_is_not_enough, 6),
     ):
         runs = submission.runs(story=story, devices=(devices,), seeds=1, **ASYNC)
         runs.satisfy(*OF_THE_CART, rules=HOME_FIRST)
