@@ -18,6 +18,7 @@ SLACK = 25
 """Values for each client by which the memory of a server may differ between two moments."""
 CHARACTERS = 20
 """So many characters of a text count as one more value."""
+_NO_VISIBLE_STATE = "no attribute of the server changes; keep its state in attributes"
 
 
 def remembered(server: StoreServer) -> dict[str, list[Any]]:
@@ -108,7 +109,7 @@ class BoundedMemory(Property):
         if len(self._looks) < 2:
             return f"this check needs {2 << self._slack.bit_length()} answers; see --set OPERATIONS"
         if self._looks[-2][2] == self._looks[-1][2]:
-            return "no attribute of the server changes; keep its state in attributes"
+            return _NO_VISIBLE_STATE
         return ""
 
     def looked_at(self) -> str:
@@ -142,15 +143,21 @@ class AnswersForgotten(Property):
         self._results: dict[int, list[Any]] = {}  # what each client was sent in its last call
         self._working: set[int] = set()
         self._is_over = False
+        self._initial_state: dict[str, list[Any]] | None = None
+        self._has_changed = False
 
     def on_invoke(self, event: Event) -> None:
-        """Note a client and its word."""
+        """Note a client and its word, and what the server holds before the first call."""
+        if not self._results and SERVER in self.device:
+            self._initial_state = remembered(self.device[SERVER])
         self._working.add(event.device)
         self._words.add(event.subject.argument)
         self._results[event.device] = []
 
     def on_respond(self, event: Event) -> None:
-        """Note an answer that has arrived."""
+        """Note an answer that has arrived, and whether the server's state shows in attributes."""
+        if not self._has_changed and SERVER in self.device:
+            self._has_changed = remembered(self.device[SERVER]) != self._initial_state
         self._last[event.device] = event
         self._said.pop(event.device, None)
         if isinstance(event.subject, str) and event.subject not in self._words:
@@ -213,6 +220,8 @@ class AnswersForgotten(Property):
         """Return why the end of this run shows nothing."""
         if not self._is_over:
             return "a client has not terminated, or the server has crashed"
+        if not self._has_changed:
+            return _NO_VISIBLE_STATE
         return super().not_judged()
 
     def looked_at(self) -> str:

@@ -2,8 +2,12 @@
 
 import pytest
 
+from emulators.grading.grader import judged
+from emulators.grading.submission import Submission
+from emulators.grading.suites import cases_in
 from emulators.network.scenario import Network
 from lectures.lecture17_rpc.picture import PICTURE
+from tests.lectures import test_lecture17
 from tests.running import SOLUTIONS, run
 
 NUMBER_IS_KEPT = "            self.latest[request.source] = request.number\n"
@@ -49,6 +53,37 @@ def test_an_old_answer_is_found_in_any_attribute(tmp_path):
     options = {"devices": 3, "settings": {"OPERATIONS": 3}, "checks": ("answers_forgotten",)}
     (violation,) = with_line(line, tmp_path, **options).violations
     assert violation.reason.startswith("self.older of device 0 still holds the answer")
+
+
+HIDING_SERVER = """
+class HidingServer(StoreServer):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        results = {}
+        self.get_results = lambda: results
+
+    def handle(self, message):
+        if isinstance(message, Request):
+            results = self.get_results()
+            key = (message.source, message.number)
+            if key not in results:
+                results[key] = self.execute(message.operation)
+            self.medium.send(Reply(self.index, *key, results[key]))
+
+
+class Forgetful(System):
+    roles = {HidingServer: 1, PoliteClient: ...}
+"""
+
+
+@pytest.mark.slow
+def test_a_server_that_hides_its_results_earns_nothing_for_forgetting(tmp_path):
+    text = (SOLUTIONS / "exercise17.py").read_text(encoding="utf-8")
+    (tmp_path / "exercise17.py").write_text(text + HIDING_SERVER, encoding="utf-8")
+    submission = Submission(17, tmp_path, evidence=False)
+    verdicts = [judged(case, submission) for case in cases_in(test_lecture17) if case.task == "3"]
+    assert {verdict.points for verdict in verdicts} == {0}
+    assert all("keep its state in attributes" in verdict.happened for verdict in verdicts)
 
 
 def test_a_primary_that_is_cut_off_is_still_shown_as_one():

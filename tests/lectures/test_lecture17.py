@@ -332,7 +332,7 @@ def test_answers_that_have_arrived_are_forgotten(submission):
     """Once all clients have terminated, the server holds none of their answers."""
     runs = submission.runs(devices=(2, 5), seeds=2, settings=BUSY, **SHORT)
     forgotten = (*ONCE, "termination", "answers_forgotten", all_calls_are_made)
-    runs.satisfy(*forgotten, rules=(*CALL_RULES, few_messages))
+    runs.satisfy(*forgotten, rules=(*CALL_RULES, few_messages), each=True)
     for faults in ({"adversary": LosesDone}, {"network": ECHO}):
         runs = submission.runs(types=ASYNC, devices=(4,), seeds=1, settings=BUSY, **faults, **SHORT)
         runs.satisfy(*OF_A_SERVER, "answers_forgotten", rules=CALL_RULES)
@@ -343,7 +343,8 @@ def test_what_is_forgotten_is_not_executed_again(submission):
     """A duplicate is not executed even after its answer is forgotten, and every call returns."""
     executes_once(submission)
     short = submission.stress(runs=24, devices=(2, 3, 4), constants={"OPERATIONS": (3, 8)})
-    short.satisfy(*ONCE, "all_answered", "termination", "answers_forgotten", rules=CALL_RULES)
+    promises = (*ONCE, "all_answered", "termination", "answers_forgotten")
+    short.satisfy(*promises, rules=CALL_RULES, each=True)
 
 
 # -- task 4: primary and backup
