@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Mapping
 from dataclasses import replace
 
 from emulators.course.earlier_templates import ORIGINAL
@@ -11,7 +10,7 @@ from emulators.grading.batch.record import Record
 from emulators.grading.gradebook.concerns import concerns_about
 from emulators.grading.gradebook.decisions import Decision
 from emulators.grading.grader import Report
-from emulators.grading.grades import Concern, Grade, Status, Student
+from emulators.grading.grades import Grade, Status, Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.own_project import OwnProject
@@ -39,7 +38,7 @@ def grade_of(
         )
     if grade.status is Status.GRADED:
         concerns = concerns_about(record, report)
-        grade = replace(grade, concerns=concerns, note=_note_of_graded(record, report, concerns))
+        grade = replace(grade, concerns=concerns, note=_note_of_graded(record, report))
     if decision is None:
         return grade
     if decision.total is not None:
@@ -75,21 +74,10 @@ def note(record: Record) -> str:
     return "; ".join(filter(None, remarks))
 
 
-def _note_of_graded(record: Record, report: Report, concerns: Mapping[Concern, str]) -> str:
-    """Return the `note` on a submission, after its gravest concern and before its cases' notes."""
-    remarks = note(record)
-    lead = ""
-    for concern in (Concern.DOES_NOT_LOAD, Concern.ZERO):
-        if concern in concerns:
-            # The remarks begin with the reason if it has kept every case from running.
-            reason = concerns[concern]
-            lead = f"{concern.value.lower()}: {reason}"
-            remarks = remarks.removeprefix(reason).removeprefix("; ")
-            # The reason for a zero may already name the shortcut.
-            remarks = "; ".join(part for part in remarks.split("; ") if part not in reason)
-            break
+def _note_of_graded(record: Record, report: Report) -> str:
+    """Return the `note` on a submission, followed by the notes of its cases."""
     project = OwnProject(record.lecture, record.file)
-    return "; ".join(filter(None, [lead, remarks, *map(project.text, report.notes)]))
+    return "; ".join(filter(None, [note(record), *map(project.text, report.notes)]))
 
 
 def _template(record: Record) -> str:

@@ -270,10 +270,18 @@ def as_dict(report: Report) -> dict[str, Any]:
         "points": report.points,
         "most": report.most,
         "most_bonus": report.most_bonus,
-        "counts": {str(one): report.counts[one] for one in Outcome if report.counts[one]},
+        "counts": _counts(report),
         "cases": [as_case(verdict) for verdict in report.verdicts],
         **({"hidden": hidden._asdict()} if hidden.cases else {}),
     }
+
+
+def _counts(report: Report) -> dict[str, int]:
+    """Return the number of cases for each outcome that occurs."""
+    listed = set(report.counts)
+    if Outcome.FAILED in listed:  # scripts of earlier releases expect this key beside a failure
+        listed.add(Outcome.COULD_NOT_RUN)
+    return {str(outcome): report.counts[outcome] for outcome in Outcome if outcome in listed}
 
 
 def as_case(verdict: Verdict) -> dict[str, Any]:

@@ -55,11 +55,10 @@ def test_the_class_page_lists_them_with_their_reasons(graded):
     assert re.search("not graded: 1 renamed not graded: Circle; missing: .*RingGossip", page)
 
 
-def test_the_gradebook_notes_them(graded):
+def test_the_gradebook_notes_what_its_columns_do_not_show(graded):
     _, _, rows = graded
     assert rows["fine"]["note"] == ""
-    assert rows["silent"]["note"] == "no points: no device sends a message"
-    assert rows["syntax"]["note"] == "the file does not load: exercise1.py, line 1: invalid syntax"
+    assert rows["syntax"]["note"] == "exercise1.py, line 1: invalid syntax"
     assert rows["renamed"]["note"] == "not graded: Circle"
 
 

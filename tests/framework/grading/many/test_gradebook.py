@@ -82,7 +82,7 @@ def grades(students, tmp_path_factory):
 def test_each_submission_gets_the_grade_that_is_known_and_a_note_of_what_is_wrong(students, grades):
     found = rows(grades)
     assert {name: (row["points"], row["bonus"]) for name, row in found.items()} == students[1]
-    assert found["syntax"]["note"] == "the file does not load: exercise1.py, line 1: invalid syntax"
+    assert found["syntax"]["note"] == "exercise1.py, line 1: invalid syntax"
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no Ctrl-C for a single process")
