@@ -15,6 +15,8 @@ from typing import NamedTuple
 from emulators.base.errors import shown_path
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
+from emulators.course.given_files import RECORD
+from emulators.course.given_templates import LIST
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_in, files_beside_suites, load_suite
@@ -73,7 +75,7 @@ def _is_of_the_course(file: Path) -> bool:
     homes = [Path(home).resolve() for home in current_course().homes]
     if file.suffix == ".py" or file.is_dir():
         return any(file.is_relative_to(home / folder) for home in homes for folder in folders)
-    return any(file == home / SETTINGS for home in homes)
+    return any(file == home / name for home in homes for name in (SETTINGS, LIST, RECORD))
 
 
 def _used_paths(trial: _Trial) -> list[str]:
