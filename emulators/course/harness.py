@@ -18,13 +18,15 @@ from emulators.course.provided_code import ProvidedCode, provided_code
 from emulators.course.template_choice import template_of_file
 from emulators.inspection.file_parts import Binding, FileParts, names_read
 from emulators.inspection.source import parse, source_of_file
+from emulators.inspection.syntax import all_of
 
 
 def changed_harness(lecture: int, file: Path, template: str = "") -> list[str]:
     """Return the parts of the harness that a file has changed. Raises SyntaxError and OSError.
 
     `template` is what the file rests on, if that is known. We cannot restore the original course's
-    code, and its tasks often ask for changes to clients, so such a file has no harness.
+    code, and its tasks often ask for changes to clients, so such a file has no harness. Neither has
+    a file into which the template's version no longer fits, because names have been changed.
     """
     course = current_course()
     if lecture not in course or not course[lecture].harness:
@@ -50,7 +52,36 @@ def _changed_harness(homes: tuple[str, ...], lecture: int, file: Path, source: b
     if provided is None:
         return []
     parts = provided.split(source)
-    return [part for part in provided.changes(parts) if provided.is_harness(part, parts)]
+    changed = [part for part in provided.changes(parts) if provided.is_harness(part, parts)]
+    if changed and not parts.inherited and _interface(provided) - _identifiers([parts.tree]):
+        return []  # the student has renamed what the template's version would call
+    return changed
+
+
+def _interface(provided: ProvidedCode) -> set[str]:
+    """Return the names that the template defines, and uses both inside its harness and outside."""
+    inside: list[ast.AST] = []
+    outside: list[ast.AST] = []
+    for statement in provided.template.tree.body:
+        if getattr(statement, "name", None) in provided.harness:
+            inside.append(statement)
+        else:
+            outside.append(statement)
+    return _identifiers(inside) & _identifiers(outside) & _defined_names(provided.template.tree)
+
+
+def _identifiers(trees: list[ast.AST]) -> set[str]:
+    names = {node.id for node in all_of(ast.Name, *trees)}
+    names |= {node.attr for node in all_of(ast.Attribute, *trees)}
+    return names.union(*map(_defined_names, trees))
+
+
+def _defined_names(tree: ast.AST) -> set[str]:
+    """Return the names of the classes, functions and attributes that some code defines."""
+    names = {node.name for node in all_of(ast.ClassDef, tree)}
+    names |= {node.name for node in all_of(ast.FunctionDef, tree)}
+    attributes = all_of(ast.Attribute, tree)
+    return names | {node.attr for node in attributes if isinstance(node.ctx, ast.Store)}
 
 
 @lru_cache(maxsize=16)

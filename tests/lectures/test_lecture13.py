@@ -143,7 +143,7 @@ def balances_follow_the_transfers(run):
 def test_who_begins_sends_tokens(submission):
     """The node that starts a snapshot records and immediately sends a token to all others."""
     runs = submission.runs(devices=(4, 6), seeds=2, **LONG)
-    runs.satisfy(who_begins_records, who_begins_tells_all, rules=[BeginRule])
+    runs.satisfy(who_begins_records, who_begins_tells_all, rules=[BeginRule], each=True)
     if submission.has_broken_a_rule:  # a late token does harm only if money gets ahead of it
         busy = submission.runs(devices=(4,), seeds=2, **crowded(snapshots=4))
         busy.satisfy(no_money_separates_record_and_token)
@@ -160,7 +160,7 @@ def test_who_begins_sends_tokens(submission):
 def test_every_record_is_completed(submission):
     """Every node records for each snapshot and closes all its channels."""
     runs = against_the_adversary(submission, 10)
-    runs.satisfy("complete_records", ENDS, who_begins_records, rules=["closing_rule"])
+    runs.satisfy("complete_records", ENDS, who_begins_records, rules=["closing_rule"], each=True)
     if submission.has_broken_a_rule:  # a channel that closes at the wrong time loses or adds money
         busy = submission.runs(devices=(5,), seeds=3, **crowded(snapshots=4))
         busy.satisfy("conservation", "channel_states", each=True)
@@ -196,7 +196,8 @@ def test_channels_are_exactly_what_is_on_its_way(submission):
     attacked = against_the_adversary(submission, 10, settings={"SNAPSHOTS": 1})
     attacked.satisfy(*exact, rules=["money_rules"])
     busy = submission.runs(devices=(4, 5), seeds=2, **crowded(snapshots=1))
-    busy.satisfy(*exact, who_begins_records, balances_follow_the_transfers, rules=["money_rules"])
+    seen = (who_begins_records, balances_follow_the_transfers)
+    busy.satisfy(*exact, *seen, rules=["money_rules"], each=True)
 
 
 @case(
@@ -211,7 +212,7 @@ def test_every_snapshot_has_all_money(submission):
     attacked = against_the_adversary(submission, 24, types=("sync", "async"))
     attacked.satisfy(*OUTCOMES, rules=RULES)
     busy = submission.runs(devices=(5,), seeds=1, **crowded(snapshots=11))
-    busy.satisfy(*OUTCOMES, who_begins_records, rules=RULES)
+    busy.satisfy(*OUTCOMES, who_begins_records, rules=RULES, each=True)
 
 
 @case(
@@ -224,7 +225,7 @@ def test_twenty_nodes(submission):
     """With twenty nodes, every snapshot accounts for all the money."""
     few = {"SNAPSHOTS": 2}
     runs = submission.runs(devices=(22,), types=("async",), seeds=1, settings=few, **LONG)
-    runs.satisfy(*OUTCOMES, who_begins_records)
+    runs.satisfy(*OUTCOMES, who_begins_records, each=True)
 
 
 # -- scripts: one message after the other, so that it is known what has to come out

@@ -735,11 +735,16 @@ def require_replication(submission):
         tell(submission, failed[0])
 
 
+def require_answers(submission):
+    """Fail a program that is never wrong only because it answers nobody."""
+    short(submission, LEVEL_1, (8,), mix=()).satisfy(share(0.5))
+
+
 @case(GAME, task="1", hint="what does an endpoint return, and when?")
 def test_without_faults_clients_are_answered(submission):
     """Without faults, reads and writes are answered."""
     games(submission, LEVEL_1, devices=(7,)).satisfy(share(0.9), written_values_are_read)
-    short(submission, LEVEL_1, (8,), mix=()).satisfy(share(0.5))
+    require_answers(submission)
 
 
 @case(
@@ -758,6 +763,7 @@ def test_what_is_written_can_be_read_everywhere(submission):
     short(submission, LEVEL_1, (7,), operations=20, types=("sync",)).satisfy(*COPIES)
     short(submission, OVERTAKING, (8, 11), operations=10, mix=()).satisfy(*COPIES)
     require_replication(submission)
+    require_answers(submission)
 
 
 @case(
@@ -779,6 +785,7 @@ def test_no_read_misses_a_finished_write(submission):
     for node in range(FIRST, FIRST + 4):
         story = partial(a_node_is_lost, node=node, operations=("read", "write"))
         tell(submission, story, *READS, devices=(8,))
+    require_answers(submission)
 
 
 @case(

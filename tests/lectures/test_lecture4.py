@@ -558,6 +558,17 @@ def needs_no_idle_device(run):
     return run.wrong(reason, at_end=True, about=about.device(2))
 
 
+def forms_a_ring(run):
+    """As in TokenRing, a device sends only to its neighbors."""
+    receivers = {}
+    for event in run.trace.of("send"):
+        others = receivers.setdefault(event.device, set())
+        others.update({event.envelope.destination} - {event.device})
+        if len(others) > 2:
+            return run.wrong(f"device {event.device} sends to devices {sorted(others)}", event)
+    return None
+
+
 WITHOUT_DEVICE_2 = {
     "AsyncCentralised": needs_no_idle_device,
     "AsyncRicartAgrawala": needs_every_permission,
@@ -595,6 +606,9 @@ def test_work_beside_lets_never_two_in(submission):
     if works_beside(watcher):  # the aim is reached, so the thread is only the text's way to it
         with submission.only_a_rule():
             demand_thread(submission, watcher)
+        # Quorum algorithms also listen without a thread, so this one must be recognizable.
+        if why_not_in_thread(watcher) and submission.algorithm == "AsyncTokenRing":
+            submission.runs(devices=(5,), seeds=1, max_rounds=60, max_time=6).satisfy(forms_a_ring)
     else:
         demand_thread(submission, watcher)
 
@@ -604,7 +618,7 @@ def test_work_beside_lets_never_two_in(submission):
     bonus=True,
     points=1,
     task="6",
-    after=[test_work_beside_lets_never_two_in],
+    needs=[test_work_beside_lets_never_two_in],
     hint="does the thread call release(), and which requests are never answered?",
 )
 def test_work_beside_lets_everyone_in(submission):

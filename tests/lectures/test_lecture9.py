@@ -444,12 +444,15 @@ class DealsOutOneBook(Liar):
 
 
 def may_get_further_books(run):
-    """Whether the master sends a mapper a message of the student's own, such as a backup task."""
+    """Whether the master sends a mapper another message during the job, such as a backup task."""
     mappers = told(run, "MapTaskMessage")
+    reports = [event.envelope.serial for event, _ in run.messages(of="ReducingDoneMessage")]
+    last_report = max(reports, default=float("inf"))
     return any(
         event.device == MASTER
         and event.envelope.destination in mappers
-        and not event.envelope.is_a("MapTaskMessage", "QuitMessage")
+        and event.envelope.serial < last_report
+        and not event.envelope.is_a("MapTaskMessage")
         for event in run.trace.of("send")
     )
 

@@ -33,6 +33,7 @@ from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import properties_of
 from emulators.course.used_files import UsedFiles
+from emulators.course.workloads import workload_of
 from emulators.grading.batch import diagnosis, suite_time_file
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits, close
@@ -198,6 +199,9 @@ def _load_all() -> None:
         for algorithm in ("", *lecture.algorithms):
             with contextlib.suppress(UsageError):  # gives names to those without one
                 properties_of(lecture.number, algorithm, template=ORIGINAL)
+        for declared in (lecture.algorithm([name]) for name in ("", *lecture.algorithms)):
+            with contextlib.suppress(UsageError):  # gives its functions the stand-ins
+                workload_of(declared)
         for name in _given_modules(course.template(lecture.number)):
             give_stand_ins(sys.modules.get(name))
     complete_message_classes()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import os
 from collections.abc import Iterator
+from contextlib import suppress
 from functools import lru_cache
 from types import ModuleType
 
@@ -33,6 +34,7 @@ class TemplateVariables:
 
         classes = all_of(ast.ClassDef, tree)
         self._of_class = {node.name: used & _names_of_objects(node.body) for node in classes}
+        self._class_bodies = {node.name: _assignments(node.body) for node in classes}
         self._of_any_class: set[str] = set()
         for owner, name in _assigned_attributes(functions):
             if owner in self._of_class:
@@ -49,7 +51,28 @@ class TemplateVariables:
             return False
         owner = variable.holder.__name__
         names = self._of_any_class | self._class_variables(owner)
-        return any(variable.attribute == mangled(name, owner) for name in names)
+        if any(variable.attribute == mangled(name, owner) for name in names):
+            return True
+        return any(variable.attribute in self._renamed(base) for base in variable.holder.__mro__)
+
+    def _renamed(self, kind: type) -> Iterator[str]:
+        """Return the class variables that have the first value of a missing provided one."""
+        owner = kind.__name__
+        in_template = self._class_bodies.get(owner, {})
+        attributes = vars(kind)
+        known = {mangled(name, owner) for name in in_template}
+        new_names = [name for name in attributes if name not in known and not name.endswith("__")]
+        for name, initial in in_template.items():
+            is_shared = name in self._of_class[owner] | self._of_any_class
+            if not is_shared or mangled(name, owner) in attributes:
+                continue
+            with suppress(ValueError):  # it is no literal
+                value = ast.literal_eval(initial)
+                for new_name in new_names:
+                    if type(attributes[new_name]) is type(value) and attributes[new_name] == value:
+                        yield new_name
+                        new_names.remove(new_name)
+                        break
 
     def _class_variables(self, owner: str) -> set[str]:
         if owner in self._of_class:
@@ -82,7 +105,12 @@ def _assigned_attributes(functions: list[ast.FunctionDef]) -> Iterator[tuple[str
 
 def _names_of_objects(statements: list[ast.stmt]) -> set[str]:
     """Return the names to which some statements assign anything but a literal constant."""
-    names: set[str] = set()
+    return {name for name, value in _assignments(statements).items() if not _is_constant(value)}
+
+
+def _assignments(statements: list[ast.stmt]) -> dict[str, ast.expr]:
+    """Return the expression that some statements assign to each name."""
+    values: dict[str, ast.expr] = {}
     for statement in statements:
         if isinstance(statement, ast.Assign):
             targets = statement.targets
@@ -90,9 +118,10 @@ def _names_of_objects(statements: list[ast.stmt]) -> set[str]:
             targets = [statement.target]
         else:
             continue
-        if statement.value is not None and not _is_constant(statement.value):
-            names.update(target.id for target in targets if isinstance(target, ast.Name))
-    return names
+        for target in targets:
+            if isinstance(target, ast.Name) and statement.value is not None:
+                values[target.id] = statement.value
+    return values
 
 
 def _is_constant(value: ast.expr) -> bool:

@@ -71,7 +71,7 @@ def test_a_forgotten_debugger_is_named_below_the_points(handout):
 @pytest.fixture
 def wrong(handout):
     """A handout in which lecture 2 has one mistake, that several cases depend on."""
-    mutant = next(found for found in mutants(2) if "the_tables_are_right" in found.caught_by)
+    mutant = next(found for found in mutants(2) if found.name == "longer_offers_are_taken")
     solve(handout, 2, replaced=mutant.replaced)
     return handout
 

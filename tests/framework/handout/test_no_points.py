@@ -35,12 +35,9 @@ PARTS = 10
 """The programs are divided among so many tests; each is analysed once, for all lectures."""
 GIVEN_ELSEWHERE = {
     ("exercises/exercise4.py", 7): {"the_largest_becomes_the_leader"},
-    ("lectures/lecture20_eventual_consistency/given.py", 15): {
-        "without_faults_clients_are_answered"
-    },
 }
 """Templates with an algorithm that does the task of another lecture, and a case that shows it:
-Bully is the bonus task of lecture 7, and replicas that answer at once do the first task of 15."""
+Bully is the bonus task of lecture 7."""
 
 
 def with_less_work(source):
