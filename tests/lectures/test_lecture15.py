@@ -147,15 +147,25 @@ class Clients:
         story = self.story
         began = story.now
         kind = "ClientReadResponse" if operation == "read" else "ClientWriteResponse"
+        request = "ClientReadRequest" if operation == "read" else "ClientWriteRequest"
         for node in islice(cycle(nodes), ATTEMPTS):
             self.do(operation, node, within=3)
-            if story.sent(lambda message: peek.is_a(message, kind), began):
-                return
+            for asked in story.sent(lambda message: peek.is_a(message, request), began):
+                if self.is_answered(asked):
+                    return
         story.fail(
             f"none of {ATTEMPTS} {operation}s at {story.name(*nodes)} is answered",
             f"a {operation} is answered",
             hint="no single node may be indispensable" if len(nodes) < len(self.nodes) else "",
             about=about.missing(nodes[0], kind),
+        )
+
+    def is_answered(self, request):
+        """Whether a client's request is answered. The gateway sends a client nothing else."""
+        replies = self.story.sent(lambda message: message.source == GATEWAY)
+        return request.device in range(GATEWAY + 1, FIRST) and any(
+            reply.envelope.destination == request.device and reply.time > request.time
+            for reply in replies
         )
 
     def finish(self):

@@ -569,6 +569,16 @@ def forms_a_ring(run):
     return None
 
 
+def uses_no_quorum(run):
+    """As in the given algorithm, a requester or a coordinator sends to all other devices."""
+    links = {(event.device, event.envelope.destination) for event in run.trace.of("send")}
+    devices = range(run.config.devices)
+    for sender in devices:
+        if all((sender, other) in links for other in devices if other != sender):
+            return None
+    return run.wrong("no device sends to all the others", at_end=True, about=about.device(0))
+
+
 WITHOUT_DEVICE_2 = {
     "AsyncCentralised": needs_no_idle_device,
     "AsyncRicartAgrawala": needs_every_permission,
@@ -607,8 +617,9 @@ def test_work_beside_lets_never_two_in(submission):
         with submission.only_a_rule():
             demand_thread(submission, watcher)
         # Quorum algorithms also listen without a thread, so this one must be recognizable.
-        if why_not_in_thread(watcher) and submission.algorithm == "AsyncTokenRing":
-            submission.runs(devices=(5,), seeds=1, max_rounds=60, max_time=6).satisfy(forms_a_ring)
+        if why_not_in_thread(watcher):
+            shape = forms_a_ring if submission.algorithm == "AsyncTokenRing" else uses_no_quorum
+            submission.runs(devices=(9,), seeds=1, mix=(), **LONG).satisfy(shape)
     else:
         demand_thread(submission, watcher)
 
