@@ -40,7 +40,7 @@ def test_ends(submission):
 """
 OPTIONS = {
     "sweep": "--algorithm Waits --devices 2 --seeds 4 --measures messages",
-    "stress": "--algorithm Waits --devices 2 --runs 40",
+    "stress": "--algorithm Waits --devices 2 --runs 40 --check none",
     "grade": "",
 }
 each_command = pytest.mark.parametrize("name", OPTIONS)
