@@ -56,26 +56,30 @@ class Effort(Observer):
     def watch(self, emulator: Simulation, growth: Callable[[], int]) -> None:
         """Set the run to check and to stop; `growth` returns the bytes that it has taken."""
         self._growth = growth
-        self._statistics, self._stop = emulator.statistics, partial(_stop, emulator)
+        self._statistics = emulator.statistics
+        self._stop = partial(_stop, emulator)
         self._judges = [guard.judge for guard in emulator.properties]
 
     def on_fail(self, event: RawEvent) -> None:
         """Stop the run after an endless loop, since each further one would cost as much time."""
-        if event[3].problem == str(Unresponsive()):
+        _, _, _, failure = event
+        if failure.problem == str(Unresponsive()):
             self.reached = True
             self._stop("hang")
 
     def on_send(self, event: RawEvent) -> None:
         """Stop the run if it has sent too many bytes, has failed for good, or costs too much."""
+        _, _, sender, envelope = event  # the hot path
+        _, serial, _, destination, kind, _, _, _ = envelope
         if self._statistics.bytes > MOST_BYTES:
             self._give_up(
                 f"{self._statistics.sent} messages have {self._statistics.bytes:,} bytes in total "
-                f"when device {event[2]} sends a {event[3][4].__name__} to device {event[3][3]}; "
+                f"when device {sender} sends a {kind.__name__} to device {destination}; "
                 f"{MOST_BYTES:,} are enough for a whole run",
                 "does the content of a message keep doubling?",
                 event,
             )
-        if not event[3][1] % LONG_RUN and any(map(_is_final, self._judges)):
+        if serial % LONG_RUN == 0 and any(map(_is_final, self._judges)):
             self.is_decided = True
             self._stop("interrupted")
         self.on_receive(event)
@@ -85,8 +89,9 @@ class Effort(Observer):
         if time.monotonic() < self._next_look:  # quicker to ask for than what follows
             return
         self._next_look = time.monotonic() + _LOOK
-        who = "" if event[2] is None else f"; device {event[2]} was running when it was stopped"
         if program_time() - self._began > MOST_CPU:
+            _, _, device, _ = event
+            who = "" if device is None else f"; device {device} was running when it was stopped"
             self._give_up(
                 f"a run takes more than {MOST_CPU:.0f} s of CPU time{who}",
                 "does the code loop again and again over something that keeps growing?",
@@ -107,7 +112,8 @@ class Effort(Observer):
 
     def _give_up(self, reason: str, hint: str, *events: RawEvent) -> None:
         if not self.reached:
-            self.reached, shown = True, tuple(map(named, events))
+            self.reached = True
+            shown = tuple(map(named, events))
             self.violation = Violation("effort", REASONABLE_EFFORT, reason, shown, hint)
             self._stop("interrupted")  # what is not over is not judged
 

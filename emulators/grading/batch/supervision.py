@@ -91,9 +91,11 @@ class _Guard:
     def __init__(
         self, process: subprocess.Popen[bytes], limits: Limits, suite_time: FileIO | None
     ) -> None:
-        self.passed, self.starved = "", False
+        self.passed = ""
+        self.starved = False
         self.suite_cpu = self.suite_wall = 0.0
-        self._process, self._limits = process, limits
+        self._process = process
+        self._limits = limits
         self._suite_time = suite_time
         self._over = threading.Event()
         self._thread = threading.Thread(target=self._watch, name="guard", daemon=True)
@@ -106,8 +108,10 @@ class _Guard:
         self._thread.join()
 
     def _watch(self) -> None:
-        limits, began = self._limits, time.monotonic()
-        tree, halfway = ProcessTree(self._process.pid), 0.0
+        limits = self._limits
+        began = time.monotonic()
+        tree = ProcessTree(self._process.pid)
+        cpu_at_half_time = 0.0
         while not self.passed and not self._over.wait(_LOOK):
             usage = tree.usage()
             if self._suite_time is not None:
@@ -115,7 +119,7 @@ class _Guard:
             cpu = usage.seconds - self.suite_cpu
             wall = time.monotonic() - began - self.suite_wall
             if wall < limits.wall / 2:
-                halfway = cpu
+                cpu_at_half_time = cpu
             if usage.memory > limits.memory * 2**20:
                 self.passed = "memory"
             elif self.suite_wall > MAX_SUITE_SECONDS:
@@ -123,7 +127,8 @@ class _Guard:
             elif cpu > limits.cpu:
                 self.passed = "cpu"
             elif wall > limits.wall:
-                self.passed, self.starved = "wall", _is_starved(limits.wall, cpu, halfway)
+                self.passed = "wall"
+                self.starved = _is_starved(limits.wall, cpu, cpu_at_half_time)
         if self.passed:
             _kill(self._process)
 
@@ -148,7 +153,8 @@ def _waited(process: subprocess.Popen[bytes]) -> tuple[int, float]:
 def _limited_output(process: subprocess.Popen[bytes], watch: Watch | None) -> bytes:
     """Return the output of a process; kill the process if it writes too much."""
     assert process.stdout is not None
-    parts, size = [], 0
+    parts = []
+    size = 0
     while part := process.stdout.readline(_LONGEST_READ):
         if watch and (testing := _TESTING.fullmatch(part)):
             watch(int(testing[1]), legible(testing[2].decode("utf-8", "replace")))
@@ -172,7 +178,7 @@ def _kill(process: subprocess.Popen[bytes]) -> None:
 
 def end_all() -> None:
     """Kill all grading processes."""
-    for process in [*_running]:
+    for process in list(_running):
         _kill(process)
 
 
@@ -223,7 +229,7 @@ class Ending:
         if self.status in _CRASHES:
             return "the interpreter crashed (recursion too deep, or too little memory?)"
         if lines[0].startswith("Timeout"):
-            place = next((one for one in lines if "submission" in one), "")
+            place = next((line for line in lines if "submission" in line), "")
             return f"a call does not return and cannot be interrupted: {place.strip()}"
         if lines[-1].startswith(worker.STUCK):
             return lines[-1]
