@@ -55,24 +55,40 @@ class TemplateVariables:
             return True
         return any(variable.attribute in self._renamed(base) for base in variable.holder.__mro__)
 
-    def _renamed(self, kind: type) -> Iterator[str]:
-        """Return the class variables that have the first value of a missing provided one."""
+    def _renamed(self, kind: type) -> list[str]:
+        """Return the names that a student has given to the shared variables of a provided class.
+
+        An added variable takes the place of a missing one if it has the same initial value.
+        """
+        added = self._added_variables(kind)
+        new_names = []
+        for initial in self._initial_values_of_missing(kind):
+            matches = [name for name, value in added.items() if _is_same(value, initial)]
+            if matches:
+                new_names.append(matches[0])
+                del added[matches[0]]  # it cannot replace a second one
+        return new_names
+
+    def _added_variables(self, kind: type) -> dict[str, object]:
+        """Return the attributes of a class to which the template assigns nothing."""
         owner = kind.__name__
-        in_template = self._class_bodies.get(owner, {})
-        attributes = vars(kind)
-        known = {mangled(name, owner) for name in in_template}
-        new_names = [name for name in attributes if name not in known and not name.endswith("__")]
-        for name, initial in in_template.items():
-            is_shared = name in self._of_class[owner] | self._of_any_class
-            if not is_shared or mangled(name, owner) in attributes:
-                continue
-            with suppress(ValueError):  # it is no literal
-                value = ast.literal_eval(initial)
-                for new_name in new_names:
-                    if type(attributes[new_name]) is type(value) and attributes[new_name] == value:
-                        yield new_name
-                        new_names.remove(new_name)
-                        break
+        provided = {mangled(name, owner) for name in self._class_bodies.get(owner, {})}
+        return {
+            name: value
+            for name, value in vars(kind).items()
+            if name not in provided and not name.endswith("__")
+        }
+
+    def _initial_values_of_missing(self, kind: type) -> list[object]:
+        """Return the literals that the template assigns to shared variables which a class lacks."""
+        owner = kind.__name__
+        values = []
+        for name, expression in self._class_bodies.get(owner, {}).items():
+            is_shared = name in self._of_class[owner] or name in self._of_any_class
+            if is_shared and mangled(name, owner) not in vars(kind):
+                with suppress(ValueError):  # it is no literal
+                    values.append(ast.literal_eval(expression))
+        return values
 
     def _class_variables(self, owner: str) -> set[str]:
         if owner in self._of_class:
@@ -122,6 +138,11 @@ def _assignments(statements: list[ast.stmt]) -> dict[str, ast.expr]:
             if isinstance(target, ast.Name) and statement.value is not None:
                 values[target.id] = statement.value
     return values
+
+
+def _is_same(value: object, literal: object) -> bool:
+    """Return whether a value is a literal's, and not merely equal to it, as 0 is to False."""
+    return type(value) is type(literal) and value == literal
 
 
 def _is_constant(value: ast.expr) -> bool:

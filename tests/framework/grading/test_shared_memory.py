@@ -281,6 +281,18 @@ def run(self):
     assert variable in changed
 
 
+def test_a_renamed_provided_variable_is_left_alone_but_an_added_one_is_not(tmp_path, pytestconfig):
+    source = (pytestconfig.rootpath / "exercises" / "exercise6.py").read_text(encoding="utf-8")
+    source = source.replace("    _some = False\n", "    _some = False\n    added = False\n")
+    source = source.replace("._some = True", "._some = SimpleRequester.added = True")
+    source = source.replace("_some", "_is_decided")
+    source += "\nKing.run = lambda self: SimpleRequester().consensus_reached(1)\n"
+    (tmp_path / "exercise6.py").write_text(source, encoding="utf-8")
+    with changed_variables(6) as changed:
+        list(Submission(6, tmp_path).runs("King", devices=(5,), seeds=1, types=("sync",)))
+    assert changed == {"SimpleRequester.added"}
+
+
 def test_what_a_repair_sets_is_not_taken_for_shared_memory(tmp_path):
     def repair(devices):
         type(devices[0]).is_repaired = True
