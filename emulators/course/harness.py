@@ -25,8 +25,7 @@ def changed_harness(lecture: int, file: Path, template: str = "") -> list[str]:
     """Return the parts of the harness that a file has changed. Raises SyntaxError and OSError.
 
     `template` is what the file rests on, if that is known. We cannot restore the original course's
-    code, and its tasks often ask for changes to clients, so such a file has no harness. Neither has
-    a file into which the template's version no longer fits, because names have been changed.
+    code, and its tasks often ask for changes to clients, so such a file has no harness.
     """
     course = current_course()
     if lecture not in course or not course[lecture].harness:
@@ -36,12 +35,22 @@ def changed_harness(lecture: int, file: Path, template: str = "") -> list[str]:
     return _changed_harness(course.homes, lecture, file, source_of_file(file))
 
 
+def harness_fits(lecture: int, file: Path) -> bool:
+    """Return whether a file still has the names that tie the template's harness to the rest.
+
+    If a student has renamed one of them, even a correct solution would fail with that harness.
+    Raises SyntaxError and OSError.
+    """
+    return _harness_fits(current_course().homes, lecture, file, source_of_file(file))
+
+
 def with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:
     """Return the tree of a file with the template's harness, or None if it already has that.
 
-    Nobody may change the tree. Raises SyntaxError and OSError.
+    It is also None if that harness does not fit. Nobody may change the tree. Raises SyntaxError and
+    OSError.
     """
-    if not changed_harness(lecture, file, template):
+    if not changed_harness(lecture, file, template) or not harness_fits(lecture, file):
         return None
     return _restored(current_course().homes, lecture, file, source_of_file(file))
 
@@ -52,10 +61,18 @@ def _changed_harness(homes: tuple[str, ...], lecture: int, file: Path, source: b
     if provided is None:
         return []
     parts = provided.split(source)
-    changed = [part for part in provided.changes(parts) if provided.is_harness(part, parts)]
-    if changed and not parts.inherited and _interface(provided) - _identifiers([parts.tree]):
-        return []  # the student has renamed what the template's version would call
-    return changed
+    return [part for part in provided.changes(parts) if provided.is_harness(part, parts)]
+
+
+@lru_cache(maxsize=16)
+def _harness_fits(homes: tuple[str, ...], lecture: int, file: Path, source: bytes) -> bool:
+    provided = provided_code(lecture, file)
+    if provided is None:
+        return True
+    parts = provided.split(source)
+    if parts.inherited:  # it gets the names from the template
+        return True
+    return _interface(provided) <= _identifiers([parts.tree])
 
 
 def _interface(provided: ProvidedCode) -> set[str]:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 
 from emulators.base.errors import listed
-from emulators.course.harness import changed_harness
+from emulators.course.harness import changed_harness, harness_fits
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.runs import NO_FAILURE
 from emulators.grading.submission import Submission
@@ -78,6 +78,8 @@ def with_provided_harness(verdict: Verdict, submission: Submission, test: Test) 
         return verdict
     if not parts:
         return verdict
+    if not harness_fits(submission.lecture, submission.file):
+        return replace(verdict, harness_misfits=True)
     retest = test(
         replace(submission, run_options={**submission.run_options, "provided_harness": True})
     )

@@ -286,6 +286,13 @@ def test_the_points_stay_if_the_templates_harness_does_not_fit(hand_in):
     assert "the template's version does not fit" in note
 
 
+def test_the_note_says_that_a_renamed_interface_has_prevented_the_second_test(hand_in):
+    renamed = without_writes(FORGETFUL).replace("Note", "Letter")
+    verdict, note = graded(hand_in(renamed, HARNESS))
+    assert verdict.points == 1
+    assert "graded as submitted" in note
+
+
 def test_the_run_that_fails_with_the_templates_harness_replays(hand_in, tmp_path):
     verdict, _ = graded(hand_in(without_writes(FORGETFUL), HARNESS))
     recording = verdict.evidence.recording
