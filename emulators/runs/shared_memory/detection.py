@@ -22,7 +22,6 @@ from emulators.trace.events import Observer, RawEvent
 
 _FIRST_RUNS = 3
 _RUN_INTERVAL = 3
-"""Of a series of similar runs, the first three are watched, and then every third."""
 _FIRST_STEPS = 30
 _LATER_INTERVAL = 13
 """After the first steps, only every 13th is checked. A prime does not keep step with a round."""
@@ -38,7 +37,7 @@ def changed_variables(lecture: int) -> Iterator[set[str]]:
     The variables that the lecture's template shares are left out.
     """
     changed: set[str] = set()
-    runs: Counter[object] = Counter()
+    sample = _RunSample()
     templates: dict[str, list[TemplateVariables]] = {}
 
     def is_provided(variable: Variable) -> bool:
@@ -47,9 +46,7 @@ def changed_variables(lecture: int) -> Iterator[set[str]]:
         return any(variable in template for template in templates[variable.file])
 
     def watch(loader: Loader, config: RunConfig) -> Attach | None:
-        series = (config.algorithm, config.type, config.checks, config.limits, not config.network)
-        runs[series] += 1
-        if runs[series] > _FIRST_RUNS and runs[series] % _RUN_INTERVAL:
+        if not sample.takes(config):
             return None
         return _Watcher(ProgramVariables(loader), is_provided, changed).attach_to
 
@@ -68,6 +65,24 @@ def unwatched() -> Iterator[None]:
         yield
     finally:
         on_load.reset(token)
+
+
+class _RunSample:
+    """Chooses the runs to watch: of a series of similar runs, the first three and every third."""
+
+    def __init__(self) -> None:
+        self._runs: Counter[object] = Counter()
+        self._first_seeds: dict[object, int | None] = {}
+
+    def takes(self, config: RunConfig) -> bool:
+        """Count a run, and return whether to watch it."""
+        series = (config.algorithm, config.type, config.checks, config.limits, not config.network)
+        self._runs[series] += 1
+        # The first seed returns with each new story, scenario or size, which may reach other code.
+        if config.seed == self._first_seeds.setdefault(series, config.seed):
+            return True
+        number = self._runs[series]
+        return number <= _FIRST_RUNS or number % _RUN_INTERVAL == 0
 
 
 class _Watcher(Observer):

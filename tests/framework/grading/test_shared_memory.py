@@ -306,6 +306,22 @@ def test_what_a_repair_sets_is_not_taken_for_shared_memory(tmp_path):
     assert verdict_on(source, tmp_path, repaired).outcome is Outcome.PASSED
 
 
+def test_a_variable_that_only_one_size_of_many_needs_is_noticed(tmp_path):
+    @case("PingPong")
+    def knows_in_any_size(submission):
+        """All know the largest number."""
+        runs = submission.runs(types=("async",), devices=(2, 3, 4, 5), seeds=1)
+        runs.satisfy(all_know_the_largest)
+
+    source = program(
+        top="board = []",
+        before="if self.number_of_devices == 5: board.append(self.number)",
+        sent="0 if self.number_of_devices == 5 else self.number",
+        after="self.largest = max(board or heard)",
+    )
+    assert "share board" in verdict_on(source, tmp_path, knows_in_any_size).happened
+
+
 def test_a_variable_that_ends_as_it_began_is_noticed(tmp_path):
     waits = "self.medium.wait_for_next_round(); " * 30
     after = f"self.largest = max(BOARD); {waits}BOARD.clear()"
