@@ -162,8 +162,10 @@ class Clients:
 
     def is_answered(self, request):
         """Whether a client's request is answered. The gateway sends a client nothing else."""
+        if request.device not in range(GATEWAY + 1, FIRST):
+            return False
         replies = self.story.sent(lambda message: message.source == GATEWAY)
-        return request.device in range(GATEWAY + 1, FIRST) and any(
+        return any(
             reply.envelope.destination == request.device and reply.time > request.time
             for reply in replies
         )
