@@ -1,4 +1,7 @@
-"""The marker `sampled`: the quick suite runs a test with some of its parameters, not with all."""
+"""Markers that run a test with a sample of its parameters, and leave the rest to a later stage.
+
+The samples are fixed, so a stage runs the same cases every time.
+"""
 
 from collections import Counter
 
@@ -7,11 +10,20 @@ import pytest
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """Of a test marked `sampled(every=n)`, leave all but every n-th case to the slow tests."""
+    """Mark the cases that are not in a sample as slow or as exhaustive."""
+    not_slow = [item for item in items if not item.get_closest_marker("slow")]
+    for item in outside_the_sample(not_slow, "sampled"):
+        item.add_marker(pytest.mark.slow)
+    for item in outside_the_sample(items, "sampled_in_ci"):
+        item.add_marker(pytest.mark.exhaustive)
+
+
+def outside_the_sample(items, marker_name):
+    """Of each test with the marker `marker_name(every=n)`, yield all but every n-th case."""
     seen = Counter()
     for item in items:
-        marker = item.get_closest_marker("sampled")
-        if marker and not item.get_closest_marker("slow"):
+        marker = item.get_closest_marker(marker_name)
+        if marker:
             if seen[item.function] % marker.kwargs["every"]:
-                item.add_marker(pytest.mark.slow)
+                yield item
             seen[item.function] += 1

@@ -5,6 +5,8 @@ on:
   push:
   pull_request:
   workflow_dispatch:
+  schedule:
+    - cron: "0 3 * * 1"
 
 permissions:
   contents: read
@@ -65,6 +67,15 @@ jobs:
           exercise-runner new course
           cd course
           exercise-runner --lecture 0 --algorithm PingPong --type async --devices 3
+
+  exhaustive:
+    name: The cases that `.ci/run` leaves out
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - run: sudo bash .ci/run exhaustive
 
   same-as-linux:
     name: The same recording and grades under Wine

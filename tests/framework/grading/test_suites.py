@@ -78,6 +78,7 @@ class Dealt(Submission):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled_in_ci(every=6)
 @each_lecture
 def test_the_reference_solution_passes_on_200_seeds(lecture):
     few = Dealt(lecture, SOLUTIONS, seeds=2, in_turns=True)
@@ -145,6 +146,7 @@ STRANGERS = [
 
 
 @pytest.mark.slow
+@pytest.mark.sampled_in_ci(every=3)
 @pytest.mark.parametrize(("file", "names"), STRANGERS, ids=str)
 def test_a_right_solution_of_a_stranger_passes(file, names):
     lecture = int(re.findall(r"\d+", file.name)[0])
@@ -238,6 +240,7 @@ def short_books(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled_in_ci(every=5)
 @pytest.mark.usefixtures("short_books")
 @pytest.mark.parametrize(("lecture", "variant"), VARIANTS)
 def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_path):
@@ -285,6 +288,7 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled_in_ci(every=4)
 @pytest.mark.parametrize(
     "lecture",
     [n for n in lectures() if re.search('smaller["=]', text_of_suite(n))],
@@ -346,9 +350,14 @@ def test_a_shortcut_earns_at_most_half_of_its_task(mutant, tmp_path):
         for case in made.cases.values()
         if (task_of(case), case.algorithm) == (task_of(caught), caught.algorithm)
     ]
-    verdicts = [made.verdict(case) for case in task]
-    earned = sum(verdict.points for verdict in verdicts)
-    assert earned <= sum(case.points for case in task) / 2, told(verdicts)
+    task.sort(key=lambda case: case.name not in mutant.caught_by)
+    half = sum(case.points for case in task) / 2
+    lost = 0
+    for case in task:
+        lost += case.points - made.verdict(case).points
+        if lost >= half:  # the remaining cases cannot bring these points back
+            break
+    assert lost >= half, told(made.known.values())
 
 
 def test_a_seed_is_written_in_the_place_of_the_one_before(tmp_path):

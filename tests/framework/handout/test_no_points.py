@@ -116,10 +116,27 @@ def given(handout, tmp_path_factory):
     return with_devices(sorted(sources), folder)
 
 
+def template_lectures(name):
+    """Return the lectures whose template a program is: one, or none."""
+    return [number for number in LECTURES if name == f"exercises/{LECTURES[number].file}.py"]
+
+
 @pytest.mark.parametrize("part", range(PARTS))
 def test_nothing_in_a_handout_or_on_a_site_earns_a_point(given, part):
+    """Templates are graded for their own lecture here, and for the others in the next test."""
     assert len(given) >= PARTS
-    assert list(earned(given[part::PARTS], lectures())) == []
+    for name, file in given[part::PARTS]:
+        own = template_lectures(name)
+        asked = [lecture for lecture in lectures() if lecture in own or not own]
+        assert list(earned([(name, file)], asked)) == []
+
+
+@pytest.mark.sampled_in_ci(every=7)
+@pytest.mark.parametrize("lecture", lectures())
+def test_no_template_of_another_lecture_earns_a_point(given, lecture):
+    others = [(name, file) for name, file in given if set(template_lectures(name)) - {lecture}]
+    assert others
+    assert list(earned(others, [lecture])) == []
 
 
 @pytest.mark.parametrize(("name", "lecture"), GIVEN_ELSEWHERE)
