@@ -29,8 +29,20 @@ def _told(promise: Event) -> tuple[Any, Any] | None:
     return None if is_nothing else (uid, value)
 
 
-def _newest(promises: Sequence[Event]) -> tuple[Any, Any] | None:
-    return max(filter(None, map(_told, promises)), key=lambda told: told[0], default=None)
+def _is_justified(promises: Sequence[Event], value: Any, majority: int) -> bool:
+    """Return whether some majority of the promises allows a value to be proposed.
+
+    Any majority is safe, and a proposer need not handle its promises in the order of arrival.
+    """
+    reports = list(filter(None, map(_told, promises)))
+    without_report = len(promises) - len(reports)
+    if without_report >= majority:
+        return True
+    for number, reported_value in reports:
+        not_newer = sum(other <= number for other, _ in reports)
+        if reported_value == value and without_report + not_newer >= majority:
+            return True
+    return False
 
 
 def _news(promise: Event) -> str:
@@ -111,7 +123,7 @@ class ProposerRules(Property):
         self.numbers[device], self._prepares[device] = frozen(uid), event
 
     def _judge(self, event: Event, value: Any, promises: Sequence[Event]) -> None:
-        """Judge the first request. It may rest on any majority of the first promises."""
+        """Judge the first request. It may rest on any majority of the promises so far."""
         majority = self.number_of_devices // 2 + 1
         unseen = {event.device} - self.asks_itself
         if len({promise.envelope.sender for promise in promises} | unseen) < majority:
@@ -125,13 +137,12 @@ class ProposerRules(Property):
                 about=about.message(event),
                 notes=[*[""] * len(promises), "has no majority"],
             )
-        allowed = [_newest(promises[:count]) for count in range(majority, len(promises) + 1)]
-        if allowed and allowed[-1] and all(told and told[1] != value for told in allowed):
+        if len(promises) >= majority and not _is_justified(promises, value, majority):
             newest = max(filter(_told, promises), key=lambda one: one.envelope.required("prev_uid"))
             self.violated(
                 f"device {event.device} proposes {value} under number {_uid(event)}, "
-                f"although a promise reported {allowed[-1][1]}, accepted under "
-                f"{allowed[-1][0]}",
+                f"although a promise reported {newest.envelope.required('prev_value')}, "
+                f"accepted under {newest.envelope.required('prev_uid')}",
                 *promises,
                 event,
                 hint="rule 2 of the proposer: prefer the value that was accepted under the "

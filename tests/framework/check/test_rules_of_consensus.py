@@ -8,6 +8,14 @@ from lectures.lecture06_consensus import original_properties as original
 from tests.running import SOLUTIONS, run
 
 HEARD = "heard = {message.source: message.value for message in self.medium.receive_all()}"
+READS_BACKWARD = """
+class ReadsBackward(given.PAXOS):
+    def run(self):
+        receive_all = self.medium.receive_all
+        self.medium.receive_all = lambda: receive_all()[::-1]
+        super().run()
+
+class PAXOS(ReadsBackward):"""
 
 
 def results(folder, edits, algorithm, check, seeds, **options):
@@ -99,6 +107,11 @@ def test_a_king_with_other_rounds_is_left_to_the_other_properties(tmp_path):
 )
 def test_an_acceptor_is_judged_by_each_answer(tmp_path, old, new, reason):
     assert reason in of_paxos(tmp_path, "acceptor_rules", (old, new))
+
+
+def test_a_proposer_may_handle_its_promises_in_any_order(tmp_path):
+    backward = ("class PAXOS(given.PAXOS):", READS_BACKWARD)
+    assert not of_paxos(tmp_path, "proposer_rules", backward)
 
 
 def test_the_numbers_of_a_proposer_grow(tmp_path):
