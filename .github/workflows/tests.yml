@@ -68,14 +68,14 @@ jobs:
           cd course
           exercise-runner --lecture 0 --algorithm PingPong --type async --devices 3
 
-  exhaustive:
-    name: The cases that `.ci/run` leaves out
+  slow:
+    name: All slow tests
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
-      - run: sudo bash .ci/run exhaustive
+      - run: sudo bash .ci/run slow exhaustive
 
   same-as-linux:
     name: The same recording and grades under Wine

@@ -68,7 +68,10 @@ def unwatched() -> Iterator[None]:
 
 
 class _RunSample:
-    """Chooses the runs to watch: of a series of similar runs, the first three and every third."""
+    """Chooses the runs to watch.
+
+    Of a series of similar runs, it takes the first three, every third, and all with the first seed.
+    """
 
     def __init__(self) -> None:
         self._runs: Counter[object] = Counter()
@@ -78,7 +81,7 @@ class _RunSample:
         """Count a run, and return whether to watch it."""
         series = (config.algorithm, config.type, config.checks, config.limits, not config.network)
         self._runs[series] += 1
-        # The first seed returns with each new story, scenario or size, which may reach other code.
+        # A case repeats its seeds for each story, scenario and size, and each may reach other code.
         if config.seed == self._first_seeds.setdefault(series, config.seed):
             return True
         number = self._runs[series]

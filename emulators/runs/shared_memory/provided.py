@@ -141,7 +141,7 @@ def _assignments(statements: list[ast.stmt]) -> dict[str, ast.expr]:
 
 
 def _is_same(value: object, literal: object) -> bool:
-    """Return whether a value is a literal's, and not merely equal to it, as 0 is to False."""
+    """Return whether a value equals a literal and has its type, so that 0 does not match False."""
     return type(value) is type(literal) and value == literal
 
 

@@ -310,7 +310,7 @@ def test_a_variable_that_only_one_size_of_many_needs_is_noticed(tmp_path):
     @case("PingPong")
     def knows_in_any_size(submission):
         """All know the largest number."""
-        runs = submission.runs(types=("async",), devices=(2, 3, 4, 5), seeds=1)
+        runs = submission.runs(types=("async",), devices=(2, 3, 4, 5), seeds=1, mix=())
         runs.satisfy(all_know_the_largest)
 
     source = program(

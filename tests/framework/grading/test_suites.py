@@ -60,7 +60,7 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 @pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("lecture", [1, 2, 7, 13])
 def test_the_reference_solution_passes(lecture):
-    """The others pass among the slow tests: on 200 seeds, and in their templates in a sandbox."""
+    """The slow and the exhaustive tests grade the others: in a sandbox, and on 200 seeds."""
     all_pass(judging(lecture, SOLUTIONS, seeds=1, in_turns=True).verdicts())
 
 
@@ -146,7 +146,6 @@ STRANGERS = [
 
 
 @pytest.mark.slow
-@pytest.mark.sampled_in_ci(every=3)
 @pytest.mark.parametrize(("file", "names"), STRANGERS, ids=str)
 def test_a_right_solution_of_a_stranger_passes(file, names):
     lecture = int(re.findall(r"\d+", file.name)[0])

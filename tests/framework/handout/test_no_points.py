@@ -31,8 +31,10 @@ from tests.untouched import changed
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(bool(changed()), reason="exercises are solved")]
 BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$|<pre>(.*?)</pre>", re.MULTILINE | re.DOTALL)
 
-PARTS = 10
-"""The programs are divided among so many tests; each is analysed once, for all lectures."""
+PARTS = 4
+"""The programs are divided among so many tests."""
+TEMPLATES = {f"exercises/{LECTURES[lecture].file}.py": lecture for lecture in lectures()}
+"""The lecture of each template that has a suite."""
 GIVEN_ELSEWHERE = {
     ("exercises/exercise4.py", 7): {"the_largest_becomes_the_leader"},
 }
@@ -116,25 +118,24 @@ def given(handout, tmp_path_factory):
     return with_devices(sorted(sources), folder)
 
 
-def template_lectures(name):
-    """Return the lectures whose template a program is: one, or none."""
-    return [number for number in LECTURES if name == f"exercises/{LECTURES[number].file}.py"]
-
-
 @pytest.mark.parametrize("part", range(PARTS))
-def test_nothing_in_a_handout_or_on_a_site_earns_a_point(given, part):
-    """Templates are graded for their own lecture here, and for the others in the next test."""
-    assert len(given) >= PARTS
-    for name, file in given[part::PARTS]:
-        own = template_lectures(name)
-        asked = [lecture for lecture in lectures() if lecture in own or not own]
-        assert list(earned([(name, file)], asked)) == []
+def test_no_example_or_module_in_a_handout_or_on_a_site_earns_a_point(given, part):
+    others = [(name, file) for name, file in given if name not in TEMPLATES]
+    assert len(others) >= PARTS
+    assert list(earned(others[part::PARTS], lectures())) == []
+
+
+@pytest.mark.parametrize("lecture", lectures())
+def test_the_template_of_a_lecture_earns_no_point(given, lecture):
+    own = [(name, file) for name, file in given if TEMPLATES.get(name) == lecture]
+    assert own
+    assert list(earned(own, [lecture])) == []
 
 
 @pytest.mark.sampled_in_ci(every=7)
 @pytest.mark.parametrize("lecture", lectures())
 def test_no_template_of_another_lecture_earns_a_point(given, lecture):
-    others = [(name, file) for name, file in given if set(template_lectures(name)) - {lecture}]
+    others = [(name, file) for name, file in given if TEMPLATES.get(name, lecture) != lecture]
     assert others
     assert list(earned(others, [lecture])) == []
 
