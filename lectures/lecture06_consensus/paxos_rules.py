@@ -29,17 +29,18 @@ def _told(promise: Event) -> tuple[Any, Any] | None:
     return None if is_nothing else (uid, value)
 
 
-def _is_justified(promises: Sequence[Event], value: Any, majority: int) -> bool:
-    """Return whether some majority of the promises allows a value to be proposed.
+def _is_justified(value: Any, promised: Sequence[tuple[Any, Any] | None], majority: int) -> bool:
+    """Return whether a value may be proposed, given what some majority of promises has reported.
 
     Any majority is safe, and a proposer need not handle its promises in the order of arrival.
     """
-    reports = list(filter(None, map(_told, promises)))
-    without_report = len(promises) - len(reports)
+    reports = [report for report in promised if report is not None]
+    without_report = len(promised) - len(reports)
     if without_report >= majority:
         return True
     for number, reported_value in reports:
-        not_newer = sum(other <= number for other, _ in reports)
+        # A student's class of numbers may define only `<`.
+        not_newer = sum(not number < other for other, _ in reports)
         if reported_value == value and without_report + not_newer >= majority:
             return True
     return False
@@ -72,6 +73,7 @@ class ProposerRules(Property):
         self.asks_itself: set[int] = set()
         self._events: dict[Attempt, tuple[Event, ...]] = {}
         self._prepares: dict[int, Event] = {}
+        self._last_accepted: dict[int, tuple[Any, Any]] = {}
 
     def on_receive(self, event: Event) -> None:
         """Note the first promise of each acceptor for a number, until a value is proposed."""
@@ -86,6 +88,8 @@ class ProposerRules(Property):
         """Judge a request to promise a number, or to accept a value."""
         if self.is_strict and event.envelope.is_a("PrepareMessage"):
             self._judge_number(event)
+        if self.is_strict and event.envelope.is_a("AcceptMessage"):
+            self._last_accepted[event.device] = _proposal(event)
         if not event.envelope.is_a("RequestAcceptMessage"):
             return
         attempt, value = (event.device, frozen(_uid(event))), event.envelope.required("value")
@@ -137,7 +141,10 @@ class ProposerRules(Property):
                 about=about.message(event),
                 notes=[*[""] * len(promises), "has no majority"],
             )
-        if len(promises) >= majority and not _is_justified(promises, value, majority):
+        reports = [_told(promise) for promise in promises]
+        if self.is_strict and event.device not in self.asks_itself:  # its own promise is unseen
+            reports.append(self._last_accepted.get(event.device))
+        if len(promises) >= majority and not _is_justified(value, reports, majority):
             newest = max(filter(_told, promises), key=lambda one: one.envelope.required("prev_uid"))
             self.violated(
                 f"device {event.device} proposes {value} under number {_uid(event)}, "

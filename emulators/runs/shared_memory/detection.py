@@ -70,7 +70,8 @@ def unwatched() -> Iterator[None]:
 class _RunSample:
     """Chooses the runs to watch.
 
-    Of a series of similar runs, it takes the first three, every third, and all with the first seed.
+    In a series of similar runs, it takes the first three, every third run, and every run that has
+    the same seed as the first.
     """
 
     def __init__(self) -> None:

@@ -16,6 +16,22 @@ class ReadsBackward(given.PAXOS):
         super().run()
 
 class PAXOS(ReadsBackward):"""
+ASKS_ITSELF_DIRECTLY = """
+class AsksItselfDirectly(given.PAXOS):
+    def run(self):
+        send = self.medium.send
+
+        def send_or_handle(message):
+            is_phase_one = isinstance(message, (given.PrepareMessage, given.PromiseMessage))
+            if is_phase_one and message.destination == self.index:
+                self.handle_ingoing(message)
+            else:
+                send(message)
+
+        self.medium.send = send_or_handle
+        super().run()
+
+class PAXOS(AsksItselfDirectly):"""
 
 
 def results(folder, edits, algorithm, check, seeds, **options):
@@ -112,6 +128,11 @@ def test_an_acceptor_is_judged_by_each_answer(tmp_path, old, new, reason):
 def test_a_proposer_may_handle_its_promises_in_any_order(tmp_path):
     backward = ("class PAXOS(given.PAXOS):", READS_BACKWARD)
     assert not of_paxos(tmp_path, "proposer_rules", backward)
+
+
+def test_a_proposer_may_consult_its_own_acceptor_directly(tmp_path):
+    directly = ("class PAXOS(given.PAXOS):", ASKS_ITSELF_DIRECTLY)
+    assert not of_paxos(tmp_path, "proposer_rules", directly)
 
 
 def test_the_numbers_of_a_proposer_grow(tmp_path):

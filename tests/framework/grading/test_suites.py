@@ -60,7 +60,7 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 @pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("lecture", [1, 2, 7, 13])
 def test_the_reference_solution_passes(lecture):
-    """The slow and the exhaustive tests grade the others: in a sandbox, and on 200 seeds."""
+    """Slower tests grade the other reference solutions, both in a sandbox and on 200 seeds."""
     all_pass(judging(lecture, SOLUTIONS, seeds=1, in_turns=True).verdicts())
 
 

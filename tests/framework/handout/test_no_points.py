@@ -32,7 +32,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.skipif(bool(changed()), reason="exer
 BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$|<pre>(.*?)</pre>", re.MULTILINE | re.DOTALL)
 
 PARTS = 4
-"""The programs are divided among so many tests."""
+"""The programs are divided among this many tests."""
 TEMPLATES = {f"exercises/{LECTURES[lecture].file}.py": lecture for lecture in lectures()}
 """The lecture of each template that has a suite."""
 GIVEN_ELSEWHERE = {
