@@ -38,6 +38,7 @@ LONG = {"max_rounds": 600, "max_time": 60}
 FORKS = {"settings": {"difficulty": 2}, **LONG}  # easy blocks are found at the same time
 DEEP = {"types": ("async",), "latency": (0, 1), "settings": {"difficulty": 2}, **LONG}  # long forks
 TIES = {"types": ("async",), "latency": (1.5, 1.5), **LONG}
+LATEST_START = 20  # in rounds; a miner that is paused for the whole run would show nothing
 SIGNED = "SignedBlockchainNetwork"
 GIVEN = "the template already does this: what have you changed?"
 
@@ -91,7 +92,8 @@ def runs(submission, *, attackers=None, begins_late=False, **options):
     def scenario(devices, seed):
         clients = range(1, devices, 2) if is_original else ()  # they send one text again and again
         marks = dict.fromkeys(clients, Counting) | (attackers or {}).get(devices, {})
-        late = {"pause": [{"device": 0, "from": "0r", "to": f"{seed}r"}]} if begins_late else {}
+        delay = 1 + (seed - 1) % LATEST_START
+        late = {"pause": [{"device": 0, "from": "0r", "to": f"{delay}r"}]} if begins_late else {}
         return {"byzantine": [{"device": index, "class": marks[index]} for index in marks], **late}
 
     options["devices"] = list(attackers or with_honest_miners(submission, options["devices"]))

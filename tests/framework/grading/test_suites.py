@@ -217,6 +217,12 @@ def test_the_original_paxos_needs_a_majority_but_no_second_try(name, outcome, tm
 
 
 @pytest.mark.slow
+def test_a_late_miner_starts_in_time_on_any_seed():
+    made = judging(10, HERE / "originals", first=301, seeds=2, evidence=False)
+    all_pass([made.verdict(made.cases["a_longer_chain_is_taken"])])
+
+
+@pytest.mark.slow
 def test_miners_of_the_first_template_need_not_take_transactions(tmp_path):
     takes = """        elif isinstance(ingoing, TransactionMessage):
             self.blockchain.add_new_transaction(ingoing.transaction)
