@@ -74,6 +74,7 @@ class ProposerRules(Property):
         self._events: dict[Attempt, tuple[Event, ...]] = {}
         self._prepares: dict[int, Event] = {}
         self._last_accepted: dict[int, tuple[Any, Any]] = {}
+        self._accepted_at_prepare: dict[Attempt, tuple[Any, Any] | None] = {}
 
     def on_receive(self, event: Event) -> None:
         """Note the first promise of each acceptor for a number, until a value is proposed."""
@@ -113,6 +114,7 @@ class ProposerRules(Property):
         device, uid = event.device, _uid(event)
         if event.envelope.destination == device:
             self.asks_itself.add(device)
+        self._accepted_at_prepare.setdefault((device, frozen(uid)), self._last_accepted.get(device))
         before = self._prepares.setdefault(device, event)
         if uid < _uid(before):
             self.violated(
@@ -125,6 +127,17 @@ class ProposerRules(Property):
                 notes=[f"tries {_uid(before)}", f"tries {uid}"],
             )
         self.numbers[device], self._prepares[device] = frozen(uid), event
+
+    def _possible_reports(
+        self, request: Event, promises: Sequence[Event]
+    ) -> list[list[tuple[Any, Any] | None]]:
+        """Return each list of reports that a proposer may have had when it sent its request."""
+        reports = [_told(promise) for promise in promises]
+        if not self.is_strict or request.device in self.asks_itself:
+            return [reports]
+        # It may have consulted its own acceptor at the start of this try, or just now.
+        at_start = self._accepted_at_prepare.get((request.device, frozen(_uid(request))))
+        return [[*reports, at_start], [*reports, self._last_accepted.get(request.device)]]
 
     def _judge(self, event: Event, value: Any, promises: Sequence[Event]) -> None:
         """Judge the first request. It may rest on any majority of the promises so far."""
@@ -141,10 +154,9 @@ class ProposerRules(Property):
                 about=about.message(event),
                 notes=[*[""] * len(promises), "has no majority"],
             )
-        reports = [_told(promise) for promise in promises]
-        if self.is_strict and event.device not in self.asks_itself:  # its own promise is unseen
-            reports.append(self._last_accepted.get(event.device))
-        if len(promises) >= majority and not _is_justified(value, reports, majority):
+        known = self._possible_reports(event, promises)
+        is_justified = any(_is_justified(value, reports, majority) for reports in known)
+        if len(promises) >= majority and not is_justified:
             newest = max(filter(_told, promises), key=lambda one: one.envelope.required("prev_uid"))
             self.violated(
                 f"device {event.device} proposes {value} under number {_uid(event)}, "
