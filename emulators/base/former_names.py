@@ -1,6 +1,7 @@
 """The table of former names: where the modules and names of earlier releases are today.
 
-Modules are named without ``emulators.``. Python follows the table by `compat.import_hook`.
+Modules are written without ``emulators.``, and several are separated by spaces.
+`emulators.compat.import_hook` makes Python follow these tables.
 """
 
 FORMER = {
@@ -249,16 +250,11 @@ FORMER = {
     "window.theme": "window.widgets.theme",
     "window.walk": "window.model.walk",
 }
-"""By former name: the modules that have its contents now."""
+"""For each module or package that no longer exists, the modules that have its contents now."""
+
 MOVED = {
     "EmulatorStub": "kernel.this_thread",
-    "api.namespaces.peek": "",
-    "browser.continuation": "",
-    "browser.heartbeat": "",
-    "browser.jobs": "",
     "browser.messages": "feedback.results",
-    "browser.site_host": "",
-    "check.factories": "",
     "check.property": "check.method_calls inspection.readers base.cannot_tell check.mistakes "
     "compat.envelope_readers",
     "check.violation": "base.cannot_tell",
@@ -287,13 +283,10 @@ MOVED = {
     "grading.parallel.case_worker": "workers.worker",
     "grading.parallel.judging": "workers.local",
     "grading.runs": "grading.schedules grading.short_runs",
-    "grading.stories.story_runner": "",
-    "grading.submission": "",
     "grading.verdict": "grading.outcome",
     "handout.front_pages": "course.manual",
     "handout.missing_files": "workers.worker",
     "inspection.own_attributes": "inspection.attributes",
-    "monitor.zeromq_sockets": "",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
     "page.run_data": "picture.sentences check.describe_violations page.event_table runs.verdict",
     "runs.config": "runs.program runs.run_network runs.schedule runs.run",
@@ -305,14 +298,9 @@ MOVED = {
     "simulation.hints.failing_line": "inspection.attributes inspection.syntax base.errors",
     "simulation.stepping_emulator": "network.actions",
     "simulation.timing": "simulation.timing.interface",
-    "simulation.timing.untimed": "",
     "stdlib": "stdlib.from_source",
     "stdlib.loader": "stdlib.built_ins stdlib.output_capture",
     "stdlib.threads": "stdlib.synchronization",
-    "stdlib.time_and_random_numbers": "",
-    "stress.finds": "",
-    "stress.shrink": "",
-    "stress.timed_adversary": "",
     "todo": "course.unfinished inspection.class_source inspection.fingerprints",
     "trace.copies": "inspection.attributes",
     "trace.events": "trace.copies",
@@ -327,56 +315,111 @@ MOVED = {
     "window.views.network_view": "window.views.network_canvas",
     "window.views.strips": "window.views.caption",
     "window.widgets": "window.widgets.basic",
-    "workers.file_bundle": "",
 }
-"""By the name of a module of today that has lost names: the other modules that have them."""
-RENAMED = {
-    "Crew": "ParallelJudging",
-    "Director": "StoryRunner",
-    "FormerMethods": "Submission",
-    "Luggage": "FileBundle",
-    "MANUAL": "FORMER_PAGES",
-    "PULSE": "HEARTBEAT",
-    "Plan": "ScheduleOptions",
-    "Pulse": "Heartbeat",
-    "SEVERAL": "COLLECTIONS",
-    "Sequel": "Continuation",
-    "Shortener": "Shrinker",
-    "SiteCaller": "SiteHost",
-    "Storm": "TimedAdversary",
-    "asctime": "_Time.asctime",
-    "beside": "ring_neighbors",
-    "cli.bank.main": "bank_main",
-    "cli.commands.explore.main": "explore_main",
-    "cli.commands.grade.main": "grade_main",
-    "cli.commands.stress.main": "stress_main",
-    "cli.commands.sweep.main": "sweep_main",
-    "cli.commands.watch.main": "watch_main",
-    "cli.run_replication_game.main": "game_main",
-    "condition_field": "ConditionField",
-    "constant_of": "constant",
-    "ctime": "_Time.ctime",
-    "debug": "BuiltIns.breakpoint",
-    "deterministic_hash": "BuiltIns.hash",
-    "gmtime": "_Time.gmtime",
-    "index_of": "index",
-    "input_or_explain": "BuiltIns.input",
-    "is_students": "is_program_file",
-    "keeps": "has",
-    "kept": "attribute",
-    "made_short": "shrink_find",
-    "mktime": "_Time.mktime",
-    "monotonic": "_Time.monotonic",
-    "monotonic_ns": "_Time.monotonic_ns",
-    "plain": "configured",
-    "shorten": "shrink_run",
-    "size_of": "number_of_devices",
-    "sleep": "_Time.sleep",
-    "strftime": "_Time.strftime",
-    "time": "_Time.time",
-    "time_ns": "_Time.time_ns",
-    "zmq_module": "import_zmq",
-}
-"""By former name of a function, class or constant: its name today, for the modules above.
+"""For each module that still exists but has lost names, the modules that have them now."""
 
-A key that begins with one of those modules holds only there."""
+RENAMED = {
+    "api.namespaces.peek": {
+        "SEVERAL": "COLLECTIONS",
+        "beside": "ring_neighbors",
+        "constant_of": "constant",
+        "index_of": "index",
+        "keeps": "has",
+        "kept": "attribute",
+        "size_of": "number_of_devices",
+    },
+    "base.errors": {
+        "is_students": "is_program_file",
+    },
+    "browser.continuation": {
+        "Sequel": "Continuation",
+    },
+    "browser.heartbeat": {
+        "Pulse": "Heartbeat",
+    },
+    "browser.jobs": {
+        "PULSE": "HEARTBEAT",
+    },
+    "browser.site_host": {
+        "SiteCaller": "SiteHost",
+    },
+    "check.factories": {
+        "plain": "configured",
+    },
+    "cli.bank": {
+        "main": "bank_main",
+    },
+    "cli.commands.explore": {
+        "main": "explore_main",
+    },
+    "cli.commands.grade": {
+        "main": "grade_main",
+    },
+    "cli.commands.stress": {
+        "main": "stress_main",
+    },
+    "cli.commands.sweep": {
+        "main": "sweep_main",
+    },
+    "cli.commands.watch": {
+        "main": "watch_main",
+    },
+    "cli.run_replication_game": {
+        "main": "game_main",
+    },
+    "course.manual": {
+        "MANUAL": "FORMER_PAGES",
+    },
+    "grading.parallel.judging": {
+        "Crew": "ParallelJudging",
+    },
+    "grading.stories.story_runner": {
+        "Director": "StoryRunner",
+    },
+    "grading.submission": {
+        "FormerMethods": "Submission",
+    },
+    "monitor.zeromq_sockets": {
+        "zmq_module": "import_zmq",
+    },
+    "simulation.timing.untimed": {
+        "Plan": "ScheduleOptions",
+    },
+    "stdlib.built_ins": {
+        "debug": "BuiltIns.breakpoint",
+        "deterministic_hash": "BuiltIns.hash",
+        "input_or_explain": "BuiltIns.input",
+    },
+    "stdlib.time_and_random_numbers": {
+        "asctime": "_Time.asctime",
+        "ctime": "_Time.ctime",
+        "gmtime": "_Time.gmtime",
+        "mktime": "_Time.mktime",
+        "monotonic": "_Time.monotonic",
+        "monotonic_ns": "_Time.monotonic_ns",
+        "sleep": "_Time.sleep",
+        "strftime": "_Time.strftime",
+        "time": "_Time.time",
+        "time_ns": "_Time.time_ns",
+    },
+    "stress.finds": {
+        "made_short": "shrink_find",
+        "shorten": "shrink_run",
+    },
+    "stress.shrink": {
+        "Shortener": "Shrinker",
+    },
+    "stress.timed_adversary": {
+        "Storm": "TimedAdversary",
+    },
+    "window.views.condition_field": {
+        "condition_field": "ConditionField",
+    },
+    "workers.file_bundle": {
+        "Luggage": "FileBundle",
+    },
+}
+"""For each module, the former and the current name of its functions, classes and constants.
+
+A key of the form ``Class.old`` is a method or a property, of the class under its current name.
+"""

@@ -1,4 +1,8 @@
-"""Import hook by which the names of earlier releases give what has their place today."""
+"""Import hook that keeps the module paths and names of earlier releases working.
+
+It follows the three tables in `emulators.base.former_names`. A module that is in none of them is
+imported as usual.
+"""
 
 import sys
 from importlib import import_module
@@ -11,80 +15,133 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
     from types import ModuleType
 else:
-    ModuleType = type(sys)  # a file types.py in the project's folder still hides Python's own
+    ModuleType = type(sys)  # a student's file types.py may still hide Python's own module
 
+_PREFIX = "emulators."
 _PACKAGES = {name.rpartition(".")[0] for name in FORMER}
+"""The packages that used to contain a module. Some of them no longer exist."""
 
 
 class FormerNames:
-    """Finder and loader of the modules in `FORMER`; gives those in `MOVED` their former names.
+    """Finds former modules, and adds former names to the modules of today.
 
-    It comes before Python's own finders, so a file that an earlier release has left is not used.
+    It runs before Python's own finders, so a file left over from an earlier release is ignored.
     """
 
     def find_spec(
         self, name: str, path: "Sequence[str] | None" = None, target: object = None
     ) -> "ModuleSpec | None":
-        """Return an import spec for a module of the table, or for a package that had some."""
-        package, _, inner = name.partition(".")
-        if package != "emulators":
+        """Return the import spec of a module that the tables mention, or else None."""
+        if not name.startswith(_PREFIX):
             return None
-        if inner in FORMER:
-            return ModuleSpec(name, self)  # type: ignore[arg-type]
-        if inner not in MOVED and inner not in _PACKAGES:
+        short_name = name.removeprefix(_PREFIX)
+        is_package = short_name in _PACKAGES
+        if short_name in FORMER:
+            return ModuleSpec(name, self, is_package=is_package)  # type: ignore[arg-type]
+
+        has_former_names = short_name in MOVED or short_name in RENAMED
+        if not has_former_names and not is_package:
             return None
         spec = PathFinder.find_spec(name, path)
         if spec is None or spec.loader is None:
-            return ModuleSpec(name, None, is_package=True)
-        if inner in MOVED:
-            spec.loader.create_module = self.create_module  # type: ignore[method-assign]
+            # The package is gone, but Python imports it on the way to one of its former modules.
+            return ModuleSpec(name, None, is_package=True) if is_package else None
+        if has_former_names:
+            self._extend_loader(spec)
         return spec
 
     def create_module(self, spec: ModuleSpec) -> ModuleType:
-        """Return a new module that looks for a name that it lacks in its successors."""
+        """Return an empty module that looks up the names it lacks in the tables."""
         module = ModuleType(spec.name)
-        vars(module)["__getattr__"] = _Search(vars(module), spec).find
+        vars(module)["__getattr__"] = _NameLookup(vars(module), spec).find
         return module
 
     def exec_module(self, module: ModuleType) -> None:
-        """Let a former name stand for its only successor, so that an assignment reaches it."""
-        successors = FORMER[module.__name__.partition(".")[2]].split()
-        if len(successors) == 1:
-            sys.modules[module.__name__] = _module(successors[0])
+        """Replace a former module by its only successor, so that assignments reach that too."""
+        short_name = module.__name__.removeprefix(_PREFIX)
+        successors = FORMER[short_name].split()
+        # A package keeps its name, under which Python looks for its former modules.
+        if len(successors) == 1 and short_name not in _PACKAGES:
+            sys.modules[module.__name__] = _import(successors[0])
+
+    def _extend_loader(self, spec: ModuleSpec) -> None:
+        """Make the loader of a module of today add the former names."""
+        loader = spec.loader
+        assert loader is not None
+        execute = loader.exec_module
+
+        def execute_and_add_members(module: ModuleType) -> None:
+            execute(module)
+            _add_former_members(module)
+
+        loader.create_module = self.create_module  # type: ignore[method-assign]
+        loader.exec_module = execute_and_add_members  # type: ignore[method-assign]
 
 
-class _Search:
-    """The search for a former name of one module, among its own `names` and its successors'."""
+class _NameLookup:
+    """Provides the `__getattr__` of one module, which searches the module and its successors."""
 
-    def __init__(self, names: "dict[str, object]", spec: ModuleSpec) -> None:
-        self._inner = inner = spec.name.partition(".")[2]
-        self._names, self._folders = names, spec.submodule_search_locations or []
-        self._successors = (FORMER.get(inner) or MOVED[inner]).split()
+    def __init__(self, namespace: "dict[str, object]", spec: ModuleSpec) -> None:
+        self._namespace = namespace
+        self._short_name = spec.name.removeprefix(_PREFIX)
+        self._folders = spec.submodule_search_locations or []
 
     def find(self, name: str) -> object:
-        """Return what has a name today, or had it. Raises `AttributeError`."""
+        """Return the object that has this name today, or that used to have it."""
         if name == "__all__":  # for `import *`
-            return [known for names in self._namespaces() for known in names if known[0] != "_"]
-        is_of_python = name[:2] == "__" or PathFinder.find_spec(name, self._folders) is not None
-        only_here = RENAMED.get(f"{self._inner}.{name}")
-        candidates = [only_here] if only_here else [name, RENAMED.get(name, name)]
-        for wanted in () if is_of_python else candidates:
-            owner, _, member = wanted.partition(".")
-            for names in self._namespaces():
-                if owner in names:
-                    return getattr(names[owner], member) if member else names[owner]
-        raise AttributeError(f"module {self._names['__name__']!r} has no attribute {name!r}")
+            return self._public_names()
+        if not self._is_found_by_python(name):
+            current_name = name
+            for module, namespace in self._namespaces():
+                if current_name not in namespace:
+                    current_name = RENAMED.get(module, {}).get(current_name, current_name)
+                owner, _, member = current_name.partition(".")
+                if owner in namespace:
+                    return getattr(namespace[owner], member) if member else namespace[owner]
+        raise AttributeError(f"module {_PREFIX + self._short_name!r} has no attribute {name!r}")
 
-    def _namespaces(self) -> "Iterator[dict[str, object]]":
-        waiting = list(self._successors)
-        yield self._names
-        for successor in waiting:
-            yield vars(_module(successor))
-            waiting += [later for later in MOVED.get(successor, "").split() if later not in waiting]
+    def _is_found_by_python(self, name: str) -> bool:
+        """Return whether the name is a special one, or a submodule that is yet to be imported."""
+        return name.startswith("__") or PathFinder.find_spec(name, self._folders) is not None
+
+    def _public_names(self) -> list[str]:
+        names: list[str] = []
+        for module, namespace in self._namespaces():
+            names += namespace
+            names += RENAMED.get(module, ())
+        return [name for name in names if not name.startswith("_") and "." not in name]
+
+    def _namespaces(self) -> "Iterator[tuple[str, dict[str, object]]]":
+        """Yield the name and contents of this module, then of each that has taken over from it."""
+        modules = [self._short_name]
+        for module in modules:  # the list grows during the loop
+            if module == self._short_name:
+                yield module, self._namespace
+            elif module not in FORMER:
+                yield module, vars(_import(module))
+            successors = FORMER.get(module) or MOVED.get(module, "")
+            modules += [successor for successor in successors.split() if successor not in modules]
 
 
-def _module(name: str) -> ModuleType:
-    return import_module(name if name.startswith("lectures.") else f"emulators.{name}")
+class _FormerMember:
+    """A method or property under its former name. It respects overrides of the current name."""
+
+    def __init__(self, current_name: str) -> None:
+        self._current_name = current_name
+
+    def __get__(self, instance: object, owner: type) -> object:
+        return getattr(owner if instance is None else instance, self._current_name)
+
+
+def _add_former_members(module: ModuleType) -> None:
+    for former_name, current_name in RENAMED.get(module.__name__.removeprefix(_PREFIX), {}).items():
+        class_name, _, member = former_name.partition(".")
+        if member:
+            setattr(vars(module)[class_name], member, _FormerMember(current_name))
+
+
+def _import(name: str) -> ModuleType:
+    return import_module(name if name.startswith("lectures.") else _PREFIX + name)
 
 
 sys.meta_path.insert(0, FormerNames())
