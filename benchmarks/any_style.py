@@ -28,7 +28,7 @@ from emulators.base.errors import UsageError
 from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course
 from emulators.grading.suites import Case, lectures, suite
-from emulators.options.values import several
+from emulators.options.values import ensure_list
 
 HALVES = ROOT / "benchmarks" / "data" / "fresh_readers"
 _SEEDS_APART = 100
@@ -57,7 +57,7 @@ def edited(solution: Path, file: Path) -> str:
     if missing := {"task", "old", "new"} - edits.keys():
         raise UsageError(f"{file} has no {min(missing)}")
     text = read_text(solution, "solution")
-    for old, new in zip(several(edits["old"]), several(edits["new"]), strict=True):
+    for old, new in zip(ensure_list(edits["old"]), ensure_list(edits["new"]), strict=True):
         if text.count(old) != 1:
             raise UsageError(f"{file}: {old!r} is found {text.count(old)} times")
         text = text.replace(old, new)
@@ -85,7 +85,7 @@ def task_number(task: str) -> str:
 def mechanical(lecture: int, solution: Path, options: argparse.Namespace) -> Iterator[Program]:
     """Return a sample of the mechanical changes of a solution, outside the template's lines."""
     source, cases = read_text(solution, "solution"), worth_points(suite(lecture))
-    given = {*read_text(current_course().template(lecture), "template").splitlines()}
+    given = {*read_text(current_course().template_path(lecture), "template").splitlines()}
     algorithms = dependents(source, {case.algorithm for case in cases})
     own = [
         change
@@ -152,7 +152,7 @@ def main(arguments: Sequence[str] = ()) -> None:
     """Measure and print. Raises `UsageError`."""
     options = _options(arguments)
     files = {
-        lecture: options.folder / current_course().solution(lecture).name
+        lecture: options.folder / current_course().solution_path(lecture).name
         for lecture in options.lecture or lectures()
     }
     for kind in [options.kind] if options.kind else KINDS:

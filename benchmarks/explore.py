@@ -15,7 +15,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from benchmarks.measuring import report
-from emulators.explore.answer import Answer
+from emulators.explore.answer import ExploreAnswer
 from emulators.explore.explorer import Explorer
 from emulators.explore.search_options import SearchOptions
 from emulators.runs.run import EXERCISES, RunConfig
@@ -24,15 +24,15 @@ from tests.framework.explore.programs import SOLUTIONS, extended, paxos, talkers
 
 def asked(
     lecture: int, algorithm: str, devices: int, exercises: Path = EXERCISES, **more: object
-) -> tuple[Answer, float]:
+) -> tuple[ExploreAnswer, float]:
     """Return an answer and the processor time it took."""
     config = RunConfig(lecture, algorithm, "async", devices, seed=1, exercises=exercises)
     began = time.process_time()
-    answer = Explorer(SearchOptions(config, **{"strategy": "bfs", **more})).answer()  # type: ignore[arg-type]
+    answer = Explorer(SearchOptions(config, **{"strategy": "bfs", **more})).search()  # type: ignore[arg-type]
     return answer, time.process_time() - began
 
 
-def row(name: str, answer: Answer, seconds: float, bar: str = "") -> list[str]:
+def row(name: str, answer: ExploreAnswer, seconds: float, bar: str = "") -> list[str]:
     """Return a line of the table."""
     return [
         name,
@@ -57,8 +57,8 @@ def bytes_a_state(exercises: Path) -> float:
     def look(states: int, depth: int, frontier: int) -> None:
         kept.append(tracemalloc.get_traced_memory()[0])
 
-    explorer._progress = look
-    answer = explorer.answer()
+    explorer.on_progress = look
+    answer = explorer.search()
     peak = max(kept) - kept[0]
     tracemalloc.stop()
     return peak / answer.states
@@ -71,7 +71,7 @@ def of_processes(jobs: int, exercises: Path) -> list[str]:
         config, ("agreement",), "bfs", reduced=False, states=3_000_000, seconds=300, jobs=jobs
     )
     began, before = time.perf_counter(), os.times()
-    answer = Explorer(question).answer()
+    answer = Explorer(question).search()
     real, after = time.perf_counter() - began, os.times()
     own = after.user + after.system - before.user - before.system
     others = after.children_user + after.children_system

@@ -14,14 +14,14 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from benchmarks.measuring import report
-from emulators.explore.answer import Answer
+from emulators.explore.answer import ExploreAnswer
 from tests.framework.explore.planted import NOT_BY_A_SEARCH, PLANTED, Planted
 
 BAR = 60
 """Seconds of processor time."""
 
 
-def measured(one: Planted, seconds: float = BAR) -> tuple[Answer, float]:
+def measured(one: Planted, seconds: float = BAR) -> tuple[ExploreAnswer, float]:
     """Return the answer about a mistake, and the processor time it took."""
     with TemporaryDirectory() as name:
         folder = one.write(Path(name))
@@ -34,7 +34,7 @@ def shortest(one: Planted) -> str:
     """Return the messages of the shortest run, where breadth first finds one."""
     answer, _ = measured(replace(one, asked={**one.asked, "strategy": "bfs"}), 20)
     example = answer.counterexample
-    return "not found" if example is None else str(example.events)
+    return "not found" if example is None else str(example.message_event_count)
 
 
 def row(one: Planted) -> list[str]:
@@ -43,7 +43,7 @@ def row(one: Planted) -> list[str]:
     example = answer.counterexample
     asked = f"{one.algorithm}, {one.devices} devices, {one.type}: {', '.join(answer.asked[:2])}"
     found = "-" if example is None else f"{seconds:.2f} s"
-    events = "-" if example is None else str(example.events)
+    events = "-" if example is None else str(example.message_event_count)
     return [str(one.lecture), one.name, asked, found, answer.strategy, events, shortest(one)]
 
 

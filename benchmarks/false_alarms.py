@@ -17,7 +17,7 @@ from emulators.grading.grader import prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import lectures, suite
 from emulators.runs.config import RunConfig
-from emulators.runs.unsuitable_runs import only_a_role
+from emulators.runs.unsuitable_runs import describe_role_only
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
 
@@ -30,7 +30,7 @@ def right_solutions(lecture: int, others: bool = False) -> Iterator[RunConfig]:
 
     `others` are the remaining algorithms that the lecture declares or grades, of the reference.
     """
-    reference = current_course().solution(lecture)
+    reference = current_course().solution_path(lecture)
     tasks = dict.fromkeys(case.algorithm for case in suite(lecture) if not case.given)
     files = [reference, *sorted(STRANGERS.rglob(reference.name))]
     if others:
@@ -42,7 +42,7 @@ def right_solutions(lecture: int, others: bool = False) -> Iterator[RunConfig]:
         missing = Submission(lecture, file.parent).missing(tasks)
         for name in tasks:
             config = RunConfig(lecture, name, exercises=file.parent)
-            if name not in missing and config.promises and not only_a_role(config):
+            if name not in missing and config.promises and not describe_role_only(config):
                 yield config
 
 
@@ -57,7 +57,7 @@ def _row(config: RunConfig, runs: int, seed: int) -> list[str]:
         ", ".join(sorted(answer.models[0].faults)),
         f"{tally.runs:,}",
         f"{time.process_time() - began:.0f} s",
-        f"ALARM: {found.kind[0]}" if found else "none",
+        f"ALARM: {found.signature[0]}" if found else "none",
         ", ".join([*unjudged, *tally.todos]),
     ]
     print(*row, sep=" | ", flush=True)

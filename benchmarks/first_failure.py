@@ -39,7 +39,7 @@ class Trial:
 def write_submission(lecture: int, text: str, folder: Path) -> Path:
     """Write a program into a folder as the exercise file of a lecture; return the file."""
     folder.mkdir(parents=True, exist_ok=True)
-    file = folder / current_course().solution(lecture).name
+    file = folder / current_course().solution_path(lecture).name
     file.write_text(text, encoding="utf-8")
     return file
 

@@ -17,11 +17,11 @@ import time
 from collections.abc import Iterator
 
 from benchmarks.measuring import ROOT, Candidate, in_process, rates, report, table
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading.batch.isolated_process import Job, judged
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.suites import lectures
-from emulators.processes.child_process import cores
+from emulators.processes.child_process import available_cores
 
 SOLUTIONS = ROOT / "tests" / "solutions"
 BAR = 20.0
@@ -45,7 +45,7 @@ def judge_here(lecture: int) -> int:
 
 def jobs(count: int, lecture: int = 1, seeds: int | None = 2) -> list[Job]:
     """Return a class that hands in the reference solution `count` times."""
-    file = f"{LECTURES[lecture].file}.py"
+    file = f"{BUILTIN_COURSE[lecture].file}.py"
     data = (SOLUTIONS / file).read_bytes()
     return [Job(lecture, Entry(f"student{n}", ((file, data),)), seeds) for n in range(count)]
 
@@ -78,7 +78,7 @@ def measure_suites() -> None:
     rows = []
     for lecture in lectures():
         seconds, cases = suite_seconds(lecture)
-        title = f"{lecture}: {LECTURES[lecture].title}"
+        title = f"{lecture}: {BUILTIN_COURSE[lecture].title}"
         rows.append([title, str(cases), f"{seconds:.1f} s", f"{BAR:g} s"])
     heads = ["lecture", "cases", "processor time", "goal"]
     report("The suite of each lecture on one submission", heads, rows)
@@ -101,12 +101,12 @@ def measure_cores() -> None:
     rows = []
     for name, options in submissions.items():
         alone, together = (
-            command_seconds("--lecture", *options, "--jobs", n) for n in (1, cores())
+            command_seconds("--lecture", *options, "--jobs", n) for n in (1, available_cores())
         )
         seconds = (alone[0], together[0], alone[1], together[1])
         rows.append([name, *(f"{part:.1f} s" for part in seconds)])
     heads = ["submission", "real, one", "real, all", "processor, one", "processor, all"]
-    report(f"One submission on one core, and on all {cores()}", heads, rows)
+    report(f"One submission on one core, and on all {available_cores()}", heads, rows)
 
 
 def measure_class() -> None:

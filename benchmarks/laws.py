@@ -19,7 +19,7 @@ import numpy as np
 
 from benchmarks.measuring import report
 from emulators.experiments.curves import Array
-from emulators.experiments.fit import Fit, fit
+from emulators.experiments.fit import GrowthFit, fit_growth_rate
 
 Cost = Callable[[int], float]
 Noise = Callable[[np.random.Generator, Array, float], Array]
@@ -188,11 +188,11 @@ class Trial(NamedTuple):
     seeds: int
     sizes: Sequence[int]
 
-    def fitted(self, group: Group, draws: np.random.Generator) -> Fit:
+    def fitted(self, group: Group, draws: np.random.Generator) -> GrowthFit:
         """Measure and fit."""
         means = np.array([group.programs[self.program][1](n) for n in self.sizes], dtype=float)
         runs = [group.noises[self.noise](draws, means, self.share) for _ in range(self.seeds)]
-        return fit(self.sizes, np.array(runs).T.tolist())
+        return fit_growth_rate(self.sizes, np.array(runs).T.tolist())
 
 
 def trials(group: Group, draws: np.random.Generator) -> Iterator[Trial]:
@@ -203,14 +203,14 @@ def trials(group: Group, draws: np.random.Generator) -> Iterator[Trial]:
         yield Trial(*(choice[int(draws.integers(len(choice)))] for choice in choices))
 
 
-def outcome(found: Fit, growth: str) -> str:
+def outcome(found: GrowthFit, growth: str) -> str:
     """Return the column in which an answer counts."""
     if found.growth:
         return "correct" if found.growth == growth else "wrong"
     return "cannot tell" if found.doubt.startswith("cannot tell") else "none fits"
 
 
-def advised(trial: Trial, found: Fit) -> Trial | None:
+def advised(trial: Trial, found: GrowthFit) -> Trial | None:
     """Return the trial with as many sizes up to the advised one, if one is advised."""
     _, advice, size = found.doubt.partition("measure up to ")
     if not advice:
@@ -232,7 +232,7 @@ def main(seed: int = 1) -> int:
             growth = group.programs[trial.program][0]
             found = trial.fitted(group, draws)
             counts[name][outcome(found, growth)] += 1
-            if outcome(found, growth) == "wrong" or (growth and not found.possible):
+            if outcome(found, growth) == "wrong" or (growth and not found.possible_growths):
                 wrong[f"{trial.program} as {found.growth or 'no growth rate'} ({name})"] += 1
             if group.programs is PLAIN and (wider := advised(trial, found)):
                 followed[outcome(wider.fitted(group, draws), growth)] += 1

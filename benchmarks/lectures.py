@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from benchmarks.measuring import ROOT, report
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.declaration import Lecture
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.run import EXERCISES, RunConfig, prepared
@@ -55,7 +55,9 @@ def main_algorithm(lecture: Lecture) -> str:
     """Return the name of the class that is measured."""
     if lecture.number in _MAIN:
         return _MAIN[lecture.number]
-    known = lecture.networks or find_algorithms(exercises_of(lecture) / f"{lecture.file}.py")
+    known = lecture.fixed_size_algorithms or find_algorithms(
+        exercises_of(lecture) / f"{lecture.file}.py"
+    )
     return known[0]
 
 
@@ -99,7 +101,7 @@ def main() -> None:
     heads = ["lecture", "algorithm", "file"]
     for type_ in TYPES:
         heads += [f"{type_}: events per second", "events of a run", "ended"]
-    rows = [row(lecture) for lecture in LECTURES.values() if lecture.file]
+    rows = [row(lecture) for lecture in BUILTIN_COURSE.values() if lecture.file]
     report(f"Lectures, {DEVICES} devices", heads, rows)
 
 

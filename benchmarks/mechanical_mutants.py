@@ -29,7 +29,7 @@ from benchmarks.first_failure import Trial, first_failure, write_submission
 from benchmarks.measuring import ROOT, report
 from benchmarks.mutation import Change, changes, dependents, sample
 from emulators.base.errors import UsageError
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course
 from emulators.grading.grader import prepare_data
@@ -63,7 +63,7 @@ class Experience:
         self._catchers[mutant] = trial.case
         self._seconds.update(trial.passed)
         with contextlib.suppress(OSError):
-            write_whole(self._file, json.dumps([self._catchers, self._seconds]).encode())
+            write_atomically(self._file, json.dumps([self._catchers, self._seconds]).encode())
 
 
 class Reference:
@@ -72,7 +72,7 @@ class Reference:
     def __init__(self, lecture: int) -> None:
         self.lecture = lecture
         self._cases = worth_points(suite(lecture))
-        self._source = read_text(current_course().solution(lecture), "solution")
+        self._source = read_text(current_course().solution_path(lecture), "solution")
         self._dependents = dependents(self._source, {case.algorithm for case in self._cases})
         self._experience = Experience(lecture)
         self.mutants = {
@@ -200,7 +200,7 @@ def main(arguments: Sequence[str] = ()) -> None:
         text = Reference(options.lecture).mutant(name).text
         print(write_submission(options.lecture, text, Path(folder)))
         return
-    solved = [number for number in lectures() if current_course().solution(number).is_file()]
+    solved = [number for number in lectures() if current_course().solution_path(number).is_file()]
     rows = []
     for reference in map(Reference, solved if options.lecture is None else [options.lecture]):
         if options.only:

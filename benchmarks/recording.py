@@ -22,7 +22,7 @@ from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.simulation import Simulation
 from emulators.SyncEmulator import SyncEmulator
 from emulators.trace.events import Trace
-from emulators.trace.recording import Header, Recorder
+from emulators.trace.recording import Recorder, RecordingHeader
 
 EMULATORS: dict[str, type[Simulation]] = {"async": AsyncEmulator, "sync": SyncEmulator}
 DEVICES = 100
@@ -45,7 +45,7 @@ def run(type_: str, events: int, file: Path | None = None, trace: bool = False) 
         return turns * DEVICES
     decisions = Recording(Seeded(1))
     with file.open("wb") as opened:
-        header = Header(0, "Exchanger", type_, DEVICES, 1, "")
+        header = RecordingHeader(0, "Exchanger", type_, DEVICES, 1, "")
         recorder = Recorder(opened, header, decisions)
         made = _go(type_, kind, Scheduler(decisions), [recorder, *observers])
         recorder.close("done", made.scheduler.now)

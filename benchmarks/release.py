@@ -20,7 +20,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from benchmarks.measuring import ROOT, report
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 
 RELEASE = "7d95332b"
 DATA = ROOT / "benchmarks" / "data"
@@ -132,7 +132,7 @@ def unpack_release(folder: Path, release: str = RELEASE) -> bool:
 
 def main(arguments: Sequence[str] = ()) -> None:
     """Measure and print."""
-    graded = [number for number in LECTURES if LECTURES.suite(number).is_file()]
+    graded = [number for number in BUILTIN_COURSE if BUILTIN_COURSE.suite_path(number).is_file()]
     parser = argparse.ArgumentParser(description="stress and grade, side by side with a release")
     parser.add_argument("--only", choices=["stress", "grade"])
     parser.add_argument("--runs", type=int, default=300)

@@ -76,7 +76,7 @@ def first_verdict(window: StartWindow, until: Callable[[], object] = lambda: Tru
 
 def rows(window: StartWindow, lecture: int, folder: Path) -> Iterator[list[str]]:
     """Return the figures of a right solution in its first and its slowest task, and a wrong one."""
-    solution = current_course().solution(lecture)
+    solution = current_course().solution_path(lecture)
     mutant = next(known for known in mutants(lecture) if known.name == WRONG[lecture])
     folder.mkdir()
     (folder / solution.name).write_bytes(solution.read_bytes())

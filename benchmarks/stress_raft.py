@@ -17,11 +17,11 @@ from benchmarks.measuring import report
 from emulators.base.input_limits import read_toml
 from emulators.course.declaration import NO_LECTURE
 from emulators.runs.config import RunConfig
-from emulators.runs.failure_model import Model
-from emulators.stress.finds import shrink_find
+from emulators.runs.failure_model import FailureModel
+from emulators.stress.finds import shrink_failure
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
-from emulators.stress.series import Attacker
+from emulators.stress.series import SeriesRunner
 
 DATA = Path(__file__).resolve().parent / "data"
 MISTAKES = read_toml(DATA / "raft_bugs.toml", "file of mistakes")
@@ -29,7 +29,7 @@ FAULTS = ("loss", "duplicate", "delay", "partition", "restart")
 MOST_RUNS = 3_000
 
 
-def raft_models(folder: Path, old: str = "", new: str = "") -> list[Model]:
+def raft_models(folder: Path, old: str = "", new: str = "") -> list[FailureModel]:
     """Write Raft with one text replaced; return its models: three servers and two clients."""
     text = (DATA / "raft.py").read_text(encoding="utf-8")
     assert not old or text.count(old) == 1, old
@@ -49,9 +49,9 @@ def _row(name: str, mistake: dict[str, str], seeds: range) -> list[str]:
             answer = stress(models, seed=seed, runs=MOST_RUNS, effort=0)
             searching, runs = searching + time.process_time() - began, runs + answer.tally.runs
             began = time.process_time()
-            if find := answer.found and shrink_find(answer.found, Attacker(models)):
+            if find := answer.found and shrink_failure(answer.found, SeriesRunner(models)):
                 shrinking += time.process_time() - began
-                before.append(find.before.messages)
+                before.append(find.original_size.messages)
                 after.append(find.run.size.messages)
     if not after:
         return [name, f"0 of {len(seeds)}", f"none in {runs:,}", f"{searching:.0f} s", "", "", ""]

@@ -69,7 +69,7 @@ class ThreadCoroutine:
 class ThreadCarrier:
     """Makes coroutines on threads."""
 
-    hops = False
+    can_switch_directly = False
 
     def __init__(self) -> None:
         self.hub = _thread.allocate_lock()

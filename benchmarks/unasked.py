@@ -17,10 +17,10 @@ from functools import partial
 
 from benchmarks.lectures import TYPES, exercises_of
 from benchmarks.measuring import in_process, rates, report
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.declaration import Lecture
 from emulators.inspection.device_classes import find_algorithms
-from emulators.runs.config import NO_CHECKS, UNASKED
+from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.verdict import verdict_of
 from emulators.stdlib.output_capture import capture_output
@@ -38,9 +38,9 @@ def algorithms(lecture: Lecture) -> Iterator[RunConfig]:
     """Return a usual run of each algorithm of a lecture that promises something."""
     folder = exercises_of(lecture)
     roles = {role for known in lecture.algorithms.values() for role in known.roles}
-    for name in lecture.networks or find_algorithms(folder / f"{lecture.file}.py"):
+    for name in lecture.fixed_size_algorithms or find_algorithms(folder / f"{lecture.file}.py"):
         config = RunConfig(lecture.number, name, "sync", _USUAL.get(lecture.number, 5), 1, folder)
-        if config.promises and not config.declared.only_extended and name not in roles:
+        if config.promises and not config.declared_algorithm.only_extended and name not in roles:
             yield config
 
 
@@ -62,9 +62,12 @@ def of_command(config: RunConfig, goes: int = GOES) -> float:
 def of_large_run(config: RunConfig, goes: int = GOES) -> float:
     """Return how many times as long a run with many devices takes with judging."""
     large = replace(config, devices=_LARGE.get(config.lecture, 40), max_messages=MESSAGES)
-    runs = {check: partial(_run, replace(large, checks=(check,))) for check in (UNASKED, NO_CHECKS)}
+    runs = {
+        check: partial(_run, replace(large, checks=(check,)))
+        for check in (DEFAULT_CHECKS, NO_CHECKS)
+    }
     speeds = rates(runs, goes)
-    return speeds[NO_CHECKS] / speeds[UNASKED]
+    return speeds[NO_CHECKS] / speeds[DEFAULT_CHECKS]
 
 
 def _run(config: RunConfig) -> int:
@@ -84,7 +87,7 @@ def main(*numbers: int) -> None:
     """Measure some lectures, or all, and print."""
     rows = [
         [config.heading, *_cells(of_command, config), *_cells(of_large_run, config)]
-        for lecture in LECTURES.values()
+        for lecture in BUILTIN_COURSE.values()
         if lecture.file and (lecture.number in numbers or not numbers)
         for config in algorithms(lecture)
     ]

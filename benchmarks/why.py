@@ -56,8 +56,8 @@ class Score(NamedTuple):
 def planted(lecture: int, solutions: Path | None, scratch: Path) -> Iterator[Wrong]:
     """Write the mutants of the reference, or those of another solution, to folders in `scratch`."""
     course = current_course()
-    template = course.template(lecture)
-    solution = solutions / template.name if solutions else course.solution(lecture)
+    template = course.template_path(lecture)
+    solution = solutions / template.name if solutions else course.solution_path(lecture)
     for mutant in mutants(lecture, solutions):
         right = wrong = (solution if mutant.edited == "solution" else template).read_text("utf-8")
         for old, new in mutant.replaced:

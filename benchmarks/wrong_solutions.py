@@ -92,7 +92,7 @@ def of_mutants(lecture: int, by_algorithm: bool = False) -> Iterator[Cost]:
 
 def of_slips(lecture: int) -> Iterator[Cost]:
     """Grade the solution of a lecture with each of the slips."""
-    solution = current_course().solution(lecture)
+    solution = current_course().solution_path(lecture)
     for name, slip in SLIPS.items():
         with TemporaryDirectory() as folder:
             text = solution.read_text("utf-8") + _IN_ALL_DEVICES.format(slip=slip)

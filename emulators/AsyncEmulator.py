@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Any
 
-from emulators.kernel.time_units import LATENCY
+from emulators.kernel.time_units import DEFAULT_LATENCY
 from emulators.Medium import Medium
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import EventTiming
@@ -18,19 +18,19 @@ class AsyncEmulator(Simulation):
     """
 
     name = "async"
-    looks_for_deadlock = True
+    detects_deadlock = True
 
     def __init__(
         self,
         number_of_devices: int,
         kind: Callable[[int, int, Medium], Any],
         *,
-        latency: tuple[float, float] = LATENCY,
+        latency: tuple[float, float] = DEFAULT_LATENCY,
         timing: Callable[[Any], EventTiming] | None = None,
         **options: Any,
     ) -> None:
         def usual(run: Simulation) -> EventTiming:
             return EventTiming(run, latency)
 
-        self.looks_for_deadlock = timing is None
+        self.detects_deadlock = timing is None
         super().__init__(number_of_devices, kind, timing=timing or usual, **options)

@@ -7,7 +7,7 @@ from functools import cache
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import Failure, NotInitialised, location_of_function, warning
+from emulators.base.errors import Failure, NotInitialised, location_of_function, make_warning
 from emulators.base.usage_error import closest_match
 from emulators.inspection.legacy_syntax import CallableFlag, CallableInt, class_uses_calls
 from emulators.Medium import Medium, callable_medium
@@ -218,7 +218,7 @@ def misspelt_methods(classes: Iterable[type[Device]]) -> Iterator[Failure]:
                 name not in user.__code__.co_names for user in methods.values()
             ):
                 problem = f"{cls.__name__}.{name} is never called: did you mean {meant}?"
-                yield warning(problem, location_of_function(method))
+                yield make_warning(problem, location_of_function(method))
 
 
 @cache  # after each of many runs

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Any
 
-from emulators.kernel.this_thread import in_this_thread
+from emulators.kernel.this_thread import thread_state
 
 if TYPE_CHECKING:
     from emulators.kernel.scheduler import Scheduler
@@ -14,15 +14,15 @@ if TYPE_CHECKING:
 
 def active_emulator() -> EmulatorStub | None:
     """Return the emulator that runs devices in the calling thread, or None."""
-    emulator: EmulatorStub | None = in_this_thread.active[1]
+    emulator: EmulatorStub | None = thread_state.active[1]
     return emulator
 
 
 def set_active_emulator(emulator: EmulatorStub | None) -> EmulatorStub | None:
     """Set the active emulator of the calling thread, and return the one before."""
     before: EmulatorStub | None
-    scheduler, before, devices = in_this_thread.active
-    in_this_thread.active = scheduler, emulator, devices
+    scheduler, before, devices = thread_state.active
+    thread_state.active = scheduler, emulator, devices
     return before
 
 

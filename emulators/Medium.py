@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection
 from typing import Any
 
 from emulators.base.blame import calls_program
-from emulators.base.errors import StudentError, kind_of
+from emulators.base.errors import StudentError, describe_type
 from emulators.EmulatorStub import EmulatorStub
 from emulators.inspection.legacy_syntax import CallableList
 from emulators.kernel.drifting_clock import DriftingClock
@@ -129,7 +129,9 @@ class Medium:
                 "run a class such as: class Store(System): roles = {Server: ..., Client: 2}",
             )
         if not isinstance(role, type):
-            raise StudentError(f"ids_of takes a class, not {kind_of(role)}", "as in ids_of(Server)")
+            raise StudentError(
+                f"ids_of takes a class, not {describe_type(role)}", "as in ids_of(Server)"
+            )
         return [index for index, kind in enumerate(self._roles) if issubclass(kind, role)]
 
     @property
@@ -163,7 +165,7 @@ class Medium:
                 if isinstance(message, MessageStub):
                     raise
                 raise StudentError(
-                    f"broadcast takes a message, not {kind_of(message)}",
+                    f"broadcast takes a message, not {describe_type(message)}",
                     "wrap it in an object of a class that extends MessageStub",
                 ) from None
             self._emulator.queue(self._id, message)

@@ -7,15 +7,15 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.inspection.attributes import declared_slots
 from emulators.inspection.generated_messages import (
-    ADDRESSES,
-    Address,
-    expect_fields,
-    may_be_generated,
+    ADDRESS_FIELDS,
+    AddressProperty,
+    may_get_generated_init,
+    prepare_for_generated_init,
 )
 from emulators.inspection.generated_messages import (
     complete_message_classes as complete_message_classes,  # noqa: PLC0414
 )
-from emulators.kernel.this_thread import repeats_first_release
+from emulators.kernel.this_thread import is_replaying_first_release
 
 _LONGEST = 60
 
@@ -69,8 +69,8 @@ class MessageStub(_Addressed):
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
-        if may_be_generated(cls):
-            expect_fields(cls, MessageStub)
+        if may_get_generated_init(cls):
+            prepare_for_generated_init(cls, MessageStub)
         elif cls.__init__ is MessageStub.__init__:
             # its own one: a dataclass without fields keeps that
             cls.__init__ = MessageStub.__init__  # type: ignore[method-assign]
@@ -81,7 +81,7 @@ class MessageStub(_Addressed):
 
     if not TYPE_CHECKING:
 
-        @Address
+        @AddressProperty
         def source(self):
             """The index of the device that sent the message."""
             return self._source
@@ -90,7 +90,7 @@ class MessageStub(_Addressed):
         def source(self, sender):
             self.__dict__["_source"] = sender  # works in a frozen dataclass, too
 
-        @Address
+        @AddressProperty
         def destination(self):
             """The index of the device that the message is for."""
             return self._destination
@@ -105,10 +105,11 @@ class MessageStub(_Addressed):
         fields = [
             f"{name.lstrip('_')}={_short(getattr(self, attribute, None))}"
             for name, attribute in attributes.items()
-            if name.lstrip("_") not in (*ADDRESSES, "sender") and not name.startswith("__pydantic")
+            if name.lstrip("_") not in (*ADDRESS_FIELDS, "sender")
+            and not name.startswith("__pydantic")
         ]
         route = f"{type(self).__name__} {self._source} -> {self._destination}"
-        if not fields or repeats_first_release():
+        if not fields or is_replaying_first_release():
             return route
         return f"{route}: {', '.join(fields)}"
 

@@ -35,7 +35,7 @@ class SyncEmulator(Simulation):
     """
 
     name = "sync"
-    looks_for_deadlock = True
+    detects_deadlock = True
 
     def __init__(
         self, number_of_devices: int, kind: Callable[[int, int, Medium], Any], **options: Any

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import pytest
 
-from emulators.start.required_packages import KNOWN, missing
+from emulators.start.required_packages import ALL_PACKAGES, missing_requirements
 
 _OLDEST_PYTEST = (8, 3)
 
@@ -21,7 +21,7 @@ def register(plugins: pytest.PytestPluginManager) -> None:
     missing, the error message explains how to install it.
     """
     is_old = getattr(pytest, "version_tuple", ()) < _OLDEST_PYTEST
-    if needed := [*missing("run"), *[KNOWN["pytest"][0]] * is_old]:
+    if needed := [*missing_requirements("run"), *[ALL_PACKAGES["pytest"][0]] * is_old]:
         from emulators.start.virtualenv import advice_for_pytest
 
         raise pytest.UsageError(advice_for_pytest(needed))

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from emulators.base.blame import calls_program
-from emulators.base.errors import StudentError, kind_of
+from emulators.base.errors import StudentError, describe_type
 from emulators.Device import Device
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
@@ -97,7 +97,7 @@ def reply(server: Device, message: MessageStub | int, answer: MessageStub) -> No
     number = message if isinstance(message, int) else getattr(message, "request_id", None)
     if number is None:
         raise StudentError(
-            f"reply got {kind_of(message)} that is not a request",
+            f"reply got {describe_type(message)} that is not a request",
             "write reply(self, message, answer), for a message that was sent with request(…)",
         )
     vars(answer)["reply_to"] = number
@@ -112,7 +112,7 @@ def uses_request(device: Device) -> bool:
 def _check_message(function: str, message: object) -> None:
     if not isinstance(message, MessageStub):
         raise StudentError(
-            f"{function} sends a message, not {kind_of(message)}",
+            f"{function} sends a message, not {describe_type(message)}",
             "give it an object of a class that extends MessageStub",
         )
 

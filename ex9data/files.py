@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from emulators.base.usage_error import decode_text
-from emulators.start.file_locations import ORIGINALS
+from emulators.start.file_locations import PROVIDED_COURSE_DIR
 from ex9data.unpack import BOOKS, PROJECT, BooksError, ensure_books
 
 
@@ -18,7 +18,7 @@ def books_folder(folder: str) -> Path:
     A relative name is meant relative to the project, wherever a run was started. What is not there
     is looked for in the current folder, and among the files that came with the framework.
     """
-    homes = (PROJECT, Path.cwd(), Path(ORIGINALS))
+    homes = (PROJECT, Path.cwd(), Path(PROVIDED_COURSE_DIR))
     path = next((home / folder for home in homes if (home / folder).is_dir()), PROJECT / folder)
     if path == BOOKS:
         return ensure_books()

@@ -62,15 +62,28 @@ def skip_changed() -> None:
 
 def list_templates(course: Path) -> bool:
     """Write down the templates of a course; return whether any of them has changed."""
-    from emulators.course.given_files import Given, digest, encode, given_file
-    from emulators.course.given_templates import LIST
+    from emulators.course.given_files import (
+        Manifest,
+        content_digest,
+        encode_manifest,
+        make_manifest_entry,
+    )
+    from emulators.course.given_templates import TEMPLATE_MANIFEST
 
     texts = {f"exercises/{file.name}": file.read_bytes() for file in course.glob("exercises/*.py")}
-    known = json.loads((course / LIST).read_bytes())["files"] if (course / LIST).is_file() else {}
-    if {name: known[name]["digest"] for name in known} == {n: digest(texts[n]) for n in texts}:
+    known = (
+        json.loads((course / TEMPLATE_MANIFEST).read_bytes())["files"]
+        if (course / TEMPLATE_MANIFEST).is_file()
+        else {}
+    )
+    if {name: known[name]["digest"] for name in known} == {
+        n: content_digest(texts[n]) for n in texts
+    }:
         return False
-    (course / LIST).parent.mkdir(exist_ok=True)
-    (course / LIST).write_bytes(encode(Given({n: given_file(n, texts[n]) for n in texts}, "")))
+    (course / TEMPLATE_MANIFEST).parent.mkdir(exist_ok=True)
+    (course / TEMPLATE_MANIFEST).write_bytes(
+        encode_manifest(Manifest({n: make_manifest_entry(n, texts[n]) for n in texts}, ""))
+    )
     return True
 
 

@@ -15,7 +15,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT))
 
 from emulators.api.scripts import RunConfig, in_steps, save_run
-from emulators.runs.default_checks import with_promises
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.stepping.breakpoints import parse_condition
 from emulators.runs.stepping.stepper import Stepper
 
@@ -52,7 +52,7 @@ def go_to_cause(stepper: Stepper, condition: str) -> None:
 
 def play(path: Path) -> None:
     """Play the scene, and save it."""
-    config, stepper = in_steps(with_promises(RUN))
+    config, stepper = in_steps(with_default_checks(RUN))
     with closing(stepper):
         for action, until, caption in SCENE:
             if action:

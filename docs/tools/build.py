@@ -24,7 +24,9 @@ def generated_pages() -> dict[str, str]:
             "reference/properties.md": property_page.page(),
         }
     pages = {f"docs/{name}": _NOTICE + text for name, text in reference.items()}
-    return pages | {name: manual.forwarding_page(name) or "" for name in manual.PRINTED_BY_RELEASES}
+    return pages | {
+        name: manual.forwarding_page(name) or "" for name in manual.PERMANENT_FORWARDING_PAGES
+    }
 
 
 def write_generated_pages() -> None:

@@ -7,7 +7,7 @@ import re
 
 from sphinx.application import Sphinx
 
-from emulators.course.manual import PRINTED_BY_RELEASES
+from emulators.course.manual import PERMANENT_FORWARDING_PAGES
 from emulators.start.version import __version__
 
 project = html_title = "Exercise Runner"
@@ -22,7 +22,7 @@ include_patterns = [
     "ex9data",
     "ex9data/README.md",
 ]
-exclude_patterns = ["docs/_build", *PRINTED_BY_RELEASES]
+exclude_patterns = ["docs/_build", *PERMANENT_FORWARDING_PAGES]
 myst_heading_anchors = 4
 html_theme = "furo"
 html_static_path = html_css_files = ["manual.css"]

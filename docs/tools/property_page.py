@@ -8,8 +8,8 @@ from textwrap import indent
 
 from docs.tools.markdown import document, prose
 from emulators.check.factories import GENERAL_PROPERTIES, PropertyFactory
-from emulators.course.catalog import LECTURES
-from emulators.course.property_registry import own_properties
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.property_registry import load_declared_properties
 
 _INTRODUCTION = """\
 These are the names that [`--check`](../how-to/properties.md) accepts. `=N` marks a property
@@ -23,10 +23,10 @@ is expected of a device that has crashed."""
 def page() -> str:
     """Return the page as Markdown."""
     blocks = ["# Properties", _INTRODUCTION, "## For any program", _entries(GENERAL_PROPERTIES)]
-    for lecture in LECTURES.values():
-        own = own_properties(lecture.properties)
+    for lecture in BUILTIN_COURSE.values():
+        own = load_declared_properties(lecture.properties)
         for algorithm in lecture.algorithms.values():
-            further = own_properties(algorithm.properties or ())
+            further = load_declared_properties(algorithm.properties or ())
             known = own.keys() | GENERAL_PROPERTIES.keys()
             own |= {name: factory for name, factory in further.items() if name not in known}
         if own:

@@ -19,17 +19,17 @@ from emulators.base.errors import (
     StudentError,
     UsageError,
     describe,
+    display_path,
     is_engine_file,
     is_framework_file,
     is_library_file,
     location_of_error,
-    shown_path,
 )
-from emulators.start.file_locations import PACKAGE
+from emulators.start.file_locations import PACKAGE_DIR
 
-OURS = "a bug in the framework, not in your program"
-REPORT_IT = "please report it, with the command that you ran"
-OF_THE_RELEASE = (
+FRAMEWORK_BUG = "a bug in the framework, not in your program"
+REPORT_BUG_HINT = "please report it, with the command that you ran"
+OLD_RELEASE_BUG_HINT = (
     "make a new run: the release that made this recording was at fault, not your program"
 )
 """Hint of an exception that is raised only because a recording holds it."""
@@ -57,7 +57,7 @@ class FrameworkFault(Exception):
         self.failure = failure
 
     @property
-    def is_of_observer(self) -> bool:
+    def is_in_observer(self) -> bool:
         """Whether the fault is in an observer from outside the framework."""
         return self.failure.problem.startswith(_OF_OBSERVER)
 
@@ -73,7 +73,7 @@ def is_caller_of_program(code: CodeType) -> bool:
     return code in _callers_of_programs
 
 
-def is_ours(error: BaseException) -> bool:
+def is_framework_fault(error: BaseException) -> bool:
     """Return whether an exception in the task of a device is a fault of the framework."""
     if _is_of_any_program(error):
         return False
@@ -85,7 +85,7 @@ def is_ours(error: BaseException) -> bool:
     return not (_may_be_of_argument(error) and _has_unchecked_argument(frames))
 
 
-def fault_of_observer(
+def observer_failure(
     method: Callable[..., Any], error: Exception, when: str = ""
 ) -> Failure | None:
     """Return the report of an exception in a method of an observer; None if a device caused it."""
@@ -93,12 +93,12 @@ def fault_of_observer(
     if _is_of_any_program(error):
         return None
     if kind.__module__.startswith("emulators."):
-        return fault(error, when)
+        return framework_failure(error, when)
     problem = f"{_OF_OBSERVER} {kind.__name__}, not in a device: {describe(error)}"
     return Failure(None, when, problem, location_of_error(error), ours=True, error=error)
 
 
-def fault(error: BaseException, when: str = "") -> Failure:
+def framework_failure(error: BaseException, when: str = "") -> Failure:
     """Return the report of an exception of the framework, with the line that has raised it."""
     if isinstance(error, FrameworkFault):
         return error.failure
@@ -106,11 +106,13 @@ def fault(error: BaseException, when: str = "") -> Failure:
     for frame, line in walk_tb(error.__traceback__):
         code = frame.f_code
         if is_framework_file(code.co_filename):
-            place = SourceLocation(shown_path(code.co_filename), line, code.co_name)
-    return Failure(None, when, f"{OURS}: {describe(error)}", place, hint=REPORT_IT, ours=True)
+            place = SourceLocation(display_path(code.co_filename), line, code.co_name)
+    return Failure(
+        None, when, f"{FRAMEWORK_BUG}: {describe(error)}", place, hint=REPORT_BUG_HINT, ours=True
+    )
 
 
-def raise_if_ours(failures: Iterable[Failure]) -> None:
+def raise_if_framework_fault(failures: Iterable[Failure]) -> None:
     """Raise `FrameworkFault` if the framework or an observer has failed in a run."""
     for failure in failures:
         if failure.ours:
@@ -120,13 +122,13 @@ def raise_if_ours(failures: Iterable[Failure]) -> None:
 def _is_of_any_program(error: BaseException) -> bool:
     """Return whether an exception is never ours: a full stack can show in any function."""
     kinds = (StudentError, UsageError, RecursionError, MemoryError)
-    is_repeated = getattr(error, "hint", "") == OF_THE_RELEASE
+    is_repeated = getattr(error, "hint", "") == OLD_RELEASE_BUG_HINT
     return not isinstance(error, Exception) or isinstance(error, kinds) or is_repeated
 
 
 def _part(frame: FrameType) -> str:
     """Return the path of a frame's file within the framework."""
-    return os.path.relpath(frame.f_code.co_filename, PACKAGE).replace(os.sep, "/")
+    return os.path.relpath(frame.f_code.co_filename, PACKAGE_DIR).replace(os.sep, "/")
 
 
 def _frames_after_program(error: BaseException) -> list[FrameType]:

@@ -13,13 +13,18 @@ from pathlib import Path
 from types import CodeType, FrameType, TracebackType
 from typing import Any
 
-from emulators.base.remembered import remembered
+from emulators.base.remembered import cached_while_files_unchanged
 from emulators.base.usage_error import UsageError as UsageError  # noqa: PLC0414  (a published name)
 from emulators.start.course_folders import declaration_folders
-from emulators.start.file_locations import COPIES, COURSE, IN_BROWSER, PACKAGE
-from emulators.start.required_packages import PACKAGES
+from emulators.start.file_locations import (
+    BUNDLED_COURSE_DIR,
+    IN_BROWSER,
+    PACKAGE_DIR,
+    SCRIPT_BY_TEMP_FILE,
+)
+from emulators.start.required_packages import AUTO_INSTALLED_PACKAGES
 
-_OWN = PACKAGE + os.sep
+_OWN = PACKAGE_DIR + os.sep
 _LIBRARY = os.path.dirname(os.path.abspath(linecache.__file__)) + os.sep
 """The folder of the standard library; in a browser it is an archive."""
 _SITE = ("site-packages", "dist-packages")
@@ -27,7 +32,7 @@ _PORT = re.compile(r"\b\w*Port\.(?=(send|receive|wait_for_next_round)\()")
 """How Python names the methods of a medium during a run."""
 
 
-DEADLOCK = "all devices wait forever (deadlock)"
+DEADLOCK_PROBLEM = "all devices wait forever (deadlock)"
 """The problem of a run in which nothing can happen any more, as recordings have it."""
 
 
@@ -48,12 +53,12 @@ def listed(things: Iterable[Any]) -> str:
     return " and ".join([", ".join(shown[:-1]), shown[-1]] if len(shown) > 1 else shown)
 
 
-def wait(indices: Collection[int]) -> str:
+def wait_or_waits(indices: Collection[int]) -> str:
     """Return the verb that goes with so many devices."""
     return "waits" if len(indices) == 1 else "wait"
 
 
-def kind_of(value: object) -> str:
+def describe_type(value: object) -> str:
     """Return ``a set``, ``an int`` or ``None``."""
     name = type(value).__name__
     return "None" if value is None else f"{'an' if name[0].lower() in 'aeiou' else 'a'} {name}"
@@ -122,9 +127,9 @@ class SourceLocation:
         return f"{self.file}, line {self.line}, in {self.function}"
 
 
-def shown_path(file: str) -> str:
+def display_path(file: str) -> str:
     """Return a path for messages, relative if it is below the working directory."""
-    path = os.path.abspath(COPIES.get(file, file))
+    path = os.path.abspath(SCRIPT_BY_TEMP_FILE.get(file, file))
     try:
         relative = os.path.relpath(path)
     except ValueError:  # another drive on Windows
@@ -133,7 +138,7 @@ def shown_path(file: str) -> str:
     return shown.replace(os.sep, "/")
 
 
-@remembered
+@cached_while_files_unchanged
 def is_framework_file(file: str) -> bool:
     """Return whether a source file belongs to this framework, or to a lecture's declaration."""
     return os.path.abspath(file).startswith((_OWN, *declaration_folders()))
@@ -142,7 +147,7 @@ def is_framework_file(file: str) -> bool:
 def is_engine_file(file: str) -> bool:
     """Return whether a source file belongs to this framework, and to no course."""
     return is_framework_file(file) and not os.path.abspath(file).startswith(
-        (COURSE + os.sep, *declaration_folders())
+        (BUNDLED_COURSE_DIR + os.sep, *declaration_folders())
     )
 
 
@@ -157,18 +162,18 @@ def is_program_file(file: str) -> bool:
     return is_cell or not (is_framework_file(file) or is_library_file(file))
 
 
-IsGiven = Callable[[CodeType], bool]
+ProvidedCodeTest = Callable[[CodeType], bool]
 """Tells whether code is given: as the template of the exercise has it."""
 CodeLine = tuple[CodeType, int]
 
 
-def nothing_given(code: CodeType) -> bool:
+def never_provided(code: CodeType) -> bool:
     """Return False: without a template all code is the student's own."""
     return False
 
 
-def location_among(
-    lines: Iterable[CodeLine], is_given: IsGiven = nothing_given
+def first_student_location(
+    lines: Iterable[CodeLine], is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
     """Return the first of some lines that the student has written.
 
@@ -178,10 +183,10 @@ def location_among(
     for code, number in lines:
         file = code.co_filename
         if is_framework_file(file):
-            if given is not None and calls_devices(file):
+            if given is not None and is_device_runner_file(file):
                 break
             continue
-        place = SourceLocation(shown_path(file), number, code.co_name)
+        place = SourceLocation(display_path(file), number, code.co_name)
         if is_library_file(file):
             library = library or place
         elif is_given(code):
@@ -191,20 +196,22 @@ def location_among(
     return given or library
 
 
-def calls_devices(file: str) -> bool:
+def is_device_runner_file(file: str) -> bool:
     """Return whether a file is one from which devices are run: their call stacks end there."""
     return os.path.abspath(file).startswith((f"{_OWN}simulation{os.sep}", f"{_OWN}kernel{os.sep}"))
 
 
 def location_of_error(
-    error: BaseException, is_given: IsGiven = nothing_given
+    error: BaseException, is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
     """Return the line of the student's code in which an exception was raised."""
     if isinstance(error, StudentError) and error.place is not None:
         return error.place
     if isinstance(error, SyntaxError) and error.filename and not is_library_file(error.filename):
-        return SourceLocation(shown_path(error.filename), error.lineno or 0, "the file")
-    return location_among(reversed(list(_lines_of_traceback(error.__traceback__))), is_given)
+        return SourceLocation(display_path(error.filename), error.lineno or 0, "the file")
+    return first_student_location(
+        reversed(list(_lines_of_traceback(error.__traceback__))), is_given
+    )
 
 
 def _lines_of_traceback(traceback: TracebackType | None) -> Iterable[CodeLine]:
@@ -216,25 +223,29 @@ def _lines_of_traceback(traceback: TracebackType | None) -> Iterable[CodeLine]:
 def location_of_function(function: object) -> SourceLocation | None:
     """Return the first line of a function, or of its code, in the student's files."""
     code = getattr(function, "__code__", function)
-    return location_among([(code, code.co_firstlineno)]) if isinstance(code, CodeType) else None
+    return (
+        first_student_location([(code, code.co_firstlineno)])
+        if isinstance(code, CodeType)
+        else None
+    )
 
 
 def location_of_frame(
-    frame: FrameType | None, is_given: IsGiven = nothing_given
+    frame: FrameType | None, is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
     """Return the line of the student's code that a running function has reached."""
-    return location_among(_lines_of_frame(frame), is_given)
+    return first_student_location(_lines_of_frame(frame), is_given)
 
 
 def location_of_frames(
-    frames: Iterable[FrameType], is_given: IsGiven = nothing_given
+    frames: Iterable[FrameType], is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
     """Return the line of the student's code at which a function with these frames is suspended."""
-    return location_among(((frame.f_code, frame.f_lineno) for frame in frames), is_given)
+    return first_student_location(((frame.f_code, frame.f_lineno) for frame in frames), is_given)
 
 
 def location_of_method(
-    frame: FrameType | None, is_given: IsGiven = nothing_given
+    frame: FrameType | None, is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
     """Return the current line of the innermost method of student code on the call stack.
 
@@ -242,12 +253,12 @@ def location_of_method(
     """
     lines = [line for line in _lines_of_frame(frame) if not is_library_file(line[0].co_filename)]
     methods = (line for line in lines if line[0].co_varnames[:1] == ("self",))
-    return location_among(methods, is_given) or location_among(lines, is_given)
+    return first_student_location(methods, is_given) or first_student_location(lines, is_given)
 
 
-def callers(frame: FrameType | None, most: int = 3) -> list[SourceLocation]:
+def caller_locations(frame: FrameType | None, most: int = 3) -> list[SourceLocation]:
     """Return from which lines of the student's code the line was reached that a frame is in."""
-    lines = (location_among([line]) for line in _lines_of_frame(frame))
+    lines = (first_student_location([line]) for line in _lines_of_frame(frame))
     return list(islice((line for line in lines if line is not None), 1, most + 1))
 
 
@@ -302,7 +313,7 @@ class Failure:
         return f"{who} failed {self.when}".rstrip() + f": {self.problem}"
 
     @property
-    def whereabouts(self) -> list[str]:
+    def location_lines(self) -> list[str]:
         """The indented lines of the report that say where it happened."""
         lines = []
         if self.place is not None:
@@ -314,7 +325,7 @@ class Failure:
     @property
     def text(self) -> str:
         """The whole report, in several lines."""
-        lines = [self.headline, *self.whereabouts]
+        lines = [self.headline, *self.location_lines]
         if self.last_message:
             lines.append(f"  last message received: {self.last_message}")
         if self.hint:
@@ -325,12 +336,12 @@ class Failure:
         return self.text
 
 
-def warning(problem: str, place: SourceLocation | None, hint: str = "") -> Failure:
+def make_warning(problem: str, place: SourceLocation | None, hint: str = "") -> Failure:
     """Return the report of something that looks like a mistake, and makes no run fail."""
     return Failure(None, "", problem, place, hint=hint, fatal=False, summary=f"Warning: {problem}")
 
 
-def group_reports(failures: Iterable[Failure]) -> list[str]:
+def format_grouped_failures(failures: Iterable[Failure]) -> list[str]:
     """Return the reports of failures; devices that failed in the same line share one.
 
     It is the same mistake with another key or number.
@@ -362,12 +373,12 @@ def describe(error: BaseException) -> str:
     return f"{name}: {text}" if text else name
 
 
-def missing_package(error: BaseException) -> str:
+def explain_missing_package(error: BaseException) -> str:
     """Return in words which package cannot be imported, and how to install it, or an empty text."""
     name = (getattr(error, "name", "") or "").partition(".")[0]
     if not isinstance(error, ModuleNotFoundError) or name in ("", "emulators"):
         return ""
-    if IN_BROWSER and name in PACKAGES:
+    if IN_BROWSER and name in AUTO_INSTALLED_PACKAGES:
         return (
             f"the browser does not have the package {name!r}. try: do without it here, or work on "
             "a computer where the course is installed"
@@ -377,15 +388,15 @@ def missing_package(error: BaseException) -> str:
             f"there is no module {name!r} in the browser. try: check its spelling, or do without "
             "it: the browser has only the framework and most of Python's standard library"
         )
-    from emulators.start.virtualenv import pip_install, shown
+    from emulators.start.virtualenv import format_pip_command, relative_to_cwd
 
     return (
-        f"there is no package {name!r} in {shown(Path(sys.prefix))}, where this runs. try: "
-        f"{pip_install(name)} (or, if it is a file of yours, put it next to this one)"
+        f"there is no package {name!r} in {relative_to_cwd(Path(sys.prefix))}, where this runs. try: "
+        f"{format_pip_command(name)} (or, if it is a file of yours, put it next to this one)"
     )
 
 
-def file_hiding_a_library(error: BaseException) -> str:
+def find_file_shadowing_stdlib(error: BaseException) -> str:
     """Return the student's file that hides a module of Python, if that has caused an exception.
 
     With a file ``random.py`` in the folder, ``import random`` gets that file.
@@ -396,14 +407,14 @@ def file_hiding_a_library(error: BaseException) -> str:
         return ""
     hides = Path(file).stem in sys.stdlib_module_names
     is_student_file = not is_library_file(file) and not is_framework_file(file)
-    return shown_path(file) if hides and is_student_file else ""
+    return display_path(file) if hides and is_student_file else ""
 
 
 _UNSEEN = "[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff\ufffe\uffff]"
 """What terminals obey, XML cannot write, UTF-8 has not, or what turns the direction of reading."""
 
 
-def legible(text: str) -> str:
+def replace_unprintable(text: str) -> str:
     """Replace invisible characters in a text by visible signs."""
     return text if text.isprintable() else re.sub(_UNSEEN, "\N{REPLACEMENT CHARACTER}", text)
 

@@ -14,10 +14,10 @@ from pathlib import Path
 from typing import BinaryIO
 
 
-class Replacement:
-    """New content of a file: written beside the old one, and put in its place by `finish`.
+class AtomicWriter:
+    """New content of a file: written beside the old one, and put in its place by `commit`.
 
-    Left without `finish`, it is removed and the old file stays. What is no ordinary file, such as
+    Left without `commit`, it is removed and the old file stays. What is no ordinary file, such as
     a pipe, is written directly; so is a new file that is `useful_in_part`, and an old one whose
     folder takes no other. Raises `OSError`.
     """
@@ -40,14 +40,14 @@ class Replacement:
             with contextlib.suppress(OSError):  # a file system without permissions
                 os.chmod(self._partial, stat.S_IMODE(os.stat(target).st_mode))
 
-    def finish(self) -> None:
+    def commit(self) -> None:
         """Close the file, and let it take the place of the old one."""
         self.file.close()
         if self._partial is not None:
             self._partial.replace(self._target)
             self._partial = None
 
-    def __enter__(self) -> Replacement:  # noqa: PYI034  (Self is younger than Python 3.10)
+    def __enter__(self) -> AtomicWriter:  # noqa: PYI034  (Self is younger than Python 3.10)
         return self
 
     def __exit__(self, *problem: object) -> None:
@@ -63,11 +63,11 @@ def _is_open(path: Path) -> bool:
     return os.path.abspath(path).startswith(("/dev/std", "/dev/fd/", "/proc/"))
 
 
-def write_whole(path: Path, content: bytes) -> None:
+def write_atomically(path: Path, content: bytes) -> None:
     """Write a file, or else leave the old one as it is. Raises `OSError`."""
-    with Replacement(path) as replacement:
+    with AtomicWriter(path) as replacement:
         replacement.file.write(content)
-        replacement.finish()
+        replacement.commit()
 
 
 _CLEANER = "import sys; sys.stdin.read(); import shutil; shutil.rmtree(sys.argv[1], True)"

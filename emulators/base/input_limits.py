@@ -16,58 +16,58 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 MB = 1_000_000
-TEXT_BYTES = 4 * MB
+MAX_TEXT_BYTES = 4 * MB
 """Of a scenario, a file of hosts, a script and an exercise file."""
-TOPOLOGY_BYTES = 16 * MB
-RECORDING_BYTES = 4000 * MB
-LINE_BYTES = 250 * MB
+MAX_TOPOLOGY_BYTES = 16 * MB
+MAX_RECORDING_BYTES = 4000 * MB
+MAX_LINE_BYTES = 250 * MB
 """Of a line of a recording, which holds a whole message; and of the part of one machine."""
-HANDOUT_BYTES = 500 * MB
+MAX_HANDOUT_BYTES = 500 * MB
 """Of all files of a course that are handed out."""
-BUNDLE_BYTES = 100 * MB
+MAX_BUNDLE_BYTES = 100 * MB
 """Of the files of a program that are sent to the workers of a cluster."""
-NESTING = 50
+MAX_NESTING = 50
 """Lists and tables inside each other, in a scenario and in a value of ``--set``."""
-RECORDED_NESTING = 200
+MAX_RECORDING_NESTING = 200
 """The same in a recording, which has several levels for one object."""
-LARGEST_NUMBER = 10**100
+MAX_NUMBER = 10**100
 """In a scenario, and as a count on the command line."""
-DIGITS = 1000
+MAX_DIGITS = 1000
 """Of any other number that is typed or read, such as a seed."""
-LECTURE_NUMBER = 9_999
-TITLE_CHARACTERS = 200
+MAX_LECTURE_NUMBER = 9_999
+MAX_TITLE_LENGTH = 200
 """Of a lecture that `new` writes."""
-CAPTION_CHARACTERS = 1000
+MAX_CAPTION_LENGTH = 1000
 """Of the caption of a bookmark, and of its answer."""
-ARGUMENT_CHARACTERS = 100_000
-LONGEST_TIME = 1_000_000_000
+MAX_ARGUMENT_LENGTH = 100_000
+MAX_DURATION = 1_000_000_000
 """In seconds or rounds."""
-DEVICES = 1_000_000
-SEARCHED_DEVICES = 3000
-PROCESSES = 500
-DRAWN_DEVICES = 10_000
+MAX_DEVICES = 1_000_000
+MAX_SEARCH_DEVICES = 3000
+MAX_PROCESSES = 500
+MAX_RANDOM_GRAPH_DEVICES = 10_000
 """Of a random or geometric topology, in which each pair is looked at."""
-DRAWN_CHANNELS = 5_000_000
-SEEDS = 100_000
-SWEEP_ROWS = 100_000
-FIGURE_CURVES = 24
+MAX_RANDOM_GRAPH_CHANNELS = 5_000_000
+MAX_SEEDS = 100_000
+MAX_SWEEP_ROWS = 100_000
+MAX_FIGURE_CURVES = 24
 """Of one measure."""
-FIGURE_PANELS = 24
-SCHEDULE_STEPS = 1_000_000
-PICTURE_PIXELS = 64_000_000
-GIVEN_FILES = 20_000
-MERGED_BYTES = 200_000
-MERGED_LINES = 5000
+MAX_FIGURE_PANELS = 24
+MAX_SCHEDULE_STEPS = 1_000_000
+MAX_PICTURE_PIXELS = 64_000_000
+MAX_PROVIDED_FILES = 20_000
+MAX_MERGE_BYTES = 200_000
+MAX_MERGE_LINES = 5000
 
 _BYTES_OF_DEVICE = 8000
-_LONG_NUMBER = re.compile(rf"(?<!\d)\d{{{DIGITS + 1}}}")
+_LONG_NUMBER = re.compile(rf"(?<!\d)\d{{{MAX_DIGITS + 1}}}")
 _LONG_KEY = re.compile(
-    rf"""(?:\.[ \t]*(?:[\w-]+|"(?:[^"\\\n]|\\.)*"|'[^'\n]*')[ \t]*){{{NESTING}}}"""
+    rf"""(?:\.[ \t]*(?:[\w-]+|"(?:[^"\\\n]|\\.)*"|'[^'\n]*')[ \t]*){{{MAX_NESTING}}}"""
 )
 """A key of TOML with many dots, for which its parser needs memory by their square."""
 
 
-def at_most(number: int, most: int, what: str) -> None:
+def check_limit(number: int, most: int, what: str) -> None:
     """Raise `UsageError` if there are more of something than its limit allows."""
     if number > most:
         raise UsageError(f"too many {what}: {number:,}; the limit is {most:,}")
@@ -98,7 +98,7 @@ def _most_memory() -> int:
     return built_in if cap == resource.RLIM_INFINITY else min(cap, built_in)
 
 
-def too_large(path: Path, what: str, most: int) -> UsageError:
+def too_large_error(path: Path, what: str, most: int) -> UsageError:
     """Return the `UsageError` for a file with more than `most` bytes."""
     return UsageError(f"{path} is too large: the limit for {what} is {most // MB:,} MB")
 
@@ -114,18 +114,18 @@ def read_at_most(file: BinaryIO, most: int) -> bytes | None:
     return content if len(content) <= most else None
 
 
-def read_bytes(path: Path, what: str, most: int = TEXT_BYTES) -> bytes:
+def read_bytes(path: Path, what: str, most: int = MAX_TEXT_BYTES) -> bytes:
     """Return the content of a file. Raises `UsageError`, which calls it by its purpose, `what`."""
     try:
         with path.open("rb") as file:
             if (content := read_at_most(file, most)) is None:
-                raise too_large(path, f"the {what}", most)
+                raise too_large_error(path, f"the {what}", most)
     except OSError as error:
         raise UsageError(f"cannot read the {what} {path}: {error.strerror}") from None
     return content
 
 
-def read_text(path: Path, what: str, most: int = TEXT_BYTES) -> str:
+def read_text(path: Path, what: str, most: int = MAX_TEXT_BYTES) -> str:
     """Return the content of a text file, with the line ends of any system. Raises `UsageError`."""
     content = read_bytes(path, what, most)
     try:
@@ -151,8 +151,8 @@ def read_toml(path: Path, what: str) -> dict[str, Any]:
         raise UsageError(f"{path} is not valid TOML: {error}") from None
     except RecursionError:
         table = None
-    if table is None or is_deeper(table, NESTING):
-        raise UsageError(f"{path} is nested too deeply: the limit is {NESTING} levels")
+    if table is None or is_nested_deeper_than(table, MAX_NESTING):
+        raise UsageError(f"{path} is nested too deeply: the limit is {MAX_NESTING} levels")
     if has_large_number(table):
         raise UsageError(f"{path} has a number that is too large: the limit is 100 digits")
     return dict(table)
@@ -161,10 +161,12 @@ def read_toml(path: Path, what: str) -> dict[str, Any]:
 def check_digits(text: str, where: str) -> None:
     """Raise `UsageError` for a number in a text that Python would take long for, or refuse."""
     if _LONG_NUMBER.search(text):
-        raise UsageError(f"{where} has a number that is too long: the limit is {DIGITS:,} digits")
+        raise UsageError(
+            f"{where} has a number that is too long: the limit is {MAX_DIGITS:,} digits"
+        )
 
 
-def literal(text: str, otherwise: Any, where: str) -> Any:
+def parse_literal(text: str, otherwise: Any, where: str) -> Any:
     """Return the value that a text has in Python, or `otherwise` if it is none, such as a word.
 
     Raises `UsageError` for one that is nested too deeply.
@@ -179,9 +181,9 @@ def literal(text: str, otherwise: Any, where: str) -> Any:
         if "nested" not in str(error):
             return otherwise
     else:
-        if not is_deeper(value, NESTING):
+        if not is_nested_deeper_than(value, MAX_NESTING):
             return value
-    raise UsageError(f"{where}: the value is nested too deeply: the limit is {NESTING} levels")
+    raise UsageError(f"{where}: the value is nested too deeply: the limit is {MAX_NESTING} levels")
 
 
 def _inside(values: list[Any]) -> list[Any]:
@@ -190,7 +192,7 @@ def _inside(values: list[Any]) -> list[Any]:
     return [part for held in holders for part in (held.values() if type(held) is dict else held)]
 
 
-def is_deeper(value: Any, most: int) -> bool:
+def is_nested_deeper_than(value: Any, most: int) -> bool:
     """Return whether a value has more than `most` levels of lists and tables."""
     level = [value]
     for _ in range(most + 1):
@@ -201,10 +203,10 @@ def is_deeper(value: Any, most: int) -> bool:
 
 
 def has_large_number(value: Any) -> bool:
-    """Return whether a value holds a whole number beyond `LARGEST_NUMBER`."""
+    """Return whether a value holds a whole number beyond `MAX_NUMBER`."""
     level = [value]
     while level:
-        if any(isinstance(part, int) and abs(part) >= LARGEST_NUMBER for part in level):
+        if any(isinstance(part, int) and abs(part) >= MAX_NUMBER for part in level):
             return True
         level = _inside(level)
     return False

@@ -6,7 +6,7 @@ import inspect
 from typing import Any
 
 
-def allow_by_position(kind: Any, names: str) -> None:
+def allow_positional_fields(kind: Any, names: str) -> None:
     """Let the constructor of a dataclass take some keyword-only fields by position, too.
 
     A dataclass puts inherited fields first. This keeps an order in which they come in between.

@@ -26,8 +26,8 @@ _kept = _Kept()
 
 
 @contextmanager
-def files_unchanged() -> Iterator[None]:
-    """Context manager: in this thread, each `remembered` function answers a question only once."""
+def assume_files_unchanged() -> Iterator[None]:
+    """Context manager: in this thread, each `cached_while_files_unchanged` function answers a question only once."""
     before, _kept.answers = _kept.answers, {}
     try:
         yield
@@ -35,8 +35,10 @@ def files_unchanged() -> Iterator[None]:
         _kept.answers = before
 
 
-def remembered(function: Callable[_Arguments, _Answer]) -> Callable[_Arguments, _Answer]:
-    """Decorator: within `files_unchanged`, answers are kept. Nobody may change them."""
+def cached_while_files_unchanged(
+    function: Callable[_Arguments, _Answer],
+) -> Callable[_Arguments, _Answer]:
+    """Decorator: within `assume_files_unchanged`, answers are kept. Nobody may change them."""
 
     @wraps(function)
     def asking(*arguments: _Arguments.args, **named: _Arguments.kwargs) -> _Answer:

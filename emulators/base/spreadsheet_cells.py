@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from emulators.base.errors import legible
+from emulators.base.errors import replace_unprintable
 
 
-def harmless(text: str) -> str:
+def escape_formula(text: str) -> str:
     """Return a text, changed if a spreadsheet could take it for a formula."""
-    text = legible(text)
+    text = replace_unprintable(text)
     return f"'{text}" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else text

@@ -10,7 +10,7 @@ import sys
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from emulators.start.file_locations import INSTALLED, command
+from emulators.start.file_locations import IS_INSTALLED, command
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -29,7 +29,7 @@ class UnknownArgument(UsageError):
 
     def __init__(self, option: str, problem: str, advice: str, meant: str = "") -> None:
         super().__init__(problem + advice)
-        self.option, self.problem, self.advice, self.meant = option, problem, advice, meant
+        self.option, self.problem, self.advice, self.suggestion = option, problem, advice, meant
 
 
 def warn(text: str) -> None:
@@ -39,11 +39,11 @@ def warn(text: str) -> None:
 
 def write_text(path: Path, text: str, encoding: str = "utf-8") -> None:
     """Write a text file whole, and create its folders. Raises `UsageError` if that fails."""
-    from emulators.base.files import write_whole
+    from emulators.base.files import write_atomically
 
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        write_whole(path, text.replace("\n", os.linesep).encode(encoding))
+        write_atomically(path, text.replace("\n", os.linesep).encode(encoding))
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
 
@@ -54,9 +54,11 @@ def decode_text(content: bytes) -> str:
     return content.decode("utf-16" if is_utf16 else "utf-8-sig")
 
 
-def missing_folder(folder: object) -> UsageError:
+def missing_folder_error(folder: object) -> UsageError:
     """Return a `UsageError` for a folder of exercise files that does not exist."""
-    hint = f"; to put the exercises into the current folder: {command()} new" if INSTALLED else ""
+    hint = (
+        f"; to put the exercises into the current folder: {command()} new" if IS_INSTALLED else ""
+    )
     return UsageError(f"there is no folder {folder}{hint}")
 
 

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-from emulators.base.errors import DEADLOCK
+from emulators.base.errors import DEADLOCK_PROBLEM
 from emulators.browser.continuation import Continuation
 from emulators.browser.handles import MOST_SHOWN, Handle
 from emulators.browser.site_page import site_page
@@ -24,14 +24,14 @@ from emulators.network.actions import Action
 from emulators.page.run_data import RunRecorder, about_run
 from emulators.picture.description import EventRow
 from emulators.picture.lookahead import result_so_far
-from emulators.runs.advice import advice_on
+from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import exercise_file
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.stepping.action_syntax import describe_action
-from emulators.runs.unpromised import beyond_model
-from emulators.runs.verdict import Verdict, verdict_of
+from emulators.runs.unpromised import describe_untolerated_action
+from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.trace.events import Trace, is_step
+from emulators.trace.events import Trace, is_step_event
 from emulators.why.answer import Why
 from emulators.why.questions import explain
 
@@ -61,7 +61,7 @@ class ActedRun:
             assert isinstance(emulator, SteppingEmulator)
             self._emulator, emulator.before_planned = emulator, self._before
             self._about = about_run(handle.original(), emulator.seed)
-            recorder.watch(emulator, self._config.declaration.picture)
+            recorder.watch(emulator, self._config.declared_lecture.picture)
             if handle.is_live:
                 self._look_ahead(run, step)
             else:
@@ -103,7 +103,9 @@ class ActedRun:
         with emulator.watchdog:
             self._story = self._recorder.story_so_far(result, emulator.is_idle, self._about)
             verdict = _so_far(verdict_of(result), self._story.steps[-1].number)
-        hint, place = advice_on(emulator) if verdict.tone == BAD or result.todos else ("", None)
+        hint, place = (
+            find_hint_and_location(emulator) if verdict.tone == BAD or result.todos else ("", None)
+        )
         self.ending = _excused(Ending(str(verdict), verdict.tone, hint, place), result, verdict)
         emulator.close()
 
@@ -132,16 +134,16 @@ class ActedRun:
 
 def _events_before(trace: Trace, step: int) -> int:
     """Return how many events come before a step of a run."""
-    starts = (at for at, event in enumerate(trace) if is_step(event))
+    starts = (at for at, event in enumerate(trace) if is_step_event(event))
     return next((at for number, at in enumerate(starts, 1) if number == step), 0) if step > 1 else 0
 
 
-def _so_far(verdict: Verdict, step: int) -> Verdict:
+def _so_far(verdict: RunVerdict, step: int) -> RunVerdict:
     """Return the verdict of a run that was cut off as that of a live one, known up to a step."""
-    if not verdict.ending or not verdict.headline.startswith(verdict.ending):
+    if not verdict.outcome_text or not verdict.headline.startswith(verdict.outcome_text):
         return verdict
     if verdict.tone == BAD:
-        rest = verdict.headline.removeprefix(verdict.ending)
+        rest = verdict.headline.removeprefix(verdict.outcome_text)
         return replace(verdict, headline=f"The run is live{rest}")
     headline = "The run is live"
     if verdict.judgements:
@@ -151,15 +153,15 @@ def _so_far(verdict: Verdict, step: int) -> Verdict:
     return replace(verdict, headline=headline, notes=notes)
 
 
-def _excused(ending: Ending, result: Result, verdict: Verdict) -> Ending:
+def _excused(ending: Ending, result: Result, verdict: RunVerdict) -> Ending:
     """Return the ending of a run; a bad one says so if the program need not be wrong."""
     config = result.config
-    is_unforeseen = any(beyond_model(config, action) for action in config.actions)
-    if ending.tone != BAD or not (verdict.assumed or is_unforeseen):
+    is_unforeseen = any(describe_untolerated_action(config, action) for action in config.actions)
+    if ending.tone != BAD or not (verdict.assumption_note or is_unforeseen):
         return ending
     who = "your action" if config.plan is None or is_unforeseen else "this run"
     excuse = f"{who} violated an assumption of {config.algorithm}: the program may still be correct"
-    has_raised = any(failure.problem != DEADLOCK for failure in result.failures)
+    has_raised = any(failure.problem != DEADLOCK_PROBLEM for failure in result.failures)
     return ending._replace(
         hint=f"{excuse}; {ending.hint}" if has_raised and ending.hint else excuse
     )

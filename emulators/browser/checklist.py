@@ -13,7 +13,7 @@ from emulators.browser.failed_runs import evidence_of, with_run
 from emulators.browser.messages import Check, Outcome, Tell
 from emulators.browser.sample_runs import SampleRuns
 from emulators.check.judgement import OPEN
-from emulators.course.catalog import default_exercises
+from emulators.course.catalog import default_exercises_folder
 from emulators.feedback.case_results import OF_COURSE
 from emulators.feedback.checklist import Checklist
 from emulators.feedback.results import CaseResult, Verdict
@@ -25,7 +25,7 @@ from emulators.grading.suites import Case
 
 def check(request: Check, tell: Tell) -> Outcome:
     """Test some cases and those that they need; report the start and result of each."""
-    folder = default_exercises()
+    folder = default_exercises_folder()
     try:
         checklist = _checklist(request.lecture, folder, _digest(folder))
     except UsageError as error:

@@ -23,11 +23,11 @@ from emulators.feedback.verdicts import Ending, ending_of, not_written, refusal,
 from emulators.feedback.wording import sentences
 from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
-from emulators.runs.advice import advice_on
+from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import RunConfig
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.verdict import verdict_of
-from emulators.start.file_locations import PROGRAM
+from emulators.start.file_locations import PROGRAM_NAME
 from emulators.start.progress import Progress
 from emulators.why.answer import Why
 
@@ -46,7 +46,7 @@ def do(request: Command | Options, tell: Tell = lambda news: None) -> Outcome:
 
                 return play(live_handle(config_for(site.live)), 0, "show", tell)
         except UsageError as error:
-            print(f"{PROGRAM}: {error}", file=sys.stderr)
+            print(f"{PROGRAM_NAME}: {error}", file=sys.stderr)
             asked = isinstance(error, UnknownAlgorithm) and _asked_for(site.options)
             return Outcome(not_written(asked) if asked else refusal(error))
         if isinstance(result, int):
@@ -129,7 +129,7 @@ def _replayed(run: RecordedRun, ending: Ending, most: int, why: Why | None) -> t
         warn(f"the picture ends early: {result.departure}")
         return ending, Run(page_of(story))
     if ending.tone != GOOD:
-        hint, place = advice_on(result.emulator)
+        hint, place = find_hint_and_location(result.emulator)
         ending = ending._replace(hint=ending.hint or hint, place=ending.place or place)
     return ending, Run(site_page(story, why), None, handle_of(recording, checks, exercises))
 

@@ -9,10 +9,10 @@ import time
 from dataclasses import replace
 
 from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import Verdict, verdict_of
-from emulators.simulation.deadlock import QUIET
+from emulators.runs.verdict import RunVerdict, verdict_of
+from emulators.simulation.deadlock import QUIET_PERIOD
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.simulation.timing.untimed import ScheduleTiming
+from emulators.simulation.timing.untimed import UntimedTiming
 
 BUDGET = 30.0
 """Real seconds that a run may take after the action."""
@@ -33,21 +33,21 @@ class Continuation:
         run.scheduler.after_step.append(self._after_task)
         if was_live:
             return
-        if isinstance(run.timing, ScheduleTiming):
+        if isinstance(run.timing, UntimedTiming):
             run.timing.on_quiescent = _Standstill(run.timing).look
         else:
-            run.deadlock_detector.next = run.scheduler.now + QUIET
+            run.deadlock_detector.next_check_time = run.scheduler.now + QUIET_PERIOD
 
-    def verdict(self, result: Result) -> Verdict:
+    def verdict(self, result: Result) -> RunVerdict:
         """Return the verdict of the run, which says so if it was cut off."""
         verdict = verdict_of(result)
         if result.ended == "interrupted":
             return replace(verdict, headline=f"Not finished: stopped after {BUDGET:g} s")
         if self._run.stopped_by == "moves":
             ending = f"Not finished: stopped after {self._run.steps:,} steps"
-            if verdict.ending and verdict.headline.startswith(verdict.ending):
-                headline = ending + verdict.headline.removeprefix(verdict.ending)
-                return replace(verdict, headline=headline, ending=ending)
+            if verdict.outcome_text and verdict.headline.startswith(verdict.outcome_text):
+                headline = ending + verdict.headline.removeprefix(verdict.outcome_text)
+                return replace(verdict, headline=headline, outcome_text=ending)
         return verdict
 
     def _stop_if_late(self) -> bool:
@@ -57,14 +57,14 @@ class Continuation:
 
     def _after_task(self, item: object) -> None:
         if not self._was_live:
-            self._run.looks_for_deadlock = not self._run.timing.is_scheduled  # a fault turns it off
+            self._run.detects_deadlock = not self._run.timing.is_scheduled  # a fault turns it off
         self._stop_if_late()
 
 
 class _Standstill:
     """Finds devices that wait for ever without a clock: all move, and come back to one state."""
 
-    def __init__(self, timing: ScheduleTiming) -> None:
+    def __init__(self, timing: UntimedTiming) -> None:
         self._timing = timing
         self._progress = (0, 0)
         self._quiet = 0
@@ -75,15 +75,20 @@ class _Standstill:
     def look(self, devices: object) -> None:
         """Compare the state between two moves with the one that was noted."""
         run, scheduler = self._timing.simulation, self._timing.scheduler
-        detector, progress = run.deadlock_detector, (run.steps, scheduler.inputs)
-        expects = scheduler.alarms or any(port.inbox for port in run.unfinished())
-        if expects or progress != self._progress or run.standstill or run.servers.are_alone:
+        detector, progress = run.deadlock_detector, (run.steps, scheduler.input_count)
+        expects = scheduler.alarms or any(port.inbox for port in run.running_ports())
+        if (
+            expects
+            or progress != self._progress
+            or run.standstill
+            or run.server_monitor.only_servers_remain
+        ):
             self._progress, self._quiet, self._state = progress, 0, None
             return
         self._quiet += 1
-        if self._state and not self._unmoved and detector.state(0) == self._state:
-            detector.conclude()
+        if self._state and not self._unmoved and detector.snapshot_state(0) == self._state:
+            detector.handle_standstill()
         elif self._quiet % _QUIET_MOVES == 0:
-            self._state = detector.state(0)
-            asking = scheduler.questions.items()
+            self._state = detector.snapshot_state(0)
+            asking = scheduler.wait_reasons.items()
             self._unmoved.update(task for task, what in asking if task.alive and what != "listen")

@@ -20,7 +20,7 @@ from emulators.grading.outcome import Evidence
 from emulators.page.repeated_run import replayed
 from emulators.page.run_data import MOST_SEEN, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
-from emulators.trace.events import is_step
+from emulators.trace.events import is_step_event
 from emulators.why.answer import Why
 from emulators.why.reporting import has_chain
 
@@ -58,7 +58,7 @@ def evidence_of(run: GradedRun, context: str) -> Evidence:
     violation = run.violations[0]
     if not (violation.events or run.statistics.sent):  # so a deadlock is shown as its cause
         violation = replace(violation, at_end=True)
-    starts = [at for at, event in enumerate(run.trace) if is_step(event)] + [len(run.trace)]
+    starts = [at for at, event in enumerate(run.trace) if is_step_event(event)] + [len(run.trace)]
     return _Repeatable(
         words, config=run.config, violation=violation, length=run.length, starts=starts
     )

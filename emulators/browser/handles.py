@@ -11,12 +11,12 @@ import msgspec
 
 from emulators.kernel.decisions import Decision
 from emulators.network.actions import Action
-from emulators.runs.config import REAL, RunConfig
-from emulators.runs.default_checks import with_promises
-from emulators.runs.loaded_run import with_seed
-from emulators.runs.recording_header import config_of, header_of
-from emulators.runs.recording_reader import following
-from emulators.trace.recording import Header, Recorded
+from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig
+from emulators.runs.default_checks import with_default_checks
+from emulators.runs.loaded_run import ensure_seed
+from emulators.runs.recording_header import build_header, config_of
+from emulators.runs.recording_reader import with_recorded_decisions
+from emulators.trace.recording import Recorded, RecordingHeader
 
 MOST_SHOWN = 20_000
 """Events in the picture of a run: a browser takes about a second to draw a thousand."""
@@ -37,7 +37,7 @@ class Handle(msgspec.Struct):
     `decisions` are those that come from no seed. A live run has been done for so many `steps`.
     """
 
-    header: Header
+    header: RecordingHeader
     checks: list[str]
     exercises: str | None
     decisions: list[Decision]
@@ -64,7 +64,7 @@ class Handle(msgspec.Struct):
         if attack is not None and not attack.stays_open:  # else nothing would end it
             attack = attack._replace(end=None)
         in_steps = replace(
-            config.in_steps(),
+            config.for_stepping(),
             checks=tuple(self.checks),
             decisions=tuple(self.decisions),
             actions=tuple(deed.action for deed in self.deeds),
@@ -72,7 +72,7 @@ class Handle(msgspec.Struct):
             plan=plan and plan._replace(moves=(plan.moves or 0) + _MORE_MOVES),
             attack=attack,
         )
-        return with_promises(in_steps)
+        return with_default_checks(in_steps)
 
 
 def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = None) -> str:
@@ -83,8 +83,8 @@ def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = N
     """
     with contextlib.closing(Recorded(recording)) as recorded:
         header = recorded.header
-        config = following(config_of(header, exercises), recorded)
-    if config.type in REAL or config.real_run is not None:
+        config = with_recorded_decisions(config_of(header, exercises), recorded)
+    if config.type in REAL_PROCESS_TYPES or config.real_run is not None:
         return ""
     deeds = [Deed(action, action.step) for action in config.actions]
     folder = None if exercises is None else str(exercises)
@@ -93,5 +93,5 @@ def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = N
 
 def live_handle(config: RunConfig) -> Handle:
     """Return the handle of a run that is live from its beginning."""
-    header, deeds = header_of(with_seed(config)[0]), [Deed(Action(0, "live"), 0)]
+    header, deeds = build_header(ensure_seed(config)[0]), [Deed(Action(0, "live"), 0)]
     return Handle(header, [*config.checks], str(config.exercises), [], deeds)

@@ -12,9 +12,9 @@ from emulators.browser.messages import Ended, IfStopped
 from emulators.check.judgement import BAD
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.feedback.results import Place, ProgressNews, Verdict
-from emulators.runs.stuck_code import ENDLESS
+from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.simulation import watchdog
-from emulators.start.progress import present_work
+from emulators.start.progress import current_progress
 
 _STANDSTILL = 0.4
 """Seconds without progress after which a program seems to be in a loop."""
@@ -37,15 +37,17 @@ class Heartbeat:
     def __call__(self, number: int, frame: FrameType | None) -> None:
         """Tell how far the job is, and interrupt an endless loop."""
         self._beat()
-        if (work := present_work()) is not None:
-            self._tell(ProgressNews(work.in_words(), work.share))
+        if (work := current_progress()) is not None:
+            self._tell(ProgressNews(work.describe(), work.fraction_done))
         try:
-            seconds = watchdog.look_here()
+            seconds = watchdog.check_from_this_thread()
         except Unresponsive:
             self._interrupts += 1
-            if self._interrupts > watchdog.MOST_INTERRUPTS and (loop := _own_line(frame)):
+            if self._interrupts > watchdog.MAX_INTERRUPTS and (loop := _own_line(frame)):
                 text = f"The loop in {_named(loop)} does not end and cannot be interrupted"
-                self._tell(Ended(Verdict(text, BAD, ENDLESS, Place(loop.file, loop.line))))
+                self._tell(
+                    Ended(Verdict(text, BAD, ENDLESS_LOOP_HINT, Place(loop.file, loop.line)))
+                )
             raise
         if not seconds:
             self._interrupts = 0

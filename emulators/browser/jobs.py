@@ -9,7 +9,7 @@ from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdo
 
 import msgspec
 
-from emulators.base.blame import fault
+from emulators.base.blame import framework_failure
 from emulators.browser.heartbeat import Heartbeat
 from emulators.browser.last_line import LastLine
 from emulators.browser.leftovers import Imports, put_files
@@ -19,8 +19,8 @@ from emulators.browser.requests import as_json, outcome_of
 from emulators.check.judgement import BAD
 from emulators.feedback.results import Verdict
 from emulators.feedback.wording import sentences
-from emulators.runs.signal_handlers import handling
-from emulators.simulation.watchdog import strictly
+from emulators.runs.signal_handlers import handle_signals
+from emulators.simulation.watchdog import strict_watchdog
 from emulators.stdlib import loader
 
 HEARTBEAT = "SIGALRM"
@@ -39,7 +39,7 @@ def work(request: str, files: str, tell: Callable[[str], object]) -> str:
     except (KeyboardInterrupt, SystemExit) as error:
         verdict = Verdict(f"The program exited with {type(error).__name__}", BAD)
     except Exception as error:
-        failure = fault(error)
+        failure = framework_failure(error)
         verdict = Verdict(failure.headline, BAD, failure.hint)
     return as_json(Outcome(verdict))
 
@@ -52,8 +52,8 @@ def _watched(request: str, files: dict[str, str], tell: Callable[[object], objec
         job.callback(lambda: imports.may_have_changed and tell(Tainted()))
         job.enter_context(_new_streams())
         job.enter_context(last_line.watching())
-        job.enter_context(strictly())  # so that nobody waits twice for one loop
-        job.enter_context(handling({HEARTBEAT: Heartbeat(tell, last_line.renew)}))
+        job.enter_context(strict_watchdog())  # so that nobody waits twice for one loop
+        job.enter_context(handle_signals({HEARTBEAT: Heartbeat(tell, last_line.renew)}))
         outcome = outcome_of(request, tell)
     if breakpoints.remark and (verdict := outcome.verdict):
         verdict.hint = sentences(verdict.hint, breakpoints.remark)

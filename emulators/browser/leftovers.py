@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from emulators.inspection.source import forget_lines
+from emulators.inspection.source import clear_line_cache
 from emulators.simulation import watchdog
 
 _PLAIN = {
@@ -37,9 +37,9 @@ def put_files(files: Mapping[str, str]) -> None:
         _originals[path] = _content(Path(path))
     for path, original in _originals.items():
         _put(Path(path), files[path].encode(errors="replace") if path in files else original)
-    forget_lines()
+    clear_line_cache()
     importlib.invalidate_caches()
-    watchdog.forget_loops()
+    watchdog.forget_endless_loops()
 
 
 def _content(file: Path) -> bytes | None:

@@ -18,12 +18,12 @@ from emulators.browser.messages import Act, Judged, Outcome, Tell
 from emulators.commands.configuration import prepare_data
 from emulators.feedback.results import Run
 from emulators.feedback.verdicts import refusal, verdict_from
-from emulators.network.actions import LINK, Action
+from emulators.network.actions import LINK_BASE, Action
 from emulators.picture.description import EventRow
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import in_steps
 from emulators.start.progress import Progress
-from emulators.stdlib.output_capture import without_output
+from emulators.stdlib.output_capture import suppress_output
 
 _TO_MESSAGE = {
     **dict.fromkeys(("pick", "deliver"), "picked"),
@@ -73,12 +73,12 @@ def play(handle: Handle, step: int, line: str, tell: Tell) -> Outcome:
     config, action, said = handle.config(), None, []
     with Progress("Running"):
         prepare_data(config)
-        with without_output(), closing(in_steps(config, source_lines=False)[1]) as stepper:
+        with suppress_output(), closing(in_steps(config, source_lines=False)[1]) as stepper:
             stepper.go_to(step)
             if line == "undo":
                 said = [f"You undid “{describe_action(stepper.undo())}”"]
             elif line != "show":
-                action, said = stepper.do(line), [stepper.remark]
+                action, said = stepper.do(line), [stepper.action_note]
                 stepper.follow()
             opening, shown = stepper.position, {deed.action: deed.shown for deed in handle.deeds}
         handle.deeds = [Deed(done, shown.get(done, done.step)) for done in stepper.branch.actions]
@@ -116,7 +116,7 @@ def _in_words(action: Action, rows: Sequence[EventRow]) -> str:
     """Return what was done, unless that was done to one message."""
     if action.kind == "cut":
         verb = "restored" if rows[0].kind == "heal" else "cut"
-        low, high = sorted(divmod(action.subject, LINK))
+        low, high = sorted(divmod(action.subject, LINK_BASE))
         return f"You {verb} the link between devices {low} and {high}"
     if action.kind == "request":
         own = (row for row in rows if (row.kind, row.device) == ("request", action.subject))

@@ -17,8 +17,8 @@ from emulators.grading.graded_run import GradedRun
 from emulators.grading.submission import Submission
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig
-from emulators.runs.default_checks import with_promises
-from emulators.runs.program import usual_devices
+from emulators.runs.default_checks import with_default_checks
+from emulators.runs.program import default_device_count
 
 _SMALL = range(3, 6)
 """Numbers of devices that a picture shows best."""
@@ -65,7 +65,7 @@ class SampleRuns:
         with suppress(Exception):  # a picture is not worth a verdict
             # A case may stop a run before its promises are kept, or not ask for them at all.
             configs = [*best, _plain(first, submission, _MOST_MESSAGES)]
-            return self._shown(*map(with_promises, configs), configs[0])
+            return self._shown(*map(with_default_checks, configs), configs[0])
         return None
 
     def as_it_is(self, case: CurrentCase, submission: Submission) -> Run | None:
@@ -85,8 +85,8 @@ class SampleRuns:
 def _plain(case: CurrentCase, submission: Submission, messages: int) -> RunConfig:
     """Return a run of the class of a case in a network without trouble."""
     published = RunConfig(submission.lecture, case.algorithm, exercises=submission.folder)
-    kind = "sync" if published.declared.in_rounds else "async"
-    size = usual_devices(published)
+    kind = "sync" if published.declared_algorithm.in_rounds else "async"
+    size = default_device_count(published)
     runs = submission.runs(
         case.algorithm, types=[kind], devices=[size], seeds=1, max_messages=messages
     )

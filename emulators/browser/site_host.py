@@ -11,8 +11,8 @@ from emulators.cli.host import Host
 from emulators.commands.result import CommandResult
 from emulators.commands.run_request import RunRequest
 from emulators.feedback.verdicts import ending_of, verdict_from
-from emulators.runs.config import REAL
-from emulators.runs.schedule import SIMULATED
+from emulators.runs.config import REAL_PROCESS_TYPES
+from emulators.runs.schedule import SIMULATED_TYPES
 
 _EDITOR = "on this site, you write in the editor and save your program from the File menu"
 _SIMULATED = "on this site, the devices are simulated with --type sync or async"
@@ -66,7 +66,7 @@ class SiteHost(Host):
         """Return that a command or an option needs an installation, if it does."""
         if words in _INSTEAD_OF_COMMANDS:
             return _needs_installation(f"The command {words}", _INSTEAD_OF_COMMANDS[words])
-        if words in (f"--type {kind}" for kind in REAL):
+        if words in (f"--type {kind}" for kind in REAL_PROCESS_TYPES):
             return _needs_installation(words, _SIMULATED)
         name = words.removeprefix("--").replace("-", "_") if words.startswith("--") else ""
         instead = _NO_FILES if name in _FILES else _INSTEAD_OF_OPTIONS.get(name)
@@ -114,9 +114,9 @@ class SiteHost(Host):
 
 
 def _refuse(command: str, options: argparse.Namespace) -> None:
-    if getattr(options, "type", None) in REAL:
+    if getattr(options, "type", None) in REAL_PROCESS_TYPES:
         raise _needs_installation(f"--type {options.type}", _SIMULATED)
-    if command == "run" and options.type not in (None, *SIMULATED):
+    if command == "run" and options.type not in (None, *SIMULATED_TYPES):
         raise UsageError(f"there is no network type {options.type!r}; {_SIMULATED}")
     for name, typed in options.typed.items():
         if name in _INSTEAD_OF_OPTIONS and getattr(options, name) is not False:

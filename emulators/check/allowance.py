@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from time import perf_counter, process_time
 from typing import Any
 
-from emulators.simulation.memory import MOST_GROWTH, peak_memory
+from emulators.simulation.memory import MAX_MEMORY_GROWTH, peak_memory
 
 _MOST_CALLS = 97
 """Calls for which a timed one stands; a prime, so that no rhythm of a run hides the slow ones."""
@@ -20,11 +20,11 @@ _MOST_SECONDS = 0.01
 _LOOK = 0.1
 
 
-class Exhausted(BaseException):
+class BudgetExhausted(BaseException):
     """Raised when an allowance is used up. No ``except Exception`` swallows it."""
 
 
-class Allowance:
+class ResourceBudget:
     """Seconds of processor time for the events of a run, and as many again for its end.
 
     To read the clock takes longer than to judge most events, so only a sample of them is timed.
@@ -34,15 +34,15 @@ class Allowance:
         self._seconds, self._spent = seconds, 0.0
         self._began, self._memory = (perf_counter(), process_time()), peak_memory()
 
-    def timed(self, work: Callable[[Any], object], argument: object) -> int:
-        """Do some work, and return for how many calls it stands. Raises `Exhausted`."""
+    def run_timed(self, work: Callable[[Any], object], argument: object) -> int:
+        """Do some work, and return for how many calls it stands. Raises `BudgetExhausted`."""
         began = perf_counter()
         work(argument)
         seconds = max(perf_counter() - began, 1e-9)
         calls = min(_MOST_CALLS, math.ceil(_MOST_SECONDS / seconds))
         self._spent += calls * seconds
         if self._has_grown() or (self._spent >= self._seconds and self._used() >= self._seconds):
-            raise Exhausted
+            raise BudgetExhausted
         return calls
 
     def _used(self) -> float:
@@ -51,11 +51,11 @@ class Allowance:
         return worked * min(1.0, self._spent / max(real, 1e-9))
 
     def _has_grown(self) -> bool:
-        return peak_memory() - self._memory > MOST_GROWTH
+        return peak_memory() - self._memory > MAX_MEMORY_GROWTH
 
     @contextlib.contextmanager
-    def watched(self) -> Iterator[None]:
-        """Context manager: raise `Exhausted` in work that takes too much, except in a browser."""
+    def enforced(self) -> Iterator[None]:
+        """Context manager: raise `BudgetExhausted` in work that takes too much, except in a browser."""
         if sys.platform == "emscripten":
             yield
             return
@@ -65,7 +65,9 @@ class Allowance:
         def watch() -> None:
             while not over.wait(_LOOK):
                 if process_time() > until or self._has_grown():
-                    ctypes.pythonapi.PyThreadState_SetAsyncExc(worker, ctypes.py_object(Exhausted))
+                    ctypes.pythonapi.PyThreadState_SetAsyncExc(
+                        worker, ctypes.py_object(BudgetExhausted)
+                    )
                     return
 
         thread = threading.Thread(target=watch, name="allowance", daemon=True)

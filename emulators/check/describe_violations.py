@@ -9,44 +9,44 @@ from types import CodeType, FrameType
 from typing import Any
 
 from emulators.base.errors import (
-    IsGiven,
+    ProvidedCodeTest,
     SourceLocation,
-    calls_devices,
     devices,
+    first_student_location,
+    is_device_runner_file,
     is_framework_file,
     is_library_file,
     listed,
-    location_among,
-    nothing_given,
+    never_provided,
     safe_str,
-    wait,
+    wait_or_waits,
 )
-from emulators.check.judgement import HOLDS, Judgement, exempt_in_words
+from emulators.check.judgement import HOLDS, PropertyVerdict, describe_exemptions
 from emulators.check.violation import Violation
 from emulators.kernel.time_units import seconds
 from emulators.trace.console_and_log_files import (
-    DEVICE_EVENTS,
-    from_liar,
-    groups_as_text,
-    marked,
-    refusal_text,
+    DEVICE_EVENT_PHRASES,
+    byzantine_sender_note,
+    format_device_index,
+    format_groups,
+    format_refusal,
 )
 from emulators.trace.events import (
     MESSAGE_KINDS,
-    InventedEnvelope,
+    ForgedEnvelope,
     Observer,
     RawEvent,
     open_envelope,
 )
 
 __all__ = [
-    "SourceLocations",
+    "EventLocator",
     "describe_event",
     "devices",
     "listed",
-    "report_lines",
+    "format_verdicts",
     "verdict_as_dict",
-    "wait",
+    "wait_or_waits",
 ]
 
 _VERBS = {
@@ -59,7 +59,7 @@ _VERBS = {
     "delay": "will receive later",
     "corrupt": "will receive a changed",
     "end": "ends",
-    **DEVICE_EVENTS,
+    **DEVICE_EVENT_PHRASES,
 }
 _OF_INVENTIONS = {"send": "makes up", "corrupt": "will receive a made-up"}
 _WITH_TEXT = {
@@ -78,10 +78,10 @@ def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
     """
     kind, _, device, subject = event
     verb = _VERBS.get(kind, kind)
-    who = "the run" if device is None else f"device {marked(device, liars)}"
+    who = "the run" if device is None else f"device {format_device_index(device, liars)}"
     if kind in MESSAGE_KINDS:
-        verb = _OF_INVENTIONS.get(kind, verb) if isinstance(subject, InventedEnvelope) else verb
-        origin = "" if device == subject[2] else from_liar(subject, liars)
+        verb = _OF_INVENTIONS.get(kind, verb) if isinstance(subject, ForgedEnvelope) else verb
+        origin = "" if device == subject[2] else byzantine_sender_note(subject, liars)
         return f"{who} {verb} {describe_message(subject)}{origin}"
     if kind == "call":
         name, value = subject
@@ -97,9 +97,9 @@ def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
     if kind == "invoke":
         return f"{who} invokes {safe_str(subject)}"
     if kind == "refuse":
-        return f"{who} {refusal_text(subject)}"
+        return f"{who} {format_refusal(subject)}"
     if kind in _OF_GROUPS:
-        return f"{_OF_GROUPS[kind]}: {groups_as_text(subject)}"
+        return f"{_OF_GROUPS[kind]}: {format_groups(subject)}"
     return f"{who} {verb}"
 
 
@@ -132,43 +132,43 @@ def message_label(envelope: Any) -> str:
     return text if len(text) <= _MOST_OF_LABEL else f"{text[: _MOST_OF_LABEL - 1]}…"
 
 
-DEVICES = re.compile(r"\b[Dd]evices \d+(?:, \d+)* and \d+\b(?: more)?")
+DEVICE_LIST_PATTERN = re.compile(r"\b[Dd]evices \d+(?:, \d+)* and \d+\b(?: more)?")
 """Several devices in a sentence, as `devices` writes them."""
-_ANY_DEVICES = re.compile(rf"\b[Dd]evice \d+\b|{DEVICES.pattern}")
+_ANY_DEVICES = re.compile(rf"\b[Dd]evice \d+\b|{DEVICE_LIST_PATTERN.pattern}")
 
 
-def mentioned(sentence: str) -> list[int]:
+def devices_mentioned_in(sentence: str) -> list[int]:
     """Return the devices that a sentence names, as in ``device 3`` or ``devices 0 and 1``."""
     named = " ".join(_ANY_DEVICES.findall(sentence))
     return [int(number) for number in re.findall(r"\d+\b(?! more)", named)]
 
 
-Seen = tuple[int, tuple[tuple[CodeType, int], ...]]
+EventOrigin = tuple[int, tuple[tuple[CodeType, int], ...]]
 """The round of an event, and the calls that led to it: each as its code and its instruction."""
 _MOST_CALLS = 8
 _OF_CODE = ("send", "receive", "call", "ask", "enter", "leave", "log")
 
 
-class SourceLocations(Observer):
+class EventLocator(Observer):
     """Observer that notes the round of each event, and the line of code that caused it.
 
-    That is the student's own line, where it has called code that `is_given`. Unless it
+    That is the student's own line, where it has called code that `is_provided`. Unless it
     `is_complete`, it has stopped before the end of the run.
     """
 
     def __init__(self) -> None:
-        self.is_given: IsGiven = nothing_given
+        self.is_provided: ProvidedCodeTest = never_provided
         self._round = 0
-        self._seen: dict[Any, Seen] = {}
+        self._seen: dict[Any, EventOrigin] = {}
         self._kinds: dict[str, str] = {}  # by file: the hash of code is slow
         self.is_complete = True
         for kind in _OF_CODE:
-            setattr(self, f"on_{kind}", self._listener())
+            setattr(self, f"on_{kind}", self._make_listener())
         self.on_end = self.on_invoke = self.on_respond = self.on_refuse = self._remember_round
 
-    def _listener(self) -> Callable[[RawEvent], None]:
+    def _make_listener(self) -> Callable[[RawEvent], None]:
         """Return what is to be told the events of one kind."""
-        return self._remember
+        return self._record_call_stack
 
     def on_round(self, event: RawEvent) -> None:
         """Store the number of the round."""
@@ -177,7 +177,7 @@ class SourceLocations(Observer):
     def _remember_round(self, event: RawEvent) -> None:
         self._seen[_key(event)] = (self._round, ())
 
-    def _remember(self, event: RawEvent) -> None:
+    def _record_call_stack(self, event: RawEvent) -> None:
         """Keep the calls that have led to an event; which is the student's own is asked later."""
         calls: list[tuple[CodeType, int]] = []
         frame: FrameType | None = sys._getframe(1)
@@ -193,28 +193,32 @@ class SourceLocations(Observer):
 
     def _kind_of(self, file: str) -> str:
         is_other = is_framework_file(file) or is_library_file(file)
-        self._kinds[file] = "engine" if calls_devices(file) else "other" if is_other else "theirs"
+        self._kinds[file] = (
+            "engine" if is_device_runner_file(file) else "other" if is_other else "theirs"
+        )
         return self._kinds[file]
 
-    def when(self, event: RawEvent) -> str:
+    def format_time(self, event: RawEvent) -> str:
         """Return the time of an event as text: ``round 5`` or ``0.31 s``."""
         number, _ = self._seen.get(_key(event), (0, None))
         return f"round {number}" if number else f"{seconds(event[1]):.6g} s"
 
-    def place(self, event: RawEvent) -> SourceLocation | None:
+    def location_of(self, event: RawEvent) -> SourceLocation | None:
         """Return the line of the student's code that caused an event, if it is known."""
         _, calls = self._seen.get(_key(event), (0, ()))
-        return location_among(((code, _line_at(code, at)) for code, at in calls), self.is_given)
+        return first_student_location(
+            ((code, _line_at(code, at)) for code, at in calls), self.is_provided
+        )
 
     def has_missed(self, event: RawEvent) -> bool:
         """Return whether an event has a line of code, and came too late to be noted."""
         return not self.is_complete and event[0] in _OF_CODE and _key(event) not in self._seen
 
-    def line(self, event: RawEvent, liars: Collection[int] = ()) -> str:
+    def format_event(self, event: RawEvent, liars: Collection[int] = ()) -> str:
         """Return an event as one line of text: time, device, what happens, line of code."""
-        place = self.place(event)
+        place = self.location_of(event)
         where = f"  ({place.file}, line {place.line})" if place else ""
-        return f"{self.when(event)}: {describe_event(event, liars)}{where}"
+        return f"{self.format_time(event)}: {describe_event(event, liars)}{where}"
 
 
 def _line_at(code: CodeType, instruction: int) -> int:
@@ -229,13 +233,13 @@ def _key(event: RawEvent) -> Any:
     return kind, time, device, repr(subject) if kind in ("call", "log") else None
 
 
-def report_lines(
-    judgements: Iterable[Judgement], witness: SourceLocations, liars: Collection[int] = ()
+def format_verdicts(
+    judgements: Iterable[PropertyVerdict], witness: EventLocator, liars: Collection[int] = ()
 ) -> Iterator[str]:
     """Return for each property a line that says whether it holds, and details if not."""
     for judgement in judgements:
         if judgement.violation is not None:
-            yield from violation_lines(judgement.violation, witness, liars)
+            yield from format_violation(judgement.violation, witness, liars)
         elif judgement.outcome == HOLDS and judgement.name != "deadlock":
             yield f"{judgement}: {judgement.sentence}"
         else:
@@ -243,12 +247,12 @@ def report_lines(
             if judgement.hint:
                 yield f"  try: {judgement.hint}"
         if judgement.exempt:
-            yield f"  {exempt_in_words(judgement)}"
+            yield f"  {describe_exemptions(judgement)}"
 
 
-def violation_lines(
+def format_violation(
     violation: Violation,
-    witness: SourceLocations,
+    witness: EventLocator,
     liars: Collection[int] = (),
     chain: Iterable[str] = (),
 ) -> Iterator[str]:
@@ -257,7 +261,7 @@ def violation_lines(
     yield "deadlock:" if deadlock else f"{violation.property} is violated: {violation.sentence}"
     yield f"  {violation.reason}"
     for event in violation.events:
-        yield f"    {witness.line(event, liars)}"
+        yield f"    {witness.format_event(event, liars)}"
     if any(map(witness.has_missed, violation.events)):
         yield f"    (--check {violation.property} shows the lines of code even for a run this long)"
     yield from chain
@@ -266,19 +270,19 @@ def violation_lines(
 
 
 def verdict_as_dict(
-    judgement: Judgement, witness: SourceLocations, liars: Collection[int] = ()
+    judgement: PropertyVerdict, witness: EventLocator, liars: Collection[int] = ()
 ) -> dict[str, Any]:
     """Return the result of a property, with the events of its violation, as a dictionary."""
     events = judgement.violation.events if judgement.violation else ()
     return {**judgement.as_dict(), "events": [_event(event, witness, liars) for event in events]}
 
 
-def _event(event: Any, witness: SourceLocations, liars: Collection[int]) -> dict[str, Any]:
-    place = witness.place(event)
+def _event(event: Any, witness: EventLocator, liars: Collection[int]) -> dict[str, Any]:
+    place = witness.location_of(event)
     return {
         "kind": event[0],
         "time": event[1],
-        "when": witness.when(event),
+        "when": witness.format_time(event),
         "device": event[2],
         "text": describe_event(event, liars),
         "file": place.file if place else None,

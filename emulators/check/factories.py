@@ -10,18 +10,23 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.check.guard import without_endless_loop
+from emulators.check.guard import interrupt_endless_loop
 from emulators.check.linearizability.linearizable import Linearizable
 from emulators.check.linearizability.sequential_objects import SPECIFICATIONS, is_specification
-from emulators.check.mistakes import PropertyMistake, is_outside, mistake_in, mistakes_of
+from emulators.check.mistakes import (
+    PropertyMistake,
+    errors_as_mistakes,
+    is_user_defined,
+    mistake_at_definition,
+)
 from emulators.check.properties.deadlock_and_termination import Deadlock, MessageBudget, Termination
 from emulators.check.properties.mutex import EntryOrder, EveryoneEnters, Fairness, MutualExclusion
 from emulators.check.properties.order import Causal, Fifo, TotalOrder
 from emulators.check.property import Property
-from emulators.trace.events import CALL, CHANGE, KINDS, QUIET
+from emulators.trace.events import CALL, CHANGE, EVENT_KINDS, QUIET
 
 if TYPE_CHECKING:  # what most runs do not need is imported where it is used
-    from emulators.check.property_files import Reference
+    from emulators.check.property_files import PropertyReference
 
 Constants = Mapping[str, Any]
 """The names of the exercise modules of a run."""
@@ -69,7 +74,7 @@ reported with the values that the function has read.
 """
 
 
-def by_name(*declared: Declared) -> dict[str, PropertyFactory]:
+def factories_by_name(*declared: Declared) -> dict[str, PropertyFactory]:
     """Return the factories of some properties by their names."""
     return {factory.kind.name: factory for factory in map(factory_of, declared)}
 
@@ -82,12 +87,12 @@ def factory_of(declared: Declared) -> PropertyFactory:
     if isinstance(declared, PropertyFactory):
         return declared
     if not _can_be_property(declared):
-        raise mistake_in(f"{declared!r:.60} is {_NO_PROPERTY}", declared)
+        raise mistake_at_definition(f"{declared!r:.60} is {_NO_PROPERTY}", declared)
     if isinstance(declared, type):
         return configured(declared)
-    from emulators.check.properties.invariant import invariant
+    from emulators.check.properties.invariant import make_invariant
 
-    return configured(invariant(declared))
+    return configured(make_invariant(declared))
 
 
 _NO_PROPERTY = "neither a class that extends Property nor a function of the list of devices"
@@ -112,7 +117,7 @@ def _complete(kind: type[Property]) -> type[Property]:
     return kind
 
 
-GENERAL_PROPERTIES: dict[str, PropertyFactory] = by_name(
+GENERAL_PROPERTIES: dict[str, PropertyFactory] = factories_by_name(
     configured(MutualExclusion),
     configured(Deadlock),
     configured(EveryoneEnters, numbered=True),
@@ -131,7 +136,7 @@ ChosenProperty = tuple[PropertyFactory, tuple[int, ...]]
 """What was chosen, and the number that was given with it, if any."""
 
 
-def choose(
+def choose_property(
     text: str, known: Mapping[str, PropertyFactory], unknown: Callable[[str], str]
 ) -> ChosenProperty:
     """Return the property that one name of ``--check`` means. Raises `UsageError`.
@@ -141,9 +146,9 @@ def choose(
     """
     name, equals, number = text.partition("=")
     if name not in known:
-        from emulators.check.property_files import reference_in
+        from emulators.check.property_files import parse_reference
 
-        if (reference := reference_in(text)) is None:
+        if (reference := parse_reference(text)) is None:
             raise UsageError(unknown(name))
         return _from_file(reference, text), ()
     offer = known[name]
@@ -162,11 +167,11 @@ def choose(
 
 def _linearizable(text: str) -> PropertyFactory:
     """Return the factory for ``linearizable=queue`` or ``linearizable=spec.py:Name``."""
-    from emulators.check.property_files import reference_in
+    from emulators.check.property_files import parse_reference
 
     if text in SPECIFICATIONS:
         return configured(Linearizable, text)
-    reference = reference_in(text)
+    reference = parse_reference(text)
     if reference is None:
         names = ", ".join(SPECIFICATIONS)
         raise UsageError(f"--check linearizable={text}: choose from {names}, or FILE.py:NAME")
@@ -181,7 +186,7 @@ def _linearizable(text: str) -> PropertyFactory:
     return PropertyFactory(Linearizable, make)
 
 
-def _from_file(reference: Reference, text: str) -> PropertyFactory:
+def _from_file(reference: PropertyReference, text: str) -> PropertyFactory:
     """Return the factory for a property in a file; its `kind` only has the name."""
 
     def make(constants: ChainMap[str, Any]) -> Property:
@@ -192,25 +197,27 @@ def _from_file(reference: Reference, text: str) -> PropertyFactory:
             made = found
             made.sentence = made.sentence or _complete(type(made)).sentence
         else:
-            with without_endless_loop():
+            with interrupt_endless_loop():
                 made = _made(factory_of(found), constants)
         _require_handlers(made, reference)
-        made.name, made.sealed = text, is_outside(made)
+        made.name, made.sealed = text, is_user_defined(made)
         return made
 
     return PropertyFactory(type(reference.name, (Property,), {"name": text}), make)
 
 
-_HANDLERS = [f"on_{kind}" for kind in ("event", *KINDS, CALL, CHANGE, QUIET)]
+_HANDLERS = [f"on_{kind}" for kind in ("event", *EVENT_KINDS, CALL, CHANGE, QUIET)]
 
 
-def _require_handlers(judge: Property, reference: Reference) -> None:
+def _require_handlers(judge: Property, reference: PropertyReference) -> None:
     """Raise `PropertyMistake` for a property that would hold because nobody ever asks it."""
     kind = type(judge)
     own = [name for name in dir(judge) if name.startswith("on_") and name not in _HANDLERS]
     for name in own:
         if meant := closest_match(name, _HANDLERS, 0.8):
-            raise mistake_in(f"{name} is never called: did you mean {meant}?", getattr(judge, name))
+            raise mistake_at_definition(
+                f"{name} is never called: did you mean {meant}?", getattr(judge, name)
+            )
     asked = (name for name in (*_HANDLERS, "end") if hasattr(judge, name))
     if all(getattr(kind, name, 0) is getattr(Property, name, 1) for name in asked):
         problem = f"{reference.name} checks nothing: give it on_change, on_quiet, on_send or end"
@@ -218,7 +225,7 @@ def _require_handlers(judge: Property, reference: Reference) -> None:
 
 
 def _made(offer: PropertyFactory, constants: Constants, *number: int) -> Property:
-    with mistakes_of(offer.kind.__init__, offer.make, offer.kind):
+    with errors_as_mistakes(offer.kind.__init__, offer.make, offer.kind):
         return offer.make(constants, *number)
 
 

@@ -13,11 +13,11 @@ HOLDS = "holds"
 VIOLATED = "violated"
 BLOCKED = "blocked"
 """Devices wait for something that a fault keeps from them, as the algorithm allows."""
-NOTHING = "nothing to judge"
+NOTHING_TO_JUDGE = "nothing to judge"
 UNDECIDED = "cannot tell"
 NOT_JUDGED = "not judged"
 """The run is unfinished, or the property itself has a mistake."""
-NOT_OVER = "the run is not over"
+RUN_NOT_OVER = "the run is not over"
 
 GOOD, BAD, OPEN = "good", "bad", "open"
 """The tones of a verdict: green, red, and yellow for all that is neither right nor wrong."""
@@ -28,13 +28,13 @@ def worst(*tones: str) -> str:
     return max(tones, key=(GOOD, OPEN, BAD).index)
 
 
-def holding(name: str) -> str:
+def describe_holds(name: str) -> str:
     """Return in words that a property holds."""
     return "no deadlock" if name == "deadlock" else f"{name} holds"
 
 
 @dataclass(frozen=True)
-class Judgement:
+class PropertyVerdict:
     """What a property has found. `detail` is what it looked at if it holds, and else the reason."""
 
     name: str
@@ -51,7 +51,7 @@ class Judgement:
         return {HOLDS: GOOD, VIOLATED: BAD}.get(self.outcome, OPEN)
 
     @property
-    def is_judged(self) -> bool:
+    def is_conclusive(self) -> bool:
         """Whether the property has had something to judge, and has come to a result."""
         return self.outcome in (HOLDS, VIOLATED, BLOCKED)
 
@@ -62,7 +62,7 @@ class Judgement:
             return f"{self.name}: {BLOCKED}"
         if self.outcome != HOLDS:
             return f"{self.name}: {self.outcome}: {self.detail}"
-        holds = holding(self.name)
+        holds = describe_holds(self.name)
         return f"{holds} ({self.detail})" if self.detail else holds
 
     def as_dict(self) -> dict[str, Any]:
@@ -72,7 +72,7 @@ class Judgement:
             "sentence": self.sentence,
             "outcome": self.outcome,
             "holds": {HOLDS: True, VIOLATED: False}.get(self.outcome),
-            "judged": self.is_judged,
+            "judged": self.is_conclusive,
             "looked_at": self.detail if self.outcome == HOLDS else "",
             "exempt": [{"device": index, "reason": why} for index, why in self.exempt.items()],
             "reason": "" if self.outcome == HOLDS else self.detail,
@@ -80,7 +80,7 @@ class Judgement:
         }
 
 
-def exempt_in_words(*judgements: Judgement) -> str:
+def describe_exemptions(*judgements: PropertyVerdict) -> str:
     """Return the devices that some properties have left out, with the reasons; or an empty text."""
     by_reason: dict[str, set[int]] = {}
     for judgement in judgements:

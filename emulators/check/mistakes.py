@@ -12,15 +12,15 @@ from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import (
     Unresponsive,
     describe,
+    display_path,
+    explain_missing_package,
     is_engine_file,
-    missing_package,
-    shown_path,
 )
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.Device import Device
-from emulators.trace.events import is_of_framework
+from emulators.trace.events import is_framework_class
 
-RAISED = (Exception, SystemExit, Unresponsive)
+PROPERTY_ERRORS = (Exception, SystemExit, Unresponsive)
 """What the code of a property may raise."""
 
 
@@ -32,19 +32,19 @@ class PropertyMistake(UsageError):
 
     def __init__(self, file: str, line: int, problem: str) -> None:
         super().__init__(file, line, problem)
-        self.file, self.line, self.problem = shown_path(file), line, problem
+        self.file, self.line, self.problem = display_path(file), line, problem
 
     def __str__(self) -> str:
         line = f", line {self.line}" if self.line else ""
         return f"your property, {self.file}{line}: {self.problem}"
 
 
-def is_outside(judge: object) -> bool:
+def is_user_defined(judge: object) -> bool:
     """Return whether the class of a property comes from outside the framework."""
-    return not is_of_framework(type(judge))
+    return not is_framework_class(type(judge))
 
 
-def codes_of(*authored: object) -> list[CodeType]:
+def user_code_objects(*authored: object) -> list[CodeType]:
     """Return the code outside the framework of some functions, or of classes with their bases."""
     members: list[object] = []
     for thing in authored:
@@ -56,55 +56,61 @@ def codes_of(*authored: object) -> list[CodeType]:
     return [code for code in found if not is_engine_file(code.co_filename)]
 
 
-def mistake_in(problem: str, *authored: object) -> PropertyMistake:
+def mistake_at_definition(problem: str, *authored: object) -> PropertyMistake:
     """Return a mistake at the beginning of the first of some functions or classes."""
-    for code in codes_of(*authored):
+    for code in user_code_objects(*authored):
         return PropertyMistake(code.co_filename, code.co_firstlineno, problem)
     return PropertyMistake(str(getattr(authored[-1], "__module__", "")), 0, problem)
 
 
-def mistake_of(error: BaseException, files: set[str], *authored: object) -> PropertyMistake:
+def mistake_from_error(error: BaseException, files: set[str], *authored: object) -> PropertyMistake:
     """Return an exception as a mistake in the last line of these files that it has passed."""
     passed = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)]
     if isinstance(error, SyntaxError) and error.filename:
         passed.append((error.filename, error.lineno or 0))
     places = [place for place in passed if place[0] in files]
     problem = _in_words(error)
-    mistake = PropertyMistake(*places[-1], problem) if places else mistake_in(problem, *authored)
+    mistake = (
+        PropertyMistake(*places[-1], problem)
+        if places
+        else mistake_at_definition(problem, *authored)
+    )
     mistake.__cause__ = error
     return mistake
 
 
-def blamed(error: BaseException, judge: object, method: object) -> BaseException:
+def blame_property(error: BaseException, judge: object, method: object) -> BaseException:
     """Return what a method of a property has raised, as a mistake unless the framework made it."""
     if isinstance(error, (CannotTell, PropertyMistake, MemoryError)):
         return error
-    given = given_code(judge)
+    given = user_callback_code(judge)
     passed = {frame.f_code for frame, _ in walk_tb(error.__traceback__)}
-    if not is_outside(judge) and passed.isdisjoint(given):
+    if not is_user_defined(judge) and passed.isdisjoint(given):
         return error
-    files = {code.co_filename for code in (*codes_of(type(judge)), *given)}
-    return mistake_of(error, files, method, type(judge))
+    files = {code.co_filename for code in (*user_code_objects(type(judge)), *given)}
+    return mistake_from_error(error, files, method, type(judge))
 
 
-def given_code(judge: object) -> list[CodeType]:
+def user_callback_code(judge: object) -> list[CodeType]:
     """Return the code of the functions from outside the framework that a property was given."""
     values = vars(judge).values()
-    return codes_of(*(value for value in values if callable(value) and not isinstance(value, type)))
+    return user_code_objects(
+        *(value for value in values if callable(value) and not isinstance(value, type))
+    )
 
 
 @contextlib.contextmanager
-def mistakes_of(*authored: object) -> Iterator[None]:
+def errors_as_mistakes(*authored: object) -> Iterator[None]:
     """Context manager: raise a mistake for an exception, if any of this code is from outside."""
     try:
         yield
     except (UsageError, CannotTell, MemoryError):
         raise
-    except RAISED as error:
-        files = {code.co_filename for code in codes_of(*authored)}
+    except PROPERTY_ERRORS as error:
+        files = {code.co_filename for code in user_code_objects(*authored)}
         if not files:
             raise
-        raise mistake_of(error, files, *authored) from error
+        raise mistake_from_error(error, files, *authored) from error
 
 
 def _in_words(error: BaseException) -> str:
@@ -116,4 +122,4 @@ def _in_words(error: BaseException) -> str:
         meant = closest_match(error.name, [*vars(error.obj), *dir(type(error.obj))], 0.75)
         advice = f"did you mean {meant}?" if meant else "is it set in __init__?"
         return f"device {error.obj._id} has no attribute {error.name!r}; {advice}"
-    return missing_package(error) or describe(error)
+    return explain_missing_package(error) or describe(error)

@@ -10,18 +10,18 @@ from collections import deque
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from emulators.check.guard import SafeProperty
-from emulators.check.mistakes import given_code, is_outside
+from emulators.check.guard import PropertyGuard
+from emulators.check.mistakes import is_user_defined, user_callback_code
 from emulators.check.property_interface import PropertyInterface
-from emulators.check.snapshots.device_copies import DeviceCopies, shown_devices
+from emulators.check.snapshots.device_copies import DeviceCopies, visible_devices
 from emulators.check.subjects import Subjects, as_subjects
 from emulators.check.violation import Violation
-from emulators.inspection.attributes import IMMUTABLE, variables_of
+from emulators.inspection.attributes import IMMUTABLE_TYPES, variables_of
 from emulators.kernel.drifting_clock import DriftingClock
-from emulators.kernel.this_thread import in_this_thread
+from emulators.kernel.this_thread import thread_state
 from emulators.kernel.time_units import seconds
 from emulators.trace.copies import all_immutable
-from emulators.trace.events import CHANGE, QUIET, AnyEvent, RawEvent, named
+from emulators.trace.events import CHANGE, QUIET, AnyEvent, RawEvent, as_event
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -111,11 +111,11 @@ class Property(PropertyInterface):
 
     _round = 0
 
-    device: _Computed[Mapping[int, Any]] = _Computed(shown_devices)
+    device: _Computed[Mapping[int, Any]] = _Computed(visible_devices)
     """Copies of the devices that have not crashed, in their current state, by index:
     `self.device[2]`.
     """
-    devices: _Computed[list[Any]] = _Computed(lambda: [*shown_devices().values()])
+    devices: _Computed[list[Any]] = _Computed(lambda: [*visible_devices().values()])
     """A list of copies of the devices that have not crashed, in their current state."""
 
     def __init__(self) -> None:
@@ -128,7 +128,7 @@ class Property(PropertyInterface):
         Use it when several properties derive the same thing from a device. Do not change the
         result.
         """
-        devices: Mapping[int, Any] = in_this_thread.active[2]  # `shown_devices`, without the call
+        devices: Mapping[int, Any] = thread_state.active[2]  # `visible_devices`, without the call
         if isinstance(devices, DeviceCopies):
             return devices.summary(index, function)  # type: ignore[no-any-return]
         return function(devices[index])
@@ -173,10 +173,10 @@ class Property(PropertyInterface):
         """
         return self._drifting_clocks.get(device, DriftingClock())
 
-    def attach_to(self, run: Simulation) -> Property | SafeProperty:
+    def attach_to(self, run: Simulation) -> Property | PropertyGuard:
         """Return what is to be told of a run in the place of this property."""
-        if is_outside(self) or given_code(self):
-            return SafeProperty(self, raises=True).attach_to(run)
+        if is_user_defined(self) or user_callback_code(self):
+            return PropertyGuard(self, raises=True).attach_to(run)
         self.note_clocks(run)
         return self
 
@@ -209,7 +209,7 @@ class Property(PropertyInterface):
                 self.name,
                 self.sentence,
                 str(reason),
-                tuple(named(events[at]) for at in shown),
+                tuple(as_event(events[at]) for at in shown),
                 str(hint),
                 notes=tuple(str(notes[at]) for at in shown if at < len(notes)),
                 about=as_subjects(about),
@@ -276,7 +276,7 @@ def frozen(value: Any, depth: int = 3) -> Hashable:
     copies of it are equal. Because such objects may refer to each other, they are followed only
     `depth` levels deep.
     """
-    if type(value) in IMMUTABLE:
+    if type(value) in IMMUTABLE_TYPES:
         return value  # type: ignore[no-any-return]
     if type(value) is tuple and all_immutable(map(type, value)):
         return value

@@ -16,15 +16,15 @@ from typing import Any, NamedTuple
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.check.guard import without_endless_loop
-from emulators.check.mistakes import RAISED, PropertyMistake, mistake_of
+from emulators.check.guard import interrupt_endless_loop
+from emulators.check.mistakes import PROPERTY_ERRORS, PropertyMistake, mistake_from_error
 from emulators.stdlib.loader import compile_file
 
 Namespace = Mapping[str, Any]
 _REFERENCE = re.compile(r"(?P<file>.+\.py)(?::(?P<name>[^:/\\]*))?", re.IGNORECASE)
 
 
-class Reference(NamedTuple):
+class PropertyReference(NamedTuple):
     """A name in a file, as in ``safety.py:one_leader``."""
 
     path: Path
@@ -37,10 +37,10 @@ class Reference(NamedTuple):
         """
         loader = _Loader(self.path.parent, program)
         try:
-            with without_endless_loop():
+            with interrupt_endless_loop():
                 module = loader.load(self.path)
-        except RAISED as error:
-            mistake = mistake_of(error, {*map(str, loader.modules)}, None)
+        except PROPERTY_ERRORS as error:
+            mistake = mistake_from_error(error, {*map(str, loader.modules)}, None)
             if not mistake.line:
                 mistake = PropertyMistake(str(self.path), 0, mistake.problem)
             raise mistake from error
@@ -60,7 +60,7 @@ class Reference(NamedTuple):
         return PropertyMistake(str(self.path), 0, problem + there)
 
 
-def reference_in(text: str) -> Reference | None:
+def parse_reference(text: str) -> PropertyReference | None:
     """Return what a text such as ``safety.py:one_leader`` refers to; None if it names no file.
 
     Raises `UsageError` for a file that cannot be read or compiled. Nothing is executed.
@@ -80,7 +80,7 @@ def reference_in(text: str) -> Reference | None:
     except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
         problem = f"SyntaxError: {getattr(error, 'msg', 'it is nested too deeply, or is not text')}"
         raise PropertyMistake(str(path), getattr(error, "lineno", 0) or 0, problem) from error
-    return Reference(path, name)
+    return PropertyReference(path, name)
 
 
 class _Loader:

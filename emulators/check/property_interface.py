@@ -140,6 +140,6 @@ class PropertyInterface(Observer):
         return {}
 
     @classmethod
-    def is_of_the_end(cls) -> bool:
+    def is_checked_only_at_end(cls) -> bool:
         """Return whether only the end of a run can violate the property."""
         return cls.end is not PropertyInterface.end and not cls.safety

@@ -16,14 +16,14 @@ _MOST_PLACES = 16
 """Waits in one turn of a loop that polls."""
 
 
-class Rest:
+class PollingDetector:
     """Notes where the tasks of one device have waited since it last did something."""
 
     def __init__(self) -> None:
         self._places: dict[Task, list[Hashable]] = {}
         self._polling: set[Task] = set()
 
-    def stir(self) -> None:
+    def reset(self) -> None:
         """Note that the device has had an event, or has changed."""
         self._places.clear()
         self._polling.clear()
@@ -40,7 +40,7 @@ class Rest:
             else:
                 places[:] = [*places[1 - _MOST_PLACES :], place]
 
-    def all_poll(self, tasks: Iterable[Task]) -> bool:
+    def are_all_polling(self, tasks: Iterable[Task]) -> bool:
         """Return whether all these tasks go round without doing anything."""
         return self._polling.issuperset(tasks)
 

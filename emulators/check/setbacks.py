@@ -16,14 +16,14 @@ if TYPE_CHECKING:
 _MOST_OF_LABEL = 40
 
 
-class Setback(NamedTuple):
+class FaultSummary(NamedTuple):
     """Something that has happened to a run, as in ``device 2 crashed``, and its events."""
 
     text: str
     events: tuple[Event, ...]
 
 
-class Setbacks(Observer):
+class FaultLog(Observer):
     """Observer that keeps the last crash of each device, and the last loss of each channel."""
 
     wants_names = True
@@ -35,7 +35,7 @@ class Setbacks(Observer):
         self._first: dict[str, int] = {}
 
     @classmethod
-    def of(cls, run: Simulation) -> Setbacks:
+    def for_run(cls, run: Simulation) -> FaultLog:
         """Return the observer of a run. It hears of the events from the first such call on."""
         for observer in run.observers:
             if isinstance(observer, cls):
@@ -49,12 +49,12 @@ class Setbacks(Observer):
 
     on_duplicate = on_corrupt = on_fail = on_partition
 
-    def later_than(self, time: int) -> set[str]:
+    def kinds_first_seen_after(self, time: int) -> set[str]:
         """Return the kinds of events that have happened in the run, but only after a time."""
         return {kind for kind, first in self._first.items() if first > time}
 
     @property
-    def first_failure(self) -> int | None:
+    def first_failure_time(self) -> int | None:
         """The time at which a device has first failed, if one has."""
         return self._first.get("fail")
 
@@ -76,15 +76,15 @@ class Setbacks(Observer):
         self._first.setdefault(event.kind, event.time)
         self._down.discard(event.device)
 
-    def crash(self) -> Setback | None:
+    def summarize_crashes(self) -> FaultSummary | None:
         """Return the crashes of the devices that are still down, or else of those that are back."""
         crashed = sorted(self._down or self._crashes)
         if not crashed:
             return None
         text = f"{devices(crashed)} crashed{'' if self._down else ' and restarted'}"
-        return Setback(text, tuple(self._crashes[device] for device in crashed))
+        return FaultSummary(text, tuple(self._crashes[device] for device in crashed))
 
-    def loss(self, waiting: Collection[int]) -> Setback | None:
+    def summarize_losses(self, waiting: Collection[int]) -> FaultSummary | None:
         """Return the losses, and name the last to a device that is `waiting`, or else from one.
 
         What was sent to a device that is down belongs to its crash.
@@ -96,4 +96,4 @@ class Setbacks(Observer):
         event, count = self._losses[sender, to][1], sum(self._losses[ends][0] for ends in channels)
         label = textwrap.shorten(message_label(event.envelope), _MOST_OF_LABEL, placeholder=" …")
         others = f"and {count - 1:,} other message{'s' * (count > 2)} were" if count > 1 else "was"
-        return Setback(f"{label} from device {sender} to device {to} {others} lost", (event,))
+        return FaultSummary(f"{label} from device {sender} to device {to} {others} lost", (event,))

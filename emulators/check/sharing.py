@@ -8,7 +8,7 @@ from typing import Any
 from emulators.check.property import Property
 from emulators.trace.events import Event
 
-Call = tuple[str, tuple[Any, ...]]
+HandlerCall = tuple[str, tuple[Any, ...]]
 """The name of a method, and its arguments."""
 
 
@@ -28,7 +28,7 @@ class SharingProperty(Property):
     `follow` changes in place.
     """
 
-    def follow(self, event: Event) -> Iterable[Call]:
+    def follow(self, event: Event) -> Iterable[HandlerCall]:
         """Override this to update the records for a `change`, `send` or `receive` event.
 
         It yields calls such as `("changed", (before, now))`. The method of that name is then called

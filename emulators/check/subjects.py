@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 from emulators.trace.events import MESSAGE_KINDS, RawEvent
 
-VALUE, MESSAGE, IGNORED, EVENT, CALL, MISSING, DEVICE = KINDS = (
+VALUE, MESSAGE, IGNORED, EVENT, CALL, MISSING, DEVICE = SUBJECT_KINDS = (
     *("value", "message", "ignored", "event"),
     *("call", "missing", "device"),
 )

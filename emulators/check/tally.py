@@ -6,27 +6,27 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from emulators.check.judgement import HOLDS, VIOLATED, Judgement, exempt_in_words
+from emulators.check.judgement import HOLDS, VIOLATED, PropertyVerdict, describe_exemptions
 
 
-class Vote(NamedTuple):
+class TallyEntry(NamedTuple):
     """What one run adds to the tally of a property. With `is_fault`, the property has failed."""
 
     name: str
     outcome: str
     detail: str
-    is_fault: bool
+    has_error: bool
 
     @classmethod
-    def of(cls, judgement: Judgement, is_fault: bool) -> Vote:
+    def from_verdict(cls, judgement: PropertyVerdict, is_fault: bool) -> TallyEntry:
         """Return the vote of a judgement."""
-        exempt = exempt_in_words(judgement) if judgement.outcome == HOLDS else ""
+        exempt = describe_exemptions(judgement) if judgement.outcome == HOLDS else ""
         detail = "; ".join(filter(None, [judgement.detail, exempt]))
         return cls(judgement.name, judgement.outcome, detail, is_fault)
 
 
 @dataclass
-class Tally:
+class PropertyTally:
     """Numbers of runs by the verdict of a property; `undecided` are those where it cannot tell.
 
     `first_violation` and `first_doubt` name a run, and give its reason; `first_held` names
@@ -47,22 +47,22 @@ class Tally:
         """Whether one of the runs would have exit status 1."""
         return bool(self.violated or self.undecided)
 
-    def count(self, vote: Vote, run: str) -> None:
+    def add(self, vote: TallyEntry, run: str) -> None:
         """Add the verdict of a finished run, which the options `run` repeat."""
         example = f"{run}: {vote.detail}"
         if vote.outcome == VIOLATED:
             self.violated += 1
             self.first_violation = self.first_violation or example
         elif vote.outcome != HOLDS:
-            self.undecided += vote.is_fault
-            self.not_judged += not vote.is_fault
+            self.undecided += vote.has_error
+            self.not_judged += not vote.has_error
             self.first_doubt = self.first_doubt or example
         else:
             self.held += 1
             self.first_held = self.first_held or (vote.detail and example)
 
 
-def tally_lines(tallies: Sequence[Tally]) -> Iterator[str]:
+def format_tallies(tallies: Sequence[PropertyTally]) -> Iterator[str]:
     """Return in words what several tallies of the same property say together."""
     name = tallies[0].name
     violated = sum(tally.violated for tally in tallies)

@@ -10,14 +10,14 @@ from emulators.check import subjects
 from emulators.check.subjects import Subject
 from emulators.inspection.attributes import variables_of
 
-Read = dict[int, dict[str, Any]]
+AttributeReads = dict[int, dict[str, Any]]
 """For each device, the attributes that were read, with their values."""
 _MOST_SUBJECTS = 6
 
 
-def what_is_read(function: Callable[[list[Any]], object], devices: Iterable[Any]) -> Read:
+def track_reads(function: Callable[[list[Any]], object], devices: Iterable[Any]) -> AttributeReads:
     """Call a function with some devices; return what it reads. Its exceptions do not count."""
-    read: Read = {}
+    read: AttributeReads = {}
     kinds = [(device, type(device)) for device in devices]
     try:
         with contextlib.suppress(Exception):
@@ -31,19 +31,21 @@ def what_is_read(function: Callable[[list[Any]], object], devices: Iterable[Any]
     return read
 
 
-def as_values(read: Read, first: Iterable[int] = ()) -> list[Subject]:
+def reads_as_subjects(read: AttributeReads, first: Iterable[int] = ()) -> list[Subject]:
     """Return what was read as subjects: that of some devices `first`, then what was read last."""
     indices = dict.fromkeys(index for index in (*first, *reversed(read)) if index in read)
     values = (subjects.value(index, name) for index in indices for name in reversed(read[index]))
     return [*values][:_MOST_SUBJECTS]
 
 
-def subjects_read(function: Callable[[list[Any]], object], devices: Iterable[Any]) -> list[Subject]:
+def subjects_read_by(
+    function: Callable[[list[Any]], object], devices: Iterable[Any]
+) -> list[Subject]:
     """Return the values that a function of the devices reads, as subjects."""
-    return as_values(what_is_read(function, devices))
+    return reads_as_subjects(track_reads(function, devices))
 
 
-def _noting(kind: Any, read: Read) -> type:
+def _noting(kind: Any, read: AttributeReads) -> type:
     """Return a subclass whose objects write into `read` which of their attributes are read."""
 
     def look(self: Any, name: str) -> Any:

@@ -15,7 +15,7 @@ from emulators.cli.commands.table import COMMANDS, all_commands
 from emulators.cli.host import Host
 from emulators.cli.options.course_option import course_of
 from emulators.course.catalog import current_course
-from emulators.start.file_locations import JOB_VARIABLE, PROGRAM, command
+from emulators.start.file_locations import JOB_VARIABLE, PROGRAM_NAME, command
 
 if TYPE_CHECKING:
     from argparse import Namespace
@@ -44,10 +44,13 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return status
     except UsageError as error:
         host.refused(error)
-        print(f"{PROGRAM}: {_one_line(str(error))}", file=sys.stderr)
+        print(f"{PROGRAM_NAME}: {_one_line(str(error))}", file=sys.stderr)
         return 2
     except MemoryError:
-        print(f"{PROGRAM}: there is not enough memory for this; try a smaller run", file=sys.stderr)
+        print(
+            f"{PROGRAM_NAME}: there is not enough memory for this; try a smaller run",
+            file=sys.stderr,
+        )
         return 2
     except KeyboardInterrupt:
         print("Interrupted", file=sys.stderr)
@@ -66,25 +69,25 @@ def status_of(result: CommandResult | int) -> int:
 
 def _explain(error: Exception) -> int:
     """Say what an unexpected exception means, and return the exit status."""
-    from emulators.start.obstacles import unloadable
+    from emulators.start.obstacles import explain_unloadable_package
 
     if isinstance(error, OSError) and error.errno in _OF_THE_MACHINE:
         where = f" {error.filename}" if error.filename else " the output"
-        print(f"{PROGRAM}: cannot write{where}: {error.strerror}", file=sys.stderr)
+        print(f"{PROGRAM_NAME}: cannot write{where}: {error.strerror}", file=sys.stderr)
         _silence_stdout()
         return 1
     if isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE):
         advice = "use fewer devices or jobs, or raise the limit with `ulimit -n`"
-        print(f"{PROGRAM}: too many open files; {advice}", file=sys.stderr)
+        print(f"{PROGRAM_NAME}: too many open files; {advice}", file=sys.stderr)
         return 2
-    if reason := unloadable(error):
+    if reason := explain_unloadable_package(error):
         print(reason, file=sys.stderr)
         return 2
     if sys.flags.dev_mode:  # python -X dev: whoever mends it wants the traceback
         raise error
-    from emulators.base.blame import fault
+    from emulators.base.blame import framework_failure
 
-    print(fault(error), file=sys.stderr)
+    print(framework_failure(error), file=sys.stderr)
     return 1
 
 
@@ -144,23 +147,23 @@ def perform(
     Returns its result, or only the exit status of one that has none. Raises `UsageError`.
     """
     for argument in given:
-        most = input_limits.ARGUMENT_CHARACTERS
-        input_limits.at_most(len(argument), most, "characters in one argument")
+        most = input_limits.MAX_ARGUMENT_LENGTH
+        input_limits.check_limit(len(argument), most, "characters in one argument")
         input_limits.check_digits(argument, "the command line")
     with course_of(given) as others:
         try:
             return _command(others, host, options, is_own_process)
         except UnknownArgument as unknown:
-            host.admit(unknown.meant)
+            host.admit(unknown.suggestion)
             owners = " and to ".join(_commands_with(unknown.option))
             belongs = f": it belongs to {owners}" if owners else ""
             raise UsageError(unknown.problem + belongs + unknown.advice) from None
         except (UsageError, OSError, MemoryError):
             raise
         except Exception as error:
-            from emulators.course.mistakes import mistake_in_course
+            from emulators.course.mistakes import describe_course_error
 
-            if mistake := mistake_in_course(error):
+            if mistake := describe_course_error(error):
                 raise UsageError(mistake) from None
             raise
 
@@ -209,10 +212,10 @@ def _read(
 @contextlib.contextmanager
 def _working() -> Iterator[None]:
     """Context manager: show that a command is alive, and end it if student code is stuck."""
-    from emulators.runs.stuck_code import last_words, say
+    from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
     from emulators.start.progress import Progress
 
-    with last_words(say), Progress("Working"):
+    with on_stuck_code(print_stuck_code), Progress("Working"):
         yield
 
 

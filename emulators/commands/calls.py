@@ -19,11 +19,11 @@ from emulators.commands.given_classes import (
 )
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.result import CommandResult
-from emulators.course.catalog import default_exercises, using_course
-from emulators.course.roles import algorithms_and_parts, usual_algorithm
+from emulators.course.catalog import default_exercises_folder, using_course
+from emulators.course.roles import algorithms_and_parts, default_algorithm
 from emulators.options.declaration import options_of
-from emulators.options.values import several
-from emulators.runs.config import REAL, RunConfig, exercise_file
+from emulators.options.values import ensure_list
+from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig, exercise_file
 
 _Options = ParamSpec("_Options")
 _Request = TypeVar("_Request", bound=Request)
@@ -109,7 +109,9 @@ def _request(kind: Any, program: Program, options: dict[str, Any], caller: dict[
         request = kind(**options, named=(*options,))
     script = caller.get("__file__") or ""
     is_program = script and Path(script).resolve() == Path(options.get("file") or "").resolve()
-    judges = (judge for name in _JUDGES for judge in several(getattr(request, name, None) or ()))
+    judges = (
+        judge for name in _JUDGES for judge in ensure_list(getattr(request, name, None) or ())
+    )
     refuse_stale(judges, copied, "" if is_program else script)
     return request
 
@@ -120,7 +122,7 @@ def _with_class(
     """Return the options for a device class, and the classes of the script that are copied."""
     refuse_files(options)
     elsewhere = [name for name in ("cluster", "isolated") if options.get(name)]
-    elsewhere += ["type"] * (options.get("type") in REAL) + ["jobs"] * (
+    elsewhere += ["type"] * (options.get("type") in REAL_PROCESS_TYPES) + ["jobs"] * (
         options.get("jobs") not in (None, 1)
     )
     given = GivenClasses([program], caller, kind.command in ("run", "explore") and not elsewhere)
@@ -143,12 +145,12 @@ def with_usual_algorithm(options: dict[str, Any]) -> dict[str, Any]:
     """Return some options; if they name only a lecture, with the first algorithm of its file."""
     if type(options.get("lecture")) is not int or options.get("algorithm"):
         return options
-    place = options.get("file") or options.get("exercises") or default_exercises()
+    place = options.get("file") or options.get("exercises") or default_exercises_folder()
     config = RunConfig(options["lecture"], "", exercises=Path(place))
     with suppress(SyntaxError):  # the run says where
-        found, _ = algorithms_and_parts(config.declaration, exercise_file(config))
-        return {**options, "algorithm": usual_algorithm(config.declaration, found) or None}
-    return {**options, "algorithm": next(iter(config.declaration.algorithms), None)}
+        found, _ = algorithms_and_parts(config.declared_lecture, exercise_file(config))
+        return {**options, "algorithm": default_algorithm(config.declared_lecture, found) or None}
+    return {**options, "algorithm": next(iter(config.declared_lecture.algorithms), None)}
 
 
 def _with_name(options: dict[str, Any], program: object) -> dict[str, Any]:

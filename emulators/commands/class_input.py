@@ -9,7 +9,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TypeVar
 
-from emulators.base.errors import UsageError, legible
+from emulators.base.errors import UsageError, replace_unprintable
 from emulators.base.usage_error import warn
 from emulators.commands.grade_request import ClassRequest
 from emulators.course.catalog import current_course
@@ -27,7 +27,7 @@ from emulators.grading.gradebook.written_files import WrittenFiles, copies_of
 from emulators.grading.sheets import Sheet, check_feedback, read_sheet
 from emulators.grading.sheets.filling import usual_targets
 from emulators.grading.suites import suite
-from emulators.start.file_locations import command_line
+from emulators.start.file_locations import format_command_line
 
 Value = TypeVar("Value")
 
@@ -72,7 +72,7 @@ class ClassInput:
     def say(self, *lines: str) -> None:
         """Tell the lines that are not empty; students' text in them cannot steer a terminal."""
         for line in filter(None, lines):
-            self._tell(legible(line))
+            self._tell(replace_unprintable(line))
 
     def _asking(self, read: Callable[[], Value]) -> Value | None:
         try:
@@ -110,7 +110,7 @@ class ClassInput:
         file, lecture = self.decisions_file, self._options.lecture
         if not (self._options.decisions or file.exists()):
             for other in decisions_beside(file, lecture):
-                option = command_line(["--decisions", other])
+                option = format_command_line(["--decisions", other])
                 warn(f"the decisions in {other} are not used; to use them, add {option}")
             return Decisions()
         return read_decisions(file, lecture, self._suite, self._students)

@@ -8,20 +8,20 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import UsageError, shown_path
+from emulators.base.errors import UsageError, display_path
 from emulators.base.input_limits import read_text
 from emulators.base.usage_error import warn
 from emulators.commands.hints import first_runs, options_that_run
 from emulators.commands.request import ProgramRequest
-from emulators.course.catalog import current_course, default_exercises
+from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE
-from emulators.network.scenario import Network, network_from_options, scenario_of
+from emulators.network.scenario import Network, network_from_options, to_network
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions, RunOptions
-from emulators.runs.config import RunConfig, digest, exercise_file
-from emulators.runs.program import usual_devices, usual_type
+from emulators.runs.config import RunConfig, exercise_file, program_digest
+from emulators.runs.program import default_device_count, default_network_type
 from emulators.runs.recording_header import config_of
-from emulators.runs.unsuitable_runs import lack_of_rounds, only_a_role
+from emulators.runs.unsuitable_runs import describe_missing_rounds, describe_role_only
 from emulators.start.file_locations import command
 
 if TYPE_CHECKING:
@@ -54,7 +54,7 @@ def _is_one_file(given: dict[str, Any]) -> bool:
 def config_for(
     request: ProgramRequest,
     recorded: Recorded | None = None,
-    timing: Callable[[RunConfig], str] = usual_type,
+    timing: Callable[[RunConfig], str] = default_network_type,
 ) -> RunConfig:
     """Return the configuration of the run that a request asks for. Raises `UsageError`.
 
@@ -80,17 +80,17 @@ def config_for(
     if recorded is not None:
         return replace(_replayed_config(recorded, given), checks=checks)
     config = RunConfig(**given, checks=checks)
-    if role := only_a_role(config):
+    if role := describe_role_only(config):
         warn(f"{config.algorithm} is {role}")
-    if lack := lack_of_rounds(config):
+    if lack := describe_missing_rounds(config):
         warn(lack)
-    config = config if "devices" in given else replace(config, devices=usual_devices(config))
+    config = config if "devices" in given else replace(config, devices=default_device_count(config))
     if not config.mix:
         return config
-    from emulators.runs.mixed_runs import undeclared_corners, with_named_mix
+    from emulators.runs.mixed_runs import resolve_mix, undeclared_edge_cases
 
-    config = with_named_mix(config, may_resize="devices" not in given)
-    for name in undeclared_corners(config):
+    config = resolve_mix(config, may_resize="devices" not in given)
+    for name in undeclared_edge_cases(config):
         warn(
             f"--mix {name} may have no effect: {config.algorithm} does not declare that corner case"
         )
@@ -103,7 +103,7 @@ def _completed(
     """Return the settings of a new run with its lecture and its timing. Raises `UsageError`."""
     given = {"lecture": NO_LECTURE, **given} if _is_one_file(given) else given
     _check_complete(given, called)
-    folder = given.get("exercises", default_exercises())
+    folder = given.get("exercises", default_exercises_folder())
     usual = timing(RunConfig(given["lecture"], given["algorithm"], exercises=folder))
     if given.get("type") == "stepping":
         return {**given, "synchronous": usual == "sync"}
@@ -113,7 +113,7 @@ def _completed(
 def _check_complete(given: dict[str, Any], called: str) -> None:
     """Raise `UsageError` if the lecture or the algorithm is missing, or there is none to name."""
     if "lecture" in given and "algorithm" not in given:
-        folder = given.get("exercises", default_exercises())
+        folder = given.get("exercises", default_exercises_folder())
         exercise_file(RunConfig(given["lecture"], "", exercises=folder))
     for name in ("lecture", "algorithm"):
         if name not in given:
@@ -125,7 +125,7 @@ def _with_script(path: Path, given: dict[str, Any]) -> dict[str, Any]:
     course = current_course()
     lecture = course.get(given.get("lecture", NO_LECTURE))
     if lecture is None or lecture.script is None:
-        scripted = ", ".join(str(other.number) for other in course.usable() if other.script)
+        scripted = ", ".join(str(other.number) for other in course.valid_lectures() if other.script)
         which = f"only lecture {scripted}" if scripted else "no lecture"
         raise UsageError(f"--script: {which} has scripts")
     text = read_text(path, "script")
@@ -141,7 +141,7 @@ def _network(
     """Return the network that the options describe, or None."""
     kind = given.get("type") or ("sync" if recorded is None else recorded.header.type)
     rounds = given.pop("latency", None) if kind == "sync" else None
-    if request.network is not None and not scenario_of(request.network):
+    if request.network is not None and not to_network(request.network):
         warn(f"the scenario {request.network} has no effect: its network is reliable")
     return network_from_options(
         request.network,
@@ -156,8 +156,8 @@ def _network(
 
 def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
     config = config_of(recorded.header, named := given.pop("exercises", None))
-    if named is None and config.exercises != default_exercises():
-        print(f"This is a run of {shown_path(str(exercise_file(config)))}.", file=sys.stderr)
+    if named is None and config.exercises != default_exercises_folder():
+        print(f"This is a run of {display_path(str(exercise_file(config)))}.", file=sys.stderr)
     if "network" in given and given.pop("network") != config.network:
         raise UsageError(
             f"{recorded.path} was recorded with a different network: leave out --network, "
@@ -169,13 +169,13 @@ def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
             how = f"with {flag.removeprefix('--')} {then}, not {value}"
             how = f"without {flag}" if then is None else how
             raise UsageError(f"{recorded.path} was recorded {how}: leave out {flag}")
-    if recorded.is_cut:
+    if recorded.is_truncated:
         words = (
-            f"{recorded.path} was cut off after {recorded.events} events: it is replayed up to "
+            f"{recorded.path} was cut off after {recorded.event_count} events: it is replayed up to "
             "that point"
         )
         print(words, file=sys.stderr)
-    if digest(config) != recorded.header.program:
+    if program_digest(config) != recorded.header.program:
         print("The exercise file has changed since the recording.", file=sys.stderr)
     return config
 

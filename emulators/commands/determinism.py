@@ -16,22 +16,22 @@ from emulators.commands.run_request import RunRequest
 from emulators.kernel.decisions import draw_seed
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
-from emulators.runs.program import check
-from emulators.runs.replay import words
-from emulators.runs.stuck_code import last_words, say
+from emulators.runs.program import validate_config
+from emulators.runs.replay import describe_recorded_event
+from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 from emulators.start.progress import Progress
 from emulators.stdlib.output_capture import capture_output
-from emulators.trace.recording import Line, Recorded
+from emulators.trace.recording import Recorded, RecordingLine
 
 
 def check_determinism(request: RunRequest, listener: RunListener) -> CommandResult:
     """Run twice with the same seed, and return whether both runs are equal."""
-    with request.in_course(), last_words(say):
+    with request.in_course(), on_stuck_code(print_stuck_code):
         config = config_for(request)
         prepare_data(config)
         if config.seed is None:
             config = replace(config, seed=draw_seed())
-        check(config)
+        validate_config(config)
         listener.begin(config, None)
         found = first_difference(config)
     if not found:
@@ -76,10 +76,10 @@ def difference(first: Path, second: Path) -> str:
     return ""
 
 
-def _said(line: Line | None, other: Line | None) -> str:
+def _said(line: RecordingLine | None, other: RecordingLine | None) -> str:
     if line is None:
         return "nothing"
-    text = words(line)
-    if other is not None and text == words(other):
+    text = describe_recorded_event(line)
+    if other is not None and text == describe_recorded_event(other):
         text += f", after the decisions {line.c}"
     return text

@@ -22,25 +22,30 @@ from emulators.explore import budget
 from emulators.explore.answer import (
     UNKNOWN,
     VIOLATED,
-    Answer,
     Counterexample,
-    as_dict,
-    lines,
-    verdict_line,
+    ExploreAnswer,
+    answer_to_json,
+    format_report,
+    format_verdict,
 )
 from emulators.explore.counterexample.schedule_notation import parse_schedule
-from emulators.explore.counterexample.shrink import preventing_delay
+from emulators.explore.counterexample.shrink import find_preventing_delay
 from emulators.explore.fault_model import Faults, with_byzantine_devices
 from emulators.explore.monitors.property_monitors import Predicate
-from emulators.explore.promises import with_promises
+from emulators.explore.promises import with_promised_checks
 from emulators.explore.search_options import GRAPH_CHECKS, STRATEGIES, SearchOptions, split_checks
-from emulators.explore.whole_answer import whole_answer
+from emulators.explore.whole_answer import run_search
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.runs.program import check
-from emulators.runs.signal_handlers import handling
-from emulators.runs.stuck_code import ENDLESS, does_not_end, last_words, say
+from emulators.runs.program import validate_config
+from emulators.runs.signal_handlers import handle_signals
+from emulators.runs.stuck_code import (
+    ENDLESS_LOOP_HINT,
+    describe_stuck_code,
+    on_stuck_code,
+    print_stuck_code,
+)
 from emulators.simulation.memory import install_psutil
 from emulators.simulation.timing.untimed import Bounds
 from emulators.start.progress import Progress
@@ -54,7 +59,7 @@ def _faults(flag: str, what: str) -> Any:
 
 
 def _conditions(flag: str, what: str) -> Any:
-    return option((), what, values.plain, "EXPR", flags=flag)
+    return option((), what, values.unwrap_numpy_scalar, "EXPR", flags=flag)
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
@@ -146,7 +151,7 @@ class ExploreRequest(ProgramRequest):
         "DEVICES",
     )
     invariants: Sequence[Predicate] = option(
-        (), "conditions that must hold in every state", values.plain, flags=""
+        (), "conditions that must hold in every state", values.unwrap_numpy_scalar, flags=""
     )
     goals: Sequence[str | Predicate] = _conditions(
         "--goal",
@@ -188,12 +193,14 @@ class ExploreRequest(ProgramRequest):
 class ExploreResult(CommandResult):
     """The result of a search."""
 
-    answer: Answer
+    answer: ExploreAnswer
     """How much was searched: the numbers of `states` and of `moves` between them, the `depth`, and
     the real time in `seconds`.
     """
 
-    def __init__(self, request: ExploreRequest, question: SearchOptions, answer: Answer) -> None:
+    def __init__(
+        self, request: ExploreRequest, question: SearchOptions, answer: ExploreAnswer
+    ) -> None:
         self._request, self._question, self.answer = request, question, answer
         self.verdict: str = answer.verdict
         """One of `"holds in every schedule"`, `"holds within bounds"`, `"no violation found"`,
@@ -203,11 +210,11 @@ class ExploreResult(CommandResult):
         """The run that was found, or None. It has the `violation`, the `schedule` as `--schedule`
         takes it, and the path of its `recording` if one was written.
         """
-        super().__init__(verdict_line(answer), answer.tone, status=status(answer))
+        super().__init__(format_verdict(answer), answer.tone, status=status(answer))
         if (example := answer.counterexample) is not None:
             self.hint, self.why = example.violation.hint, example.why
-            self.status = 1 if example.unsaved else self.status
-        elif answer.ended == "time":
+            self.status = 1 if example.save_error else self.status
+        elif answer.stop_reason == "time":
             self.hint = used_up(request.budget)
         elif answer.verdict != UNKNOWN:
             self.hint = "; ".join(answer.because)
@@ -220,10 +227,10 @@ class ExploreResult(CommandResult):
     def lines(self, with_run: bool = True, in_full: bool = False) -> Iterator[str]:
         """Return the run that was found or the bounds of the search, and how to see more."""
         example, request = self.counterexample, self._request
-        yield from lines(self.answer, with_run, in_full)
+        yield from format_report(self.answer, with_run, in_full)
         if example is not None and not example.lines and example.recording is None:
             yield f"See it:\n  {self._one_run(example.config)}"
-        elif self.answer.unjudged:
+        elif self.answer.unchecked_end_properties:
             yield f"  a single run was correct: {self._one_run(self._question.config)}"
         if example and _is_one_run(example) and example.schedule and request.schedule is None:
             again = request.without(*_OF_A_SEARCH, "record").command_line()
@@ -236,7 +243,7 @@ class ExploreResult(CommandResult):
 
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``."""
-        return as_dict(self.answer)
+        return answer_to_json(self.answer)
 
 
 def explore(request: ExploreRequest, listener: Listener | None = None) -> ExploreResult:
@@ -247,8 +254,13 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
     listener = listener or Listener()
     install_psutil()
     seconds = request.budget if request.schedule is None else None
-    as_ctrl_c = handling({"SIGTERM": signal.default_int_handler})
-    with request.in_course(), budget.limited(seconds), as_ctrl_c, last_words(say):
+    as_ctrl_c = handle_signals({"SIGTERM": signal.default_int_handler})
+    with (
+        request.in_course(),
+        budget.time_limit(seconds),
+        as_ctrl_c,
+        on_stuck_code(print_stuck_code),
+    ):
         question = _question(request, request.record or listener.scratch)
         config = question.config
         needed = " (--type async searches without rounds)" if request.type is None else ""
@@ -257,7 +269,7 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
             f"{config.heading}: searching all orders of messages "
             f"of {config.devices} devices{rounds}"
         )
-        with last_words(partial(_give_up, request, question, listener)):
+        with on_stuck_code(partial(_give_up, request, question, listener)):
             question, answer = _searched(question, request.schedule, seconds)
         example, recorded = answer.counterexample, None
         if example is not None:
@@ -266,7 +278,7 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
                 _explain(example, question)
             if not (example.is_goal or answer.todos):
                 with Progress("Tracing the counterexample"):
-                    example.why = example.trace()
+                    example.why = example.trace_causes()
             checks = _checks_that_show(example, question, request)
             if example.recording is not None:
                 recorded = RecordedRun(example.recording, request.program, checks)
@@ -280,14 +292,14 @@ def _give_up(
     request: ExploreRequest, question: SearchOptions, listener: Listener, place: SourceLocation
 ) -> None:
     """Tell the listener of code that catches even what ends an endless loop."""
-    result = ExploreResult(request, question, Answer(VIOLATED, [does_not_end(place)]))
-    result.hint = ENDLESS
+    result = ExploreResult(request, question, ExploreAnswer(VIOLATED, [describe_stuck_code(place)]))
+    result.hint = ENDLESS_LOOP_HINT
     listener.give_up(result)
 
 
 def _searched(
     question: SearchOptions, schedule: str | None, seconds: float | None
-) -> tuple[SearchOptions, Answer]:
+) -> tuple[SearchOptions, ExploreAnswer]:
     with Progress("Searching", unit="states", budget=seconds) as progress:
 
         def count(states: int, depth: int, frontier: int) -> None:
@@ -296,14 +308,14 @@ def _searched(
                 f"{frontier:,} of them still to explore, {depth:,} moves deep"
             )
 
-        return whole_answer(question, count, None if schedule is None else parse_schedule(schedule))
+        return run_search(question, count, None if schedule is None else parse_schedule(schedule))
 
 
 def _explain(example: Counterexample, question: SearchOptions) -> None:
     """Note which delay of a message would have prevented a violation."""
     with Progress("Looking for what would have prevented it"):
-        prevention = preventing_delay(example, question.random_run_checks)
-    example.change = "" if prevention is None else prevention.change
+        prevention = find_preventing_delay(example, question.random_run_checks)
+    example.prevention = "" if prevention is None else prevention.description
 
 
 def _checks_that_show(
@@ -322,7 +334,7 @@ def _is_one_run(example: Counterexample) -> bool:
     return example.violation.property not in GRAPH_CHECKS
 
 
-def status(answer: Answer) -> int:
+def status(answer: ExploreAnswer) -> int:
     """Return the exit status for an answer of `explore`."""
     if answer.verdict == VIOLATED:
         return 1
@@ -343,13 +355,15 @@ def _question(request: ExploreRequest, record: Path | None) -> SearchOptions:
         config.chosen_properties(checks)  # refuses others beside it
     is_unasked = not (checks or request.goals or request.invariants or request.symmetric)
     faults = Faults(*(getattr(request, f"most_{name}") for name in Faults._fields))
-    rounds = config.declared.in_rounds and not (faults or request.timeouts)
+    rounds = config.declared_algorithm.in_rounds and not (faults or request.timeouts)
     if request.schedule is not None:
         rounds = bool(parse_schedule(request.schedule).rounds)
     config = replace(config, type=request.type or ("sync" if rounds else "async"), checks=())
-    check(config)
+    validate_config(config)
     prepare_data(config)
-    input_limits.at_most(config.devices, input_limits.SEARCHED_DEVICES, "devices for a search")
+    input_limits.check_limit(
+        config.devices, input_limits.MAX_SEARCH_DEVICES, "devices for a search"
+    )
     question = SearchOptions(
         with_byzantine_devices(config, request.byzantine or ()),
         checks=() if NO_CHECKS in checks else checks,
@@ -371,6 +385,6 @@ def _question(request: ExploreRequest, record: Path | None) -> SearchOptions:
         usual_delays=request.type is None and not request.timeouts,
     )
     if is_unasked:
-        return with_promises(question)
+        return with_promised_checks(question)
     question.config.chosen_properties(question.run_properties)
     return question

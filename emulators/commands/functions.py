@@ -31,7 +31,7 @@ from emulators.commands.stress_request import StressRequest
 from emulators.commands.sweep_request import SweepRequest, varied_options
 from emulators.kernel.decisions import ReplayDiverged
 from emulators.options.run_options import RunOptions
-from emulators.options.values import several
+from emulators.options.values import ensure_list
 
 
 def _run(request: RunRequest) -> RunResult:
@@ -119,7 +119,7 @@ def _program(
     if algorithm is None or type(algorithm) is int:
         found = with_usual_algorithm({"lecture": algorithm, **given})
         return {name: found.get(name) for name in ("lecture", "algorithm")}, True
-    algorithms = several(algorithm)
+    algorithms = ensure_list(algorithm)
     names = {"algorithm": [getattr(kind, "__name__", kind) for kind in algorithms]}
     classes = [kind for kind in algorithms if not isinstance(kind, str)]
     if not classes:

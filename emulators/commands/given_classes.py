@@ -20,13 +20,13 @@ from emulators.base.errors import describe, is_framework_file, is_library_file
 from emulators.base.usage_error import UsageError, warn
 from emulators.course.catalog import current_course
 from emulators.Device import Device
-from emulators.inspection.definitions import NoDefinition, definitions_for
-from emulators.inspection.differences import Difference, differences
+from emulators.inspection.definitions import DefinitionNotFound, extract_definitions
+from emulators.inspection.differences import CopyDifference, find_copy_differences
 from emulators.inspection.references import classes_used_by
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import Scheduler, active
+from emulators.kernel.scheduler import Scheduler, activate_scheduler
 from emulators.MessageStub import MessageStub
-from emulators.start.file_locations import COPIES
+from emulators.start.file_locations import SCRIPT_BY_TEMP_FILE
 from emulators.stdlib.loader import Loader
 from emulators.stdlib.output_capture import capture_output
 
@@ -49,7 +49,7 @@ class GivenClasses:
         own = None if classes[0].__module__ == caller else own_file(classes)
         if own and self.lecture is not None and is_framework_file(str(own)):  # given code
             course = current_course()
-            self.file = course.exercise_file(course[self.lecture], course.exercises)
+            self.file = course.exercise_file(course[self.lecture], course.exercises_folder)
             return
         self.file = own or self._copy_of(classes, may_share, in_full=False)
         found = _differences(classes, self.file, "" if own else classes[0].__module__)
@@ -63,7 +63,7 @@ class GivenClasses:
         if self.lecture is None:
             return {"file": self.file}
         course = current_course()
-        is_usual = self.file == course.exercise_file(course[self.lecture], course.exercises)
+        is_usual = self.file == course.exercise_file(course[self.lecture], course.exercises_folder)
         return {"lecture": self.lecture} | ({} if is_usual else {"file": self.file})
 
     def _copy_of(self, classes: Sequence[type], may_share: bool, in_full: bool) -> Path:
@@ -72,33 +72,33 @@ class GivenClasses:
         if {kind.__module__ for kind in classes} != {classes[0].__module__} & sys.modules.keys():
             raise UsageError(f"put {names} into one file")
         try:
-            source, self.copied, self.is_confined = definitions_for(classes, may_share, in_full)
-        except NoDefinition as missing:
+            source, self.copied, self.is_confined = extract_definitions(classes, may_share, in_full)
+        except DefinitionNotFound as missing:
             raise UsageError(
                 f"each run reloads its program, but the definition of {missing} cannot be found: "
                 "define it with `class`, in a file or in a plain cell of a notebook"
             ) from None
         file = _written(f"{Path(script).stem or 'notebook'}.py", source)
         if script:
-            COPIES[str(file)] = script
+            SCRIPT_BY_TEMP_FILE[str(file)] = script
         return file
 
 
-def _differences(classes: Sequence[type], file: Path, script: str) -> list[Difference]:
+def _differences(classes: Sequence[type], file: Path, script: str) -> list[CopyDifference]:
     """Return where the classes that a file defines are not those that were given."""
     scheduler = Scheduler(Seeded(0))
     scheduler.attach()
     try:
-        with capture_output(), active(scheduler):
+        with capture_output(), activate_scheduler(scheduler):
             module = Loader(file.parent).load(file.stem)
     except Exception as error:  # of a file of its own, the run says why
-        return [Difference(describe(error), False)] if script else []
+        return [CopyDifference(describe(error), False)] if script else []
     copies = (getattr(module, kind.__name__, None) for kind in classes)
     pairs = zip(classes, copies, strict=True)
-    return [found for kind, copy in pairs for found in differences(kind, copy, script)]
+    return [found for kind, copy in pairs for found in find_copy_differences(kind, copy, script)]
 
 
-def _report(found: Sequence[Difference], name: str, is_copy: bool) -> None:
+def _report(found: Sequence[CopyDifference], name: str, is_copy: bool) -> None:
     """Warn of variables that runs take from their files; raise `UsageError` for all else."""
     for difference in (difference for difference in found if not difference.is_imported_data):
         advice = "move the class to its own file" if is_copy else "change it in its file"
@@ -143,8 +143,8 @@ def lecture_of(kind: type, or_base: bool = True) -> int | None:
     """Return the lecture whose exercise file has a class, `or_base` class of it."""
     course = current_course()
     for base in kind.__mro__ if or_base else [kind]:
-        for lecture in course.usable():
-            package = course.package(lecture.number)
+        for lecture in course.valid_lectures():
+            package = course.package_name(lecture.number)
             is_given = "." in package and f"{base.__module__}.".startswith(f"{package}.")
             if is_given or Path(_file_of(base)).name == f"{lecture.file}.py":
                 return lecture.number

@@ -10,13 +10,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from emulators.base.usage_error import UsageError, missing_folder, warn
+from emulators.base.usage_error import UsageError, missing_folder_error, warn
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.commands.grade_request import GradeRequest
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, RecordedRun, Row, Table
 from emulators.commands.run_request import RunRequest
-from emulators.course.catalog import LECTURES, current_course, using_course
+from emulators.course.catalog import BUILTIN_COURSE, current_course, using_course
 from emulators.grading.grader import Judging, Report, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel.judging import ParallelJudging
@@ -26,10 +26,10 @@ from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, check_imports, names_for, suite
 from emulators.grading.verdict import Verdict
-from emulators.runs.signal_handlers import handling, suspend
-from emulators.runs.stuck_code import last_words, say
-from emulators.start.course_folders import brings_lectures
-from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS
+from emulators.runs.signal_handlers import handle_signals, suspend_process
+from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
+from emulators.start.course_folders import defines_lectures
+from emulators.start.file_locations import COURSE_VARIABLE, PROVIDED_COURSE_DIR
 from emulators.start.progress import Progress
 
 _TONES = {Outcome.PASSED: GOOD, Outcome.FAILED: BAD, Outcome.COULD_NOT_RUN: BAD}
@@ -105,11 +105,11 @@ def grade(request: GradeRequest, listener: GradeListener | None = None) -> Grade
         request.check()
         program = request.program
         if not program.exists():
-            raise missing_folder(program)
+            raise missing_folder_error(program)
         if request.isolated:
             with _trusted_course(request.lecture, program):
                 return _isolated(request, program, listener)
-        with last_words(say), handling({"SIGTSTP": suspend}):
+        with on_stuck_code(print_stuck_code), handle_signals({"SIGTSTP": suspend_process}):
             return GradeResult(_tested(request, program, listener), program)
 
 
@@ -153,7 +153,7 @@ def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> 
 
     cases = suite(request.lecture, warns=True)
     check_imports(request.lecture)
-    entry = read(program, current_course().template(request.lecture).name)
+    entry = read(program, current_course().template_path(request.lecture).name)
     names = _names(request, cases, [])
     job = Job(
         request.lecture,
@@ -187,12 +187,12 @@ def _trusted_course(lecture: int, program: Path) -> contextlib.AbstractContextMa
     """
     course, submitted = current_course(), program.resolve()
     is_handed_in = Path(course.folder).resolve() in (submitted, submitted.parent)
-    is_named = COURSE_VARIABLE in os.environ or len(course.homes) == 1
-    if is_named or not (is_handed_in and lecture in LECTURES):
+    is_named = COURSE_VARIABLE in os.environ or len(course.roots) == 1
+    if is_named or not (is_handed_in and lecture in BUILTIN_COURSE):
         return contextlib.nullcontext()
-    if brings_lectures(course.folder):
+    if defines_lectures(course.folder):
         warn("graded by the framework's own suite; to use the suite in this folder, add --course .")
-    return using_course(ORIGINALS)
+    return using_course(PROVIDED_COURSE_DIR)
 
 
 def _names(request: GradeRequest, cases: list[Case], file_has: list[str]) -> dict[str, str]:
@@ -225,7 +225,7 @@ def _row(verdict: Verdict, program: Path) -> Row:
     """Return the row of a case, with the request that replays its failed run."""
     case, request = verdict.case, None
     if run := _recorded(verdict, program):
-        named = None if program == current_course().exercises else program
+        named = None if program == current_course().exercises_folder else program
         request = RunRequest(replay=run.recording, exercises=named, checks=run.checks)
     points = f"{verdict.points:g} of {case.points:g}"
     cells = case.name, str(verdict.outcome), points, verdict.gist or verdict.happened

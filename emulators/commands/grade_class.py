@@ -27,9 +27,9 @@ from emulators.grading.gradebook.rows import grade_of
 from emulators.grading.grades import Grade
 from emulators.grading.reports.class_page import Overview
 from emulators.grading.reports.html_page import for_student
-from emulators.processes.child_process import cores
-from emulators.start.progress import Progress, counted
-from emulators.start.required_packages import PACKAGES
+from emulators.processes.child_process import available_cores
+from emulators.start.progress import Progress, with_progress
+from emulators.start.required_packages import AUTO_INSTALLED_PACKAGES
 
 
 class ClassResult(CommandResult):
@@ -129,7 +129,7 @@ class _Grading:
             troubled = self._graded(left)
         overview = Overview(self._options.lecture, self._given.cases)
         grades = []
-        for hand_in in counted("Writing reports", self._hand_ins):
+        for hand_in in with_progress("Writing reports", self._hand_ins):
             job = self._class.job(hand_in)
             record = troubled.get(job.entry.name) or self._class.stored(job) or _changed(job)
             grades.append(self._shown(hand_in, job, record, overview))
@@ -138,7 +138,7 @@ class _Grading:
         return grades
 
     def _without_result(self) -> Iterator[HandIn]:
-        for hand_in in counted("Reading", self._hand_ins, "submissions"):
+        for hand_in in with_progress("Reading", self._hand_ins, "submissions"):
             job = self._class.job(hand_in)
             if not self._options.cluster:
                 _install_for(job.entry)
@@ -156,7 +156,9 @@ class _Grading:
     def _graded(self, left: Sequence[HandIn]) -> dict[str, Record]:
         """Grade submissions; return the results that could not be kept, by their names."""
         options, size = self._options, len(self._hand_ins)
-        count = min(options.jobs or cores(), cores(), len(left))  # more would only wait in turn
+        count = min(
+            options.jobs or available_cores(), available_cores(), len(left)
+        )  # more would only wait in turn
         where = f"the cluster at {options.cluster}" if options.cluster else f"{count} at a time"
         parts = (
             f"Grading lecture {options.lecture}, {size} submission{'s' * (size != 1)}",
@@ -192,7 +194,7 @@ class _Grading:
                 write_text(page, for_student(report, grade, record.file, job.seeds, job.rests_on))
             link = _link(page, self._given.places.overview)
         files = dict(job.entry.version(record.file).files) if record.file else {}
-        program = files.get(current_course().template(job.lecture).name, b"")
+        program = files.get(current_course().template_path(job.lecture).name, b"")
         overview.add(grade, report, program, link)
         return grade
 
@@ -207,7 +209,7 @@ def prepare(entries: Iterable[Entry], tell: Callable[[str], object] = print) -> 
 
 def _install_for(entry: Entry) -> None:
     """Install the packages that a submission imports, since it cannot do so in isolation."""
-    for module in entry.imports.intersection(PACKAGES):
+    for module in entry.imports.intersection(AUTO_INSTALLED_PACKAGES):
         find_spec(module)  # installs it: emulators/start/bootstrap.py
 
 

@@ -6,14 +6,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.base.input_limits import LONGEST_TIME
+from emulators.base.input_limits import MAX_DURATION
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import Request
 from emulators.commands.run_request import RECORD
-from emulators.course.catalog import current_course, default_exercises
+from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE
-from emulators.course.earlier_templates import ORIGINAL, TEMPLATES
-from emulators.course.template_choice import has_original
+from emulators.course.earlier_templates import ORIGINAL, TEMPLATE_KINDS
+from emulators.course.template_choice import has_original_template
 from emulators.grading.batch.sandbox import Limits
 from emulators.grading.suites import known_suites
 from emulators.options import values
@@ -30,7 +30,7 @@ LIMITS = "limits for each submission, when grading a class or using an autograde
 
 def _limit(text: object) -> int:
     """Return a limit; no system takes one beyond a billion."""
-    return min(values.positive_number(text), LONGEST_TIME)
+    return min(values.positive_number(text), MAX_DURATION)
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
@@ -42,8 +42,8 @@ class _GradingOptions(Request):
         "",
         "the template that the files are based on: this course's or the original course's "
         "(default: detected for each file)",
-        values.one_of(*TEMPLATES),
-        "|".join(TEMPLATES),
+        values.one_of(*TEMPLATE_KINDS),
+        "|".join(TEMPLATE_KINDS),
         group=OWN,
     )
     seeds: int | None = option(
@@ -92,7 +92,7 @@ class _GradingOptions(Request):
 
     def check(self) -> None:
         """Raise `UsageError` for what the lecture lacks; warn of options without an effect."""
-        if self.template == ORIGINAL and not has_original(self.lecture):
+        if self.template == ORIGINAL and not has_original_template(self.lecture):
             current_course().lecture(self.lecture)
             raise UsageError(f"--template original: lecture {self.lecture} has only one template")
         install_psutil()
@@ -143,7 +143,7 @@ class GradeRequest(_GradingOptions):
     @property
     def program(self) -> Path:
         """The file or the folder that is graded."""
-        return self.file or self.exercises or default_exercises()
+        return self.file or self.exercises or default_exercises_folder()
 
     def check(self) -> None:
         """Raise `UsageError` for what the lecture lacks; warn of options without an effect."""

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from emulators.course.catalog import current_course
 from emulators.inspection.device_classes import find_algorithms
-from emulators.start.course_folders import SUITES
+from emulators.start.course_folders import SUITES_FOLDER
 from emulators.start.file_locations import IN_BROWSER
 
 if TYPE_CHECKING:
@@ -34,7 +34,7 @@ def first_runs() -> tuple[list[str], list[str]]:
     course, runs = current_course(), []
     for lecture, _ in _lectures_with_algorithms():
         runs.append(["--lecture", str(lecture.number), "--algorithm", _usual(lecture)])
-        suite = course.locate(lecture.number, SUITES, f"test_lecture{lecture.number}.py")
+        suite = course.locate(lecture.number, SUITES_FOLDER, f"test_lecture{lecture.number}.py")
         if os.path.isfile(suite):
             return runs[0], runs[-1]
     first = next(iter(runs), ["--lecture", "N", "--algorithm", "NAME"])
@@ -43,7 +43,7 @@ def first_runs() -> tuple[list[str], list[str]]:
 
 def _lectures_with_algorithms() -> Iterator[tuple[Lecture, list[str]]]:
     course = current_course()
-    for lecture in course.usable():
+    for lecture in course.valid_lectures():
         if found := _algorithms_in(
             course.locate(lecture.number, "exercises", f"{lecture.file}.py")
         ):
@@ -58,10 +58,12 @@ def _algorithms_in(file: str) -> list[str]:
 
 
 def _usual(lecture: Lecture) -> str:
-    from emulators.course.roles import algorithms_and_parts, usual_algorithm
+    from emulators.course.roles import algorithms_and_parts, default_algorithm
 
     file = current_course().locate(lecture.number, "exercises", f"{lecture.file}.py")
-    return usual_algorithm(lecture, algorithms_and_parts(lecture, file)[0] or _algorithms_in(file))
+    return default_algorithm(
+        lecture, algorithms_and_parts(lecture, file)[0] or _algorithms_in(file)
+    )
 
 
 def used_up(budget: float) -> str:

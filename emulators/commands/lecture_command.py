@@ -13,8 +13,8 @@ from emulators.commands.run import run
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import active
-from emulators.runs.program import check, load
+from emulators.kernel.scheduler import activate_scheduler
+from emulators.runs.program import load, validate_config
 from emulators.stdlib.output_capture import capture_output
 
 
@@ -59,7 +59,7 @@ class LectureCommand(ProgramRequest):
         file cannot be loaded.
         """
         config = config_for(self)
-        check(config)
-        with capture_output(), active(config.scheduler(Seeded(0))):
+        validate_config(config)
+        with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
             modules = load(config)[0].modules()
         return next((vars(module)[name] for module in modules if name in vars(module)), None)

@@ -22,7 +22,7 @@ def lecture_of_file(file: Path) -> int | None:
 
     by_name: list[int] = []
     by_classes: list[int] = []
-    for lecture in current_course().usable():
+    for lecture in current_course().valid_lectures():
         template = template_named(f"{lecture.file}.py")
         if not program.classes & template.algorithms:
             continue

@@ -12,7 +12,7 @@ from emulators.base.usage_error import UsageError, warn
 from emulators.course.catalog import using_course
 from emulators.options import values
 from emulators.options.declaration import PathOption, option, options_of
-from emulators.options.run_options import PROGRAM, RunOptions
+from emulators.options.run_options import PROGRAM_GROUP, RunOptions
 from emulators.options.values import BadValue
 from emulators.start.file_locations import command
 
@@ -40,7 +40,7 @@ class Request:
                 self._set(name, known.default)
             elif not known.is_default(value):
                 try:
-                    self._set(name, known.checked(value))
+                    self._set(name, known.parse(value))
                 except BadValue as error:
                     raise BadValue(f"argument {known.flag}: {error}") from None
 
@@ -53,7 +53,9 @@ class Request:
 
     def given(self) -> dict[str, Any]:
         """Return the options that are given, by their names; first those that say what runs."""
-        known = sorted(options_of(type(self)).values(), key=lambda known: known.group != PROGRAM)
+        known = sorted(
+            options_of(type(self)).values(), key=lambda known: known.group != PROGRAM_GROUP
+        )
         return {
             option.name: value
             for option in known
@@ -74,8 +76,8 @@ class Request:
     def words(self) -> list[str]:
         """Return the command line that means the same, to show it to a person."""
         known, name = options_of(type(self)), [self.command] * (self.command != "run")
-        typed = (pair for pair in self.given().items() if known[pair[0]].is_typed)
-        return [*name, *(word for name, value in typed for word in known[name].words(value))]
+        typed = (pair for pair in self.given().items() if known[pair[0]].is_on_command_line)
+        return [*name, *(word for name, value in typed for word in known[name].to_arguments(value))]
 
     def command_line(self) -> str:
         """Return what a person types for this request."""
@@ -84,7 +86,7 @@ class Request:
     def plain(self) -> dict[str, Any]:
         """Return its options as values of JSON, from which the same request can be made."""
         known = options_of(type(self))
-        return {name: known[name].plain(value) for name, value in self.given().items()}
+        return {name: known[name].to_json(value) for name, value in self.given().items()}
 
     def in_course(self) -> contextlib.AbstractContextManager[object]:
         """Return a context manager in which its course is the current one."""

@@ -10,30 +10,34 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.usage_error import UsageError
-from emulators.check.guard import raise_mistake
+from emulators.check.guard import raise_first_mistake
 from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.listener import Listener
 from emulators.commands.result import RecordedRun
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
 from emulators.kernel.time_units import seconds
-from emulators.runs.config import NO_CHECKS, REAL, UNASKED, RunConfig
-from emulators.runs.default_checks import with_promises
+from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, REAL_PROCESS_TYPES, RunConfig
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.prepared_run import Result, Run, prepared
-from emulators.runs.recording_header import with_finding
-from emulators.runs.recording_reader import check_damage, following, read_recording
-from emulators.runs.signal_handlers import ENDINGS, handling, interruptible
-from emulators.runs.stuck_code import last_words, say, speaking
-from emulators.start.file_locations import COPIES, command
+from emulators.runs.recording_header import with_recorded_violation
+from emulators.runs.recording_reader import (
+    raise_if_damaged,
+    read_recording,
+    with_recorded_decisions,
+)
+from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals, interruptible
+from emulators.runs.stuck_code import finish_if_stuck, on_stuck_code, print_stuck_code
+from emulators.start.file_locations import SCRIPT_BY_TEMP_FILE, command
 from emulators.start.progress import Progress
-from emulators.trace.console_and_log_files import Console, LogFiles
+from emulators.trace.console_and_log_files import ConsolePrinter, LogFileWriter
 
 if TYPE_CHECKING:
     from pathlib import Path
 
     from emulators.check.violation import Violation
     from emulators.runs.run_in_processes import LocalDevice, RealRun
-    from emulators.stdlib.loader import Program
+    from emulators.stdlib.loader import ProgramCode
     from emulators.trace.recording import Recorded
     from emulators.why.answer import Why
 
@@ -42,7 +46,7 @@ class RunListener(Listener):
     """Hears of a run. Unless it `is_quiet`, the run prints its messages, on a `console`."""
 
     is_quiet = True
-    console: Console | None = None
+    console: ConsolePrinter | None = None
     observers: Sequence[object] = ()
 
     def begin(self, config: RunConfig, recorded: Recorded | None) -> None:
@@ -61,17 +65,17 @@ def run(request: RunRequest, listener: RunListener | None = None) -> RunResult:
     Raises `UsageError`, and `ReplayDiverged` if a replay departs before its first event.
     """
     listener = listener or RunListener()
-    with request.in_course(), last_words(say), opened(request) as recorded:
+    with request.in_course(), on_stuck_code(print_stuck_code), opened(request) as recorded:
         config = config_for(request, recorded)
-        config = with_finding(config, recorded.header) if recorded else config
-        config = config if request.properties else with_promises(config)
+        config = with_recorded_violation(config, recorded.header) if recorded else config
+        config = config if request.properties else with_default_checks(config)
         prepare_data(config)
         record = request.record or (None if _kept_replay(request) else listener.scratch)
-        if config.type in REAL and recorded is None:
+        if config.type in REAL_PROCESS_TYPES and recorded is None:
             result = _in_processes(request, config, record, listener)
         else:
             result = _simulated(request, config, record, recorded, listener)
-        raise_mistake(result.run.emulator.properties)
+        raise_first_mistake(result.run.emulator.properties)
         return result
 
 
@@ -100,24 +104,26 @@ def _result(request: RunRequest, result: Result, record: Path | None) -> RunResu
 
 
 def _explained(
-    request: RunRequest, config: RunConfig, violation: Violation, program: Program | None = None
+    request: RunRequest, config: RunConfig, violation: Violation, program: ProgramCode | None = None
 ) -> Why:
     """Repeat a run, and return the chain of one of its violations."""
     from emulators.why.questions import explain
 
-    simulated = replace(config, type="async") if config.type in REAL else config
+    simulated = replace(config, type="async") if config.type in REAL_PROCESS_TYPES else config
     with request.in_course(), Progress("Tracing the run"):
         return explain(simulated, violation, program=program)
 
 
 def _again(request: RunRequest, seed: int) -> str:
     """Return the command that repeats a run, or an empty text if there is none."""
-    if request.properties or request.adversary or str(request.program) in COPIES:  # of a script
+    if (
+        request.properties or request.adversary or str(request.program) in SCRIPT_BY_TEMP_FILE
+    ):  # of a script
         return ""
     plain = request.without("record", "log")
     if request.replay:
         return plain.command_line() if _kept_replay(request) else ""
-    if request.type not in REAL:
+    if request.type not in REAL_PROCESS_TYPES:
         return replace(plain, seed=seed).command_line()
     program: dict[str, Any] = {
         "file": request.file,
@@ -134,8 +140,8 @@ def _simulated(
     recorded: Recorded | None,
     listener: RunListener,
 ) -> RunResult:
-    logs = [LogFiles(request.log)] if request.log else []
-    program: Program = {}
+    logs = [LogFileWriter(request.log)] if request.log else []
+    program: ProgramCode = {}
     with prepared(
         config,
         observers=[*request.observers, *logs, *listener.observers],
@@ -155,13 +161,13 @@ def _simulated(
             listener.end(result)
             listener.give_up(result)
 
-        with interruptible(made), speaking(made, give_up):
+        with interruptible(made), finish_if_stuck(made, give_up):
             ended = go(made, recorded)
         if recorded is not None and ended.departure:
-            check_damage(config, recorded)
+            raise_if_damaged(config, recorded)
         result = _result(request, ended, record)
         if result.failed:
-            same = following(ended.config, recorded) if recorded else ended.config
+            same = with_recorded_decisions(ended.config, recorded) if recorded else ended.config
             result.explain = partial(_explained, request, same, program=program)
             result.again = _again(request, ended.seed)
         listener.end(result)
@@ -177,7 +183,7 @@ def go(made: Run, recorded: Recorded | None = None) -> Result:
         if emulator.closed:
             return "checking the final state"
         if recorded is not None and made.replay is not None:
-            return f"{made.replay.events:,} of {recorded.events:,} events"
+            return f"{made.replay.matched_events:,} of {recorded.event_count:,} events"
         if emulator.in_rounds:
             return f"round {_of_limit(emulator.number_of_rounds, limits.rounds)}, {messages}"
         now = seconds(emulator.scheduler.now)
@@ -207,16 +213,16 @@ def _in_processes(
             listener.announce(f"Device {here.index} runs here, at {address}")
 
     with (
-        handling(dict.fromkeys(ENDINGS, signal.default_int_handler)),
-        run_in_processes.prepared(
+        handle_signals(dict.fromkeys(TERMINATION_SIGNALS, signal.default_int_handler)),
+        run_in_processes.prepared_in_processes(
             config, here, quiet=listener.is_quiet, record=record, log=request.log, announce=announce
         ) as made,
     ):
         with Progress("Running", details=lambda: _reported(made)):
             ended = made.go()
         result = _result(request, ended, record)
-        if result.failed and made.repetition is not None:
-            result.explain = partial(_explained, request, made.repetition)
+        if result.failed and made.replay_config is not None:
+            result.explain = partial(_explained, request, made.replay_config)
             result.again = _again(request, ended.seed)
         listener.end(result)
     return result
@@ -225,7 +231,7 @@ def _in_processes(
 def _reported(made: RealRun) -> str:
     """Return how many messages the processes of a run have reported."""
     children = [*made.supervisor.children.values()]
-    sent = sum(child.counted.get("messages", 0) for child in children)
+    sent = sum(child.statistics.get("messages", 0) for child in children)
     return "checking the final state" if made.supervisor.elapsed else f"{sent:,} messages"
 
 
@@ -236,7 +242,7 @@ def _here(request: RunRequest, config: RunConfig) -> tuple[RunConfig, LocalDevic
 
     if request.hosts is None or request.index is None:
         return config, None
-    if config.checks not in ((UNASKED,), (NO_CHECKS,)):
+    if config.checks not in ((DEFAULT_CHECKS,), (NO_CHECKS,)):
         raise UsageError(
             "--check works only for runs on a single machine: record this one with --record, join "
             f"the parts with {command()} join, and check the replay"

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 
-from emulators.base.errors import DEADLOCK, Failure, group_reports, listed
-from emulators.check.describe_violations import violation_lines
+from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures, listed
+from emulators.check.describe_violations import format_violation
 from emulators.check.violation import Violation
 from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import Verdict, is_stuck, untouched_parts
+from emulators.runs.verdict import RunVerdict, is_deadlock, untouched_parts
 from emulators.trace.events import Event
 from emulators.why.answer import Why
 from emulators.why.reporting import has_chain, indented, marked_lines
@@ -33,11 +33,13 @@ class Cause:
     def lines(self, run: Result) -> list[str]:
         """Return its report: what is wrong, the chain, and what else is violated in that way."""
         if self.failure is not None:
-            lines = group_reports([self._with_chain(self.failure, run), *run.failures[1:]])[:1]
+            lines = format_grouped_failures(
+                [self._with_chain(self.failure, run), *run.failures[1:]]
+            )[:1]
         else:
             events = () if has_chain(self.why) else self.violation.events
             shown, chain = replace(self.violation, events=events), indented(self.why.text())
-            lines = [*violation_lines(shown, run.witness, run.emulator.liars, chain)]
+            lines = [*format_violation(shown, run.source_locations, run.emulator.liars, chain)]
         verb = "is" if len(self.alike) == 1 else "are"
         alike = [f"  {listed(self.alike)} {verb} violated in the same way."] * bool(self.alike)
         return "\n".join([*lines, *alike]).rstrip().split("\n")
@@ -47,13 +49,13 @@ class Cause:
         text, details = self.why.text(), failure.details
         if not self.why.lines:
             return replace(failure, details=[*details, *text])
-        if failure.problem == DEADLOCK and is_stuck(run):
+        if failure.problem == DEADLOCK_PROBLEM and is_deadlock(run):
             requests = run.emulator.critical_section.requests
-            details = [*requests.lines()] if requests else []
+            details = [*requests.describe_waits()] if requests else []
         return replace(failure, details=[*details, "", *text, ""], last_message="")
 
 
-def causes_of(run: Result, verdict: Verdict, explain: Callable[[Violation], Why]) -> list[Cause]:
+def causes_of(run: Result, verdict: RunVerdict, explain: Callable[[Violation], Why]) -> list[Cause]:
     """Return the causes of a run, first the one that its verdict names.
 
     What the end of a run lacks after a failure or a deadlock follows from that, and is not traced.
@@ -65,7 +67,7 @@ def causes_of(run: Result, verdict: Verdict, explain: Callable[[Violation], Why]
     causes: list[Cause] = []
     if not is_recorded and (run.todos or untouched_parts(run.config)):
         return []
-    if not is_recorded and (run.failures or is_stuck(run)):
+    if not is_recorded and (run.failures or is_deadlock(run)):
         failure = next(iter(run.failures), None)
         if (first := _violation_of(failure, violations, run)) is not None:
             causes.append(Cause(first, explain(first), failure))
@@ -87,9 +89,9 @@ def _violation_of(
     """Return the violation that a failure is, or a deadlock without one; None if no line of the
     program has caused it.
     """
-    if failure is None or failure.problem == DEADLOCK:
+    if failure is None or failure.problem == DEADLOCK_PROBLEM:
         named = (violation for violation in violations if violation.property == "deadlock")
-        return next(named, Violation("deadlock", "", DEADLOCK))
+        return next(named, Violation("deadlock", "", DEADLOCK_PROBLEM))
     if failure.ours or failure.device is None:
         return None
     if failure.when.startswith("in print_result"):  # a repetition of the run alone has no failure

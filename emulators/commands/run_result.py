@@ -6,17 +6,17 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import Failure, devices, group_reports
-from emulators.check.describe_violations import report_lines, verdict_as_dict
-from emulators.check.judgement import Judgement
+from emulators.base.errors import Failure, devices, format_grouped_failures
+from emulators.check.describe_violations import format_verdicts, verdict_as_dict
+from emulators.check.judgement import PropertyVerdict
 from emulators.check.violation import Violation
 from emulators.commands.result import CommandResult
 from emulators.course.declaration import NO_LECTURE, Score
-from emulators.runs.advice import advice_on
-from emulators.runs.config import REAL
+from emulators.runs.advice import find_hint_and_location
+from emulators.runs.config import REAL_PROCESS_TYPES
 from emulators.runs.prepared_run import Result
-from emulators.runs.results import marked, printed_results
-from emulators.runs.verdict import Verdict, is_stuck, verdict_of
+from emulators.runs.results import capture_results, mark_byzantine_lines
+from emulators.runs.verdict import RunVerdict, is_deadlock, verdict_of
 from emulators.simulation.deadlock import explain_standstill
 from emulators.trace.statistics import Statistics
 
@@ -40,9 +40,9 @@ class RunResult(CommandResult):
     explain: Callable[[Violation], Why] | None = None
     again = ""
 
-    def __init__(self, run: Result, verdict: Verdict | None = None, is_replay: bool = False):
+    def __init__(self, run: Result, verdict: RunVerdict | None = None, is_replay: bool = False):
         self.run, self._is_replay = run, is_replay
-        self._printed = [*printed_results(run.emulator)]
+        self._printed = [*capture_results(run.emulator)]
         self._verdict = verdict = verdict or verdict_of(run)
         self.devices: Sequence[Any] = run.devices
         """The devices, with all their attributes as they were at the end."""
@@ -52,7 +52,7 @@ class RunResult(CommandResult):
         """The lines that the devices printed in `print_result`."""
         self.statistics: Statistics = run.statistics
         """The counts of messages, bytes, rounds and faults."""
-        self.properties: Sequence[Judgement] = verdict.judgements
+        self.properties: Sequence[PropertyVerdict] = verdict.judgements
         """What each property found. An entry has the `name` and `sentence` of the property, an
         `outcome` such as `"holds"`, a `detail` that says what was examined or what is wrong, and
         the `violation` or None.
@@ -62,15 +62,15 @@ class RunResult(CommandResult):
         self.observers: Sequence[object] = [*run.emulator.observers]
         self.todos: Sequence[str] = run.todos
         """The parts of the exercise that are not implemented yet."""
-        hint, place = advice_on(run.emulator)
+        hint, place = find_hint_and_location(run.emulator)
         super().__init__(str(verdict), verdict.tone, status=status_of(run), hint=hint, place=place)
 
     @cached_property
     def score(self) -> Score | None:  # type: ignore[override]
         """What the run has achieved, in a lecture that is a game."""
-        from emulators.course.layout import Layout
+        from emulators.course.layout import LectureLayout
 
-        return Layout(self.run.config.declaration.picture).score(self.run.devices)
+        return LectureLayout(self.run.config.declared_lecture.picture).score(self.run.devices)
 
     @cached_property
     def causes(self) -> list[Cause]:
@@ -90,7 +90,7 @@ class RunResult(CommandResult):
     @property
     def report(self) -> Sequence[str]:
         """The lines that come before the verdict."""
-        statistics = [f"\t{line}" for line in self.statistics.lines()]
+        statistics = [f"\t{line}" for line in self.statistics.format_lines()]
         parts = {
             "Results": self.result_lines(),
             "Statistics": statistics,
@@ -98,18 +98,18 @@ class RunResult(CommandResult):
         }
         lines = (line for title, lines in parts.items() if lines for line in (title, *lines))
         departure = [f"Replay: {self.run.departure}"] * bool(self.run.departure)
-        reports = [*group_reports(self.run.emulator.warnings), *self.failure_reports()]
+        reports = [*format_grouped_failures(self.run.emulator.warnings), *self.failure_reports()]
         causes = (line for cause in reversed(self.causes) for line in ("", *cause.lines(self.run)))
         without_end = self.why_without_end()
         return [*lines, *departure, *reports, *without_end, *causes, *self.how_to_repeat()]
 
     def failure_reports(self) -> list[str]:
         """Return the reports of the failures, but for the one that is among the `causes`."""
-        return group_reports(self.failures)[any(cause.failure for cause in self.causes) :]
+        return format_grouped_failures(self.failures)[any(cause.failure for cause in self.causes) :]
 
     def result_lines(self) -> list[str]:
         """Return what the devices have printed; each line of a byzantine one ends with a mark."""
-        return marked(self._printed)
+        return mark_byzantine_lines(self._printed)
 
     def property_lines(self) -> list[str]:
         """Return what the properties have found that are not among the `causes`.
@@ -118,14 +118,16 @@ class RunResult(CommandResult):
         """
         run, traced = self.run, self._chains()
         shown = [judgement for judgement in self.properties if judgement.name not in traced]
-        if run.config.is_unasked:
+        if run.config.uses_default_checks:
             is_reported = "deadlock" if run.failures else ""
             shown = [
                 judgement
                 for judgement in shown
                 if (judgement.violation or judgement.hint) and judgement.name != is_reported
             ]
-        return [f"\t{line}" for line in report_lines(shown, run.witness, run.emulator.liars)]
+        return [
+            f"\t{line}" for line in format_verdicts(shown, run.source_locations, run.emulator.liars)
+        ]
 
     def _chains(self) -> dict[str, Why]:
         """Return the chain of each property that was traced, by its name."""
@@ -135,7 +137,7 @@ class RunResult(CommandResult):
     def why_without_end(self) -> list[str]:
         """Return in words why a run has hit its limit: all devices wait, or some send for ever."""
         emulator, counted = self.run.emulator, self.statistics
-        if not self.run.ended.startswith("limit") or self.run.config.type in REAL:
+        if not self.run.ended.startswith("limit") or self.run.config.type in REAL_PROCESS_TYPES:
             return []
         if emulator.standstill:
             return [f"Nothing more can happen: {explain_standstill(emulator)[0]}"]
@@ -143,7 +145,7 @@ class RunResult(CommandResult):
         senders = [index for index, (sent, received) in pairs if sent > max(_MANY, 10 * received)]
         if not senders:
             return []
-        last, place = emulator.findings.last_sender or (None, None)
+        last, place = emulator.diagnostics.message_limit_sender or (None, None)
         where = f" ({place.file}, line {place.line})" if place and last in senders else ""
         ends = "sends" if len(senders) == 1 else "send"
         return [f"{devices(senders).capitalize()} {ends} endlessly{where}"]
@@ -152,11 +154,11 @@ class RunResult(CommandResult):
         """Return the line that says how to step through a run that went wrong, or its seed."""
         run, config = self.run, self.run.config
         if self.causes and self.again:
-            from emulators.runs.replay_hint import step_through
+            from emulators.runs.replay_hint import format_stepping_hint
 
-            return [f"  {step_through(self.again)}"]
-        is_repeatable = not (self._is_replay or config.actions or config.type in REAL)
-        is_wrong = run.failures or (run.violations and not config.is_unasked)
+            return [f"  {format_stepping_hint(self.again)}"]
+        is_repeatable = not (self._is_replay or config.actions or config.type in REAL_PROCESS_TYPES)
+        is_wrong = run.failures or (run.violations and not config.uses_default_checks)
         return [f"Repeat this run with --seed {self.seed}"] if is_repeatable and is_wrong else []
 
     def as_dict(self) -> dict[str, Any]:
@@ -185,7 +187,7 @@ class RunResult(CommandResult):
                 for failure in self.failures
             ],
             "properties": [
-                verdict_as_dict(found, run.witness, liars) | chains.get(found.name, {})
+                verdict_as_dict(found, run.source_locations, liars) | chains.get(found.name, {})
                 for found in self.properties
             ],
             "byzantine": sorted(liars),
@@ -204,8 +206,8 @@ def status_of(run: Result) -> int:
     """Return the exit status of a run: only properties that were asked for, or recorded, count."""
     if run.ended == "interrupted":
         return 130
-    is_refuted = (run.violations or run.faults) and not run.config.is_unasked
+    is_refuted = (run.violations or run.property_errors) and not run.config.uses_default_checks
     is_as_found = run.config.finding is not None and run.properties[0].violation
     has_failed = run.failures or run.departure or is_as_found
-    is_deadlock = run.emulator.stopped_by == "moves" and is_stuck(run)
-    return 1 if has_failed or is_refuted or is_deadlock else 0
+    has_deadlocked = run.emulator.stopped_by == "moves" and is_deadlock(run)
+    return 1 if has_failed or is_refuted or has_deadlocked else 0

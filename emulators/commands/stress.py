@@ -16,27 +16,32 @@ from emulators.commands.hints import used_up
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.stress_request import StressRequest
-from emulators.network.fault_kinds import FAULTS
-from emulators.processes.child_process import cores
+from emulators.network.fault_kinds import MODEL_FAULTS
+from emulators.processes.child_process import available_cores
 from emulators.runs.config import RunConfig
-from emulators.runs.failure_model import Model
-from emulators.runs.recording_reader import following, read_recording
-from emulators.runs.replay_hint import commands
-from emulators.runs.signal_handlers import ENDINGS, handling, suspend
-from emulators.runs.stuck_code import last_words
+from emulators.runs.failure_model import FailureModel
+from emulators.runs.recording_reader import read_recording, with_recorded_decisions
+from emulators.runs.replay_hint import replay_hint_lines
+from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals, suspend_process
+from emulators.runs.stuck_code import on_stuck_code
 from emulators.start.file_locations import command
 from emulators.start.progress import Progress
 from emulators.stress import answer as words
 from emulators.stress import search
-from emulators.stress.finds import Find, shrink_find, shrink_run, up_to_repetition
+from emulators.stress.finds import (
+    StressCounterexample,
+    shrink_failure,
+    shrink_run,
+    truncate_at_repetition,
+)
 from emulators.stress.model import models_of
-from emulators.stress.search import Answer
-from emulators.stress.series import Attacker
-from emulators.stress.story import Story, save, story_of
+from emulators.stress.search import StressOutcome
+from emulators.stress.series import SeriesRunner
+from emulators.stress.story import RunNarrative, narrate_run, record_to_file
 from emulators.why.answer import Why
 
 _SHRINKING = "Shrinking the counterexample"
-_STATUSES = {words.UNBROKEN: 0, words.BROKEN: 1, words.UNKNOWN: 3}
+_STATUSES = {words.NOT_BROKEN: 0, words.BROKEN: 1, words.UNKNOWN: 3}
 _NOT_DETERMINISTIC = (
     "look for a dependence on the order of a set of objects, id(), os.urandom, a real clock, or a "
     "file"
@@ -56,13 +61,13 @@ class StressResult(CommandResult):
     def __init__(self, verdict: str, summary: str, tone: str) -> None:
         super().__init__(summary, tone, status=_STATUSES[verdict])
         self.verdict, self.scope, self.unsaved, self.is_interrupted = verdict, "", "", False
-        self.answer: Answer | None = None
+        self.answer: StressOutcome | None = None
         """What was tried: the `seed` of the search, and a `tally` of its runs."""
-        self.counterexample: Find | None = None
+        self.counterexample: StressCounterexample | None = None
         """The failing run after shrinking, or None if no run failed. Its `run.size` counts the
         `messages`, `faults` and `devices` that are left.
         """
-        self.story: Story | None = None
+        self.story: RunNarrative | None = None
         self.recording: Path | None = None
         """The file to which the counterexample was written, or None."""
         self.advice: list[str] = []
@@ -76,7 +81,9 @@ class StressResult(CommandResult):
         """Return the run that was found, and what to do next; in brief, only what is violated."""
         find, story = self.counterexample, None if is_brief else self.story
         found = (
-            words.find_lines(find, story, in_full, None if is_brief else self.why) if find else ()
+            words.describe_counterexample(find, story, in_full, None if is_brief else self.why)
+            if find
+            else ()
         )
         return [*found, *(() if is_brief else self.advice)]
 
@@ -85,11 +92,14 @@ class StressResult(CommandResult):
         find = None
         if self.counterexample and self.story:
             recording = str(self.recording) if self.recording else None
-            find = {**words.find_as_dict(self.counterexample, self.story), "recording": recording}
+            find = {
+                **words.counterexample_to_json(self.counterexample, self.story),
+                "recording": recording,
+            }
             find["why"] = (self.why or Why()).as_dict()
         return {
             "verdict": self.verdict,
-            **(words.as_dict(self.answer) if self.answer else {}),
+            **(words.outcome_to_json(self.answer) if self.answer else {}),
             "find": find,
             "interrupted": self.is_interrupted,
             "text": self.summary,
@@ -104,7 +114,11 @@ def stress(request: StressRequest, listener: Listener | None = None) -> StressRe
     """
     request.check()
     work = _Stress(request, listener or Listener())
-    with request.in_course(), last_words(work.give_up), handling({"SIGTSTP": suspend}):
+    with (
+        request.in_course(),
+        on_stuck_code(work.give_up),
+        handle_signals({"SIGTSTP": suspend_process}),
+    ):
         result = work.shrink() if request.is_of_one_run else work.search()
     result.is_interrupted = work.is_interrupted
     return result
@@ -119,7 +133,7 @@ class _Stress:
 
     def give_up(self, place: SourceLocation) -> None:
         """Tell the listener of code that catches even what ends an endless loop."""
-        self._listener.give_up(StressResult(words.BROKEN, words.endless_line(place), BAD))
+        self._listener.give_up(StressResult(words.BROKEN, words.format_endless_loop(place), BAD))
 
     def search(self) -> StressResult:
         """Search for a failing run, and shrink it."""
@@ -130,10 +144,10 @@ class _Stress:
         if self.is_interrupted and not answer.tally.runs:
             raise KeyboardInterrupt
         result = StressResult(
-            words.verdict_of(answer), words.last_line(answer), words.tone_of(answer)
+            words.verdict_of(answer), words.format_summary(answer), words.severity_of(answer)
         )
         result.answer, result.scope = answer, _scope(models)
-        runs = answer.found.number if answer.found else answer.tally.runs
+        runs = answer.found.run_number if answer.found else answer.tally.runs
         others = request.without("budget", "jobs", "cluster", "seed", "runs")
         limits = ("--seed", str(answer.seed), "--runs", str(runs))
         again = command(*others.words(), *limits)
@@ -141,16 +155,16 @@ class _Stress:
             self._show(result, answer.find, command(*others.without("record").words(), *limits))
         elif answer.found is not None:
             result.hint, result.advice = _NOT_DETERMINISTIC, [f"  try: {_NOT_DETERMINISTIC}"]
-        elif not (answer.tally.todos or answer.lost):
+        elif not (answer.tally.todos or answer.lost_worker):
             same = ["To repeat these runs:", f"  {again}"] if runs else []
-            result.advice = [*words.tried_lines(answer), *same]
+            result.advice = [*words.describe_coverage(answer), *same]
             if request.seconds is not None and runs != request.runs:
                 result.hint = used_up(request.seconds)
         if self.is_interrupted and answer.found is None:
             result.status = 130
         return result
 
-    def _answer(self, models: Sequence[Model]) -> Answer:
+    def _answer(self, models: Sequence[FailureModel]) -> StressOutcome:
         request = self._request
         with self._counting("Searching", request.runs, request.seconds) as go_on:
             answer = search.stress(
@@ -159,15 +173,17 @@ class _Stress:
                 runs=request.runs,
                 seconds=request.seconds,
                 effort=0,
-                jobs=request.jobs or cores(),
+                jobs=request.jobs or available_cores(),
                 cluster=request.cluster or "",
                 go_on=go_on,
             )
         if answer.found is not None:
-            self._listener.found(StressResult(words.BROKEN, words.found_line(answer.found), BAD))
+            self._listener.found(
+                StressResult(words.BROKEN, words.format_unshrunk_failure(answer.found), BAD)
+            )
             with self._counting(_SHRINKING) as go_on:
-                find = shrink_find(answer.found, Attacker(models), go_on=go_on)
-                answer.find = find and up_to_repetition(find)
+                find = shrink_failure(answer.found, SeriesRunner(models), go_on=go_on)
+                answer.find = find and truncate_at_repetition(find)
         return answer
 
     def shrink(self) -> StressResult:
@@ -177,34 +193,34 @@ class _Stress:
         self._listener.announce(f"{config.heading}: shrinking a run of {config.devices} devices")
         with self._counting(_SHRINKING) as go_on:
             find = shrink_run(config, go_on=go_on, **self._request.bounds())
-            find = find and up_to_repetition(find)
+            find = find and truncate_at_repetition(find)
         if find is None:
             text = "That run does not fail, so there is nothing to shrink."
             if not config.checks:
                 text += " Use --check to name a property that the algorithm does not promise."
-            return StressResult(words.UNBROKEN, text, OPEN)
-        result = StressResult(words.BROKEN, words.find_line(find), BAD)
+            return StressResult(words.NOT_BROKEN, text, OPEN)
+        result = StressResult(words.BROKEN, words.summarize_counterexample(find), BAD)
         self._show(result, find, self._request.without("record").command_line())
         return result
 
-    def _show(self, result: StressResult, find: Find, again: str) -> None:
+    def _show(self, result: StressResult, find: StressCounterexample, again: str) -> None:
         """Add a counterexample to a result, and record it. `again` finds it once more."""
         request, config = self._request, find.run.config
         record = request.record or self._listener.scratch
-        result.counterexample, result.hint = find, find.run.flaw.violation.hint
+        result.counterexample, result.hint = find, find.run.defect.violation.hint
         self._listener.found(result)
         with Progress("Repeating the counterexample"), self._deferring():
-            result.story = story_of(config)
-            result.why = None if find.run.flaw.is_costly else find.trace()
+            result.story = narrate_run(config)
+            result.why = None if find.run.defect.is_costly else find.explain_failure()
             try:
                 if record is not None:
-                    save(replace(config, checks=find.checks), record)
+                    record_to_file(replace(config, checks=find.checks), record)
                     result.recorded = RecordedRun(record, request.program, find.checks)
                     result.recording = request.record
             except UsageError as error:
                 result.unsaved = str(error)
         if result.recording is not None:
-            result.advice = [*commands(result.recording, config.exercises, find.checks)]
+            result.advice = [*replay_hint_lines(result.recording, config.exercises, find.checks)]
         else:
             result.advice = ["To keep it as a recording:", f"  {again} --record run.jsonl"]
 
@@ -216,7 +232,7 @@ class _Stress:
                 raise KeyboardInterrupt
             self.is_interrupted = True
 
-        return handling(dict.fromkeys(ENDINGS, interrupt))
+        return handle_signals(dict.fromkeys(TERMINATION_SIGNALS, interrupt))
 
     @contextlib.contextmanager
     def _counting(
@@ -237,14 +253,14 @@ def _given_run(request: StressRequest) -> RunConfig:
     if request.replay is None:
         return config_for(request)
     with contextlib.closing(read_recording(request.replay, request.program)) as recorded:
-        return following(config_for(request, recorded), recorded)
+        return with_recorded_decisions(config_for(request, recorded), recorded)
 
 
-def _models(request: StressRequest) -> list[Model]:
+def _models(request: StressRequest) -> list[FailureModel]:
     """Return the models in which to attack the algorithm. Raises `UsageError`."""
     config = config_for(
         request.with_lecture_of_file(),
-        timing=lambda run: "sync" if run.declared.in_rounds else "async",
+        timing=lambda run: "sync" if run.declared_algorithm.in_rounds else "async",
     )
     prepare_data(config)
     models = models_of(config, devices=request.sizes, types=[config.type], **request.bounds())
@@ -256,7 +272,7 @@ def _models(request: StressRequest) -> list[Model]:
     return models
 
 
-def _heading(models: Sequence[Model], request: StressRequest) -> Iterator[str]:
+def _heading(models: Sequence[FailureModel], request: StressRequest) -> Iterator[str]:
     """Return what is going to be tried, and what is missing for that."""
     config = models[0].config
     yield f"{config.heading}: {_scope(models)}"
@@ -266,11 +282,11 @@ def _heading(models: Sequence[Model], request: StressRequest) -> Iterator[str]:
         yield f"{config.algorithm} promises nothing; choose properties with --check"
 
 
-def _scope(models: Sequence[Model]) -> str:
+def _scope(models: Sequence[FailureModel]) -> str:
     """Return in words how many devices are tried, and against which faults."""
     config, allowed = models[0].config, models[0].faults
-    sizes = words.span(model.config.devices for model in models)
+    sizes = words.format_range(model.config.devices for model in models)
     rounds = " in rounds" * (config.type == "sync")
-    faults = ", ".join(fault for fault in FAULTS if fault in allowed)
+    faults = ", ".join(fault for fault in MODEL_FAULTS if fault in allowed)
     against = f"against {faults}" if faults else "without faults"
     return f"{sizes} devices{rounds}, {against}"

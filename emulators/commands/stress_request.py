@@ -8,34 +8,38 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base import input_limits
-from emulators.base.files import Replacement
+from emulators.base.files import AtomicWriter
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import OUTPUT, record_of_find
-from emulators.network.fault_kinds import FAULTS
+from emulators.network.fault_kinds import MODEL_FAULTS
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.options.values import BadValue
-from emulators.runs.prepared_run import open_for_writing
+from emulators.runs.prepared_run import open_recording_for_writing
 
 _BUDGET = 30.0
 
 
 def _sizes(text: object) -> range:
-    numbers = values.several(text)
-    low, colon, high = values.text_of(numbers[:1] + numbers[1:][-1:], True).partition(":")
+    numbers = values.ensure_list(text)
+    low, colon, high = values.format_option_value(numbers[:1] + numbers[1:][-1:], True).partition(
+        ":"
+    )
     first, last = map(values.whole_number, (low, high if colon else low))
     if first > last:
         raise BadValue(f"{text!r}: the lower value must come first, as in 3:5")
     if first < 2:
         raise BadValue(f"a network needs at least 2 devices, not {first}")
-    if last > input_limits.SEARCHED_DEVICES:
-        raise BadValue(f"at most {input_limits.SEARCHED_DEVICES:,} devices")
+    if last > input_limits.MAX_SEARCH_DEVICES:
+        raise BadValue(f"at most {input_limits.MAX_SEARCH_DEVICES:,} devices")
     return range(first, last + 1)
 
 
 def _faults(text: object) -> tuple[str, ...]:
-    names = tuple(name.strip() for name in values.text_of(values.several(text)).split(","))
+    names = tuple(
+        name.strip() for name in values.format_option_value(values.ensure_list(text)).split(",")
+    )
     if "none" in names and len(names) > 1:
         raise BadValue("none cannot be combined with a fault")
     return () if "none" in names else names
@@ -69,7 +73,7 @@ class StressRequest(ProgramRequest):
     )
     faults: Sequence[str] | None = option(
         None,
-        f"the faults that may happen: {', '.join(FAULTS)}, or none (default: the faults that the "
+        f"the faults that may happen: {', '.join(MODEL_FAULTS)}, or none (default: the faults that the "
         "algorithm must tolerate)",
         _faults,
         "NAME,NAME…",
@@ -195,7 +199,11 @@ def check_writable(path: Path, is_recording: bool = False) -> None:
         raise UsageError(f"cannot write {path}: there is no folder {path.parent}")
     try:
         if path.is_file() or not path.exists():  # else it is a pipe, which is opened once
-            with open_for_writing(path) if is_recording and path.exists() else Replacement(path):
+            with (
+                open_recording_for_writing(path)
+                if is_recording and path.exists()
+                else AtomicWriter(path)
+            ):
                 pass
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None

@@ -14,14 +14,14 @@ from emulators.commands.run_request import RunRequest
 from emulators.commands.sweep_plan import plan_for
 from emulators.commands.sweep_request import SweepRequest
 from emulators.experiments import report
-from emulators.experiments.conduct import Means, conduct
-from emulators.experiments.experiment import Experiment, provide_figures
+from emulators.experiments.conduct import ExecutionOptions, run_experiment
+from emulators.experiments.experiment import Experiment, ensure_matplotlib
 from emulators.experiments.findings import needs_fit
-from emulators.experiments.plan import Plan, distinct
-from emulators.experiments.results import BadRun, Results
-from emulators.runs.signal_handlers import ENDINGS, handling
-from emulators.runs.stuck_code import last_words, say
-from emulators.start.bootstrap import install
+from emulators.experiments.plan import ExperimentPlan, distinct
+from emulators.experiments.results import BadRun, ExperimentResults
+from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
+from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
+from emulators.start.bootstrap import install_group
 from emulators.start.file_locations import IN_BROWSER
 from emulators.start.required_packages import SetupError
 
@@ -34,9 +34,9 @@ class SweepResult(Experiment, CommandResult):
     Boolean context.
     """
 
-    def __init__(self, results: Results, fits: bool) -> None:
+    def __init__(self, results: ExperimentResults, fits: bool) -> None:
         Experiment.__init__(self, results, fits)
-        rows, failed = results.rows, sum(row.failed for row in results.rows)
+        rows, failed = results.rows, sum(row.failed_count for row in results.rows)
         violated = {
             name: None for row in rows for name, tally in row.tallies.items() if tally.is_bad
         }
@@ -74,7 +74,7 @@ class SweepResult(Experiment, CommandResult):
     @property
     def remarks(self) -> list[str]:
         """What its user has to know about the measurements."""
-        return [*report.remarks(self.results)]
+        return [*report.warning_lines(self.results)]
 
     def __bool__(self) -> bool:
         return True
@@ -96,13 +96,19 @@ def sweep(
     Without `has_files` its classes are those of this process, and no command can play a run.
     """
     is_here = not has_files or (listener is not None and listener.is_confined)
-    with request.in_course(), last_words(say), handling(dict.fromkeys(ENDINGS, _interrupt)):
+    with (
+        request.in_course(),
+        on_stuck_code(print_stuck_code),
+        handle_signals(dict.fromkeys(TERMINATION_SIGNALS, _interrupt)),
+    ):
         request.check()
         plan = plan_for(request, has_files)
         if request.plot:
             _check_figure(plan)
         fits = needs_fit(plan) and request.fit and _can_fit()
-        results = conduct(plan, Means(request.jobs, request.cluster or "", is_here, request.again))
+        results = run_experiment(
+            plan, ExecutionOptions(request.jobs, request.cluster or "", is_here, request.again)
+        )
         if not results.rows:
             raise NothingMeasured(interruption(results))
         return SweepResult(results, fits)
@@ -120,22 +126,22 @@ def write_files(request: SweepRequest, result: SweepResult) -> None:
             warn(f"{path} was not written, because no run produced a value")
 
 
-def interruption(results: Results) -> str:
+def interruption(results: ExperimentResults) -> str:
     """Return in words how far an interrupted experiment has come."""
     count = f"{len(results.rows):,} of {len(results.plan.points):,} rows"
-    return f"Interrupted after {count}" + "; the same command resumes" * results.is_kept
+    return f"Interrupted after {count}" + "; the same command resumes" * results.is_resumable
 
 
 def _interrupt(number: int, frame: Any) -> NoReturn:
     raise KeyboardInterrupt
 
 
-def _check_figure(plan: Plan) -> None:
+def _check_figure(plan: ExperimentPlan) -> None:
     """Raise `UsageError` before anything runs if there can be no figure."""
-    others = [name for name in plan.varied if name != plan.axis]
+    others = [name for name in plan.varied_options if name != plan.axis]
     curves = distinct([point.values[name] for name in others] for point in plan.points)
-    input_limits.at_most(len(curves), input_limits.FIGURE_CURVES, "curves for a figure")
-    provide_figures()
+    input_limits.check_limit(len(curves), input_limits.MAX_FIGURE_CURVES, "curves for a figure")
+    ensure_matplotlib()
 
 
 def _can_fit() -> bool:
@@ -143,16 +149,16 @@ def _can_fit() -> bool:
     try:
         if IN_BROWSER:
             raise SetupError("that needs Exercise Runner installed on your computer")
-        install("laws")
+        install_group("laws")
     except SetupError as error:
         warn(f"no growth rate was fitted: {error}")
         return False
     return True
 
 
-def _table(results: Results) -> Table:
+def _table(results: ExperimentResults) -> Table:
     """Return the table; a row with a bad run has the request for the first."""
-    columns, *cells = report.table_of(results)
+    columns, *cells = report.table_cells(results)
     rows = (
         Row(texts, BAD if row.is_bad else OPEN, next(map(_request_for, row.bad_runs), None))
         for texts, row in zip(cells, results.rows, strict=False)
@@ -163,4 +169,4 @@ def _table(results: Results) -> Table:
 def _request_for(run: BadRun) -> RunRequest:
     config = run.point.config
     chosen = {"seed": run.seed, "checks": config.checks, "load": config.load}
-    return RunRequest(**{**run.point.given, **chosen})
+    return RunRequest(**{**run.point.run_options, **chosen})

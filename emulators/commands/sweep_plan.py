@@ -15,25 +15,25 @@ from typing import Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match, warn
-from emulators.check.property_files import reference_in
+from emulators.check.property_files import parse_reference
 from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.sweep_request import Choice, PointRequest, SweepRequest
-from emulators.experiments.measures import GENERAL, PER_ENTRY, ROUNDS, TIME
+from emulators.experiments.measures import BUILTIN_MEASURES, MESSAGES_PER_ENTRY, ROUNDS, TIME
 from emulators.experiments.plan import (
     DEVICES,
     PROGRAM_OPTIONS,
-    Plan,
-    Point,
+    ExperimentPlan,
+    SweepPoint,
     distinct,
-    first_of_each_program,
+    first_point_per_program,
 )
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import active
+from emulators.kernel.scheduler import activate_scheduler
 from emulators.options import values as option_values
-from emulators.options.value_lists import expanded, is_list_of_numbers
+from emulators.options.value_lists import expand_range, is_list_of_numbers
 from emulators.options.values import BadValue
 from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.runs.program import Misfit, UnknownAlgorithm, check, constant_of, load
+from emulators.runs.program import Misfit, UnknownAlgorithm, constant_of, load, validate_config
 from emulators.start.file_locations import command
 from emulators.start.progress import Progress
 from emulators.stdlib.output_capture import capture_output
@@ -42,7 +42,7 @@ Axes = Sequence[Sequence[Choice]]
 """The values of each option."""
 
 
-def plan_for(request: SweepRequest, is_playable: bool = True) -> Plan:
+def plan_for(request: SweepRequest, is_playable: bool = True) -> ExperimentPlan:
     """Return the plan of a sweep whose runs can all begin. Raises `UsageError`."""
     maker = _Points(request.checks)
     axes: Axes = request.axes
@@ -50,27 +50,31 @@ def plan_for(request: SweepRequest, is_playable: bool = True) -> Plan:
         first = maker.point([axis[0] for axis in axes]).config
         axes = [*axes, *_constants(request.settings, first, {axis[0].name for axis in axes})]
         count = math.prod(map(len, axes))
-        input_limits.at_most(min(count, 10**100), input_limits.SWEEP_ROWS, "rows in the table")
+        input_limits.check_limit(
+            min(count, 10**100), input_limits.MAX_SWEEP_ROWS, "rows in the table"
+        )
         sizes = (choice.value for axis in axes for choice in axis if choice.name == DEVICES)
-        input_limits.at_most(max(sizes, default=0), input_limits.DEVICES, "devices")
+        input_limits.check_limit(max(sizes, default=0), input_limits.MAX_DEVICES, "devices")
         with Progress("Preparing", count, "rows") as progress:
             points = maker.all(axes, progress)
     measures = request.measures or _usual_measures(points, maker.modules)
-    configs = [point.config for point in first_of_each_program(points).values()]
-    own = {name: read for config in configs for name, read in config.declaration.measures.items()}
+    configs = [point.config for point in first_point_per_program(points).values()]
+    own = {
+        name: read for config in configs for name, read in config.declared_lecture.measures.items()
+    }
     names = [*dict.fromkeys(map(str.strip, measures))]
     checks = _properties_among([name for name in names if name not in own], configs)
     measures = [name for name in names if name not in checks]
     points = [_as_measured(point, measures, checks) for point in points]
     if is_playable:
-        points = [point._replace(command=command(*point.words)) for point in points]
+        points = [point._replace(command=command(*point.arguments)) for point in points]
     for point in {
         repr((point.config.lecture, point.config.settings)): point for point in points
     }.values():
         prepare_data(point.config)
     seed = 1 if request.seed is None else request.seed
-    plan = Plan(points, range(seed, seed + request.seeds), measures, own)
-    return replace(plan, by=_axis(request.by, plan))
+    plan = ExperimentPlan(points, range(seed, seed + request.seeds), measures, own)
+    return replace(plan, requested_axis=_axis(request.by, plan))
 
 
 class _Points:
@@ -80,7 +84,7 @@ class _Points:
         self._checks = checks
         self.modules: dict[int, ModuleType] = {}
 
-    def point(self, choices: Sequence[Choice]) -> Point:
+    def point(self, choices: Sequence[Choice]) -> SweepPoint:
         """Return the point of some choices, with the number of devices in any case."""
         request = PointRequest.of(choices, self._checks)
         config = config_for(request)
@@ -90,15 +94,15 @@ class _Points:
         given = [choice for choice in choices if choice.option != "settings"]
         choices = [*given, devices, *choices[len(given) :]]
         values = {choice.name: choice.value for choice in choices}
-        declared = config.declared
+        declared = config.declared_algorithm
         figures = declared.published or (lambda *_: {})
         published = figures(config.devices, config.limits.rounds, config.settings)
         words = {choice.name: choice.words for choice in choices}
-        return Point(config, values, words, declared, published, given=request.given())
+        return SweepPoint(config, values, words, declared, published, run_options=request.given())
 
-    def all(self, axes: Axes, progress: Progress) -> list[Point]:
+    def all(self, axes: Axes, progress: Progress) -> list[SweepPoint]:
         """Return the points of all combinations that can run; warn of the others."""
-        points: list[Point] = []
+        points: list[SweepPoint] = []
         misfits: defaultdict[str, dict[int, Misfit]] = defaultdict(dict)
         unknown: dict[str, UnknownAlgorithm] = {}
         for point in map(self.point, product(*axes)):
@@ -106,7 +110,7 @@ class _Points:
                 self._load(point.config)
                 points.append(point)
             except Misfit as misfit:
-                misfits[misfit.need][point.config.devices] = misfit
+                misfits[misfit.requirement][point.config.devices] = misfit
             except UnknownAlgorithm as error:  # another of the lectures or files may have it
                 unknown.setdefault(point.config.algorithm, error)
             progress.update()
@@ -121,8 +125,8 @@ class _Points:
         return points
 
     def _load(self, config: RunConfig) -> None:
-        check(config)
-        with capture_output(), active(config.scheduler(Seeded(0))):
+        validate_config(config)
+        with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
             _, module, _ = load(config)
         self.modules.setdefault(config.lecture, module)
 
@@ -143,7 +147,7 @@ def _constants(
     if isinstance(settings, Mapping):
         listed = {name: _values_of_constant(given) for name, given in settings.items()}
     else:
-        listed = dict(_typed_constant(text, config) for text in option_values.several(settings))
+        listed = dict(_typed_constant(text, config) for text in option_values.ensure_list(settings))
     axes = []
     for name, values in listed.items():
         if not values:
@@ -160,8 +164,8 @@ def _constants(
 
 def _values_of_constant(given: object) -> list[Any]:
     """Return the values that a script gives: a tuple or a dictionary is a single one."""
-    values = [given] if isinstance(given, (tuple, Mapping)) else option_values.several(given)
-    return [*map(option_values.plain, values)]
+    values = [given] if isinstance(given, (tuple, Mapping)) else option_values.ensure_list(given)
+    return [*map(option_values.unwrap_numpy_scalar, values)]
 
 
 def _typed_constant(text: str, config: RunConfig) -> tuple[str, list[Any]]:
@@ -171,7 +175,7 @@ def _typed_constant(text: str, config: RunConfig) -> tuple[str, list[Any]]:
         raise UsageError(f"--set {text}: expected NAME=VALUE or NAME=VALUE,VALUE")
     if ":" in typed and is_list_of_numbers(typed):
         typed = _without_ranges(typed, name, constant_of(config, name))
-    return name, [*input_limits.literal(f"({typed},)", typed.split(","), f"--set {name}")]
+    return name, [*input_limits.parse_literal(f"({typed},)", typed.split(","), f"--set {name}")]
 
 
 def _without_ranges(typed: str, name: str, before: object) -> str:
@@ -179,12 +183,12 @@ def _without_ranges(typed: str, name: str, before: object) -> str:
     if isinstance(before, str):
         return typed
     try:
-        return ",".join(value for part in typed.split(",") for value in expanded(part))
+        return ",".join(value for part in typed.split(",") for value in expand_range(part))
     except BadValue as error:
         raise UsageError(f"--set {name}: {error}") from None
 
 
-def _usual_measures(points: Sequence[Point], modules: dict[int, ModuleType]) -> Sequence[str]:
+def _usual_measures(points: Sequence[SweepPoint], modules: dict[int, ModuleType]) -> Sequence[str]:
     has_rounds = all(point.config.type == "sync" for point in points)
     usual = ("messages", ROUNDS if has_rounds else TIME)
     named = getattr(modules[points[0].config.lecture], "MEASURES", usual)
@@ -197,15 +201,15 @@ def _properties_among(names: Sequence[str], configs: Sequence[RunConfig]) -> lis
     """Return the names of ``--measures`` that mean properties."""
     if "" in names:
         raise UsageError("--measures has an empty name; write a list such as messages,rounds")
-    others = [name for name in names if name not in GENERAL]
+    others = [name for name in names if name not in BUILTIN_MEASURES]
     known = {name for config in configs for name in config.known_properties()} if others else ()
-    return [name for name in others if name.partition("=")[0] in known or reference_in(name)]
+    return [name for name in others if name.partition("=")[0] in known or parse_reference(name)]
 
 
-def _as_measured(point: Point, measures: Sequence[str], checks: Sequence[str]) -> Point:
+def _as_measured(point: SweepPoint, measures: Sequence[str], checks: Sequence[str]) -> SweepPoint:
     """Return a point with the load and the properties that some measures need."""
     config, values, options, *_ = point
-    if PER_ENTRY in measures and "load" not in values:
+    if MESSAGES_PER_ENTRY in measures and "load" not in values:
         config, options = replace(config, load="low"), {**options, "load": ("--load", "low")}
     if checks:
         asked = (name for name in (*config.checks, *checks) if name != NO_CHECKS)
@@ -213,12 +217,12 @@ def _as_measured(point: Point, measures: Sequence[str], checks: Sequence[str]) -
     return point._replace(config=config, options=options)
 
 
-def _axis(typed: str, plan: Plan) -> str:
+def _axis(typed: str, plan: ExperimentPlan) -> str:
     """Return the name of the option that ``--by`` means. Raises `UsageError`."""
     name = typed if typed in plan.values else typed.lstrip("-").replace("_", "-")
     if typed and name not in plan.values:
         hint = closest_match(typed, plan.values)
-        known = ", ".join(plan.varied or [DEVICES])
+        known = ", ".join(plan.varied_options or [DEVICES])
         raise UsageError(
             f"--by {typed}: this sweep has {known}" + (f"; did you mean {hint}?" if hint else "")
         )

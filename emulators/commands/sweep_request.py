@@ -14,8 +14,8 @@ from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest, Request
 from emulators.options import values
 from emulators.options.declaration import Option, PathOption, option, options_of
-from emulators.options.run_options import PROGRAM, RunOptions
-from emulators.options.value_lists import expanded
+from emulators.options.run_options import PROGRAM_GROUP, RunOptions
+from emulators.options.value_lists import expand_range
 from emulators.options.values import BadValue
 
 _SEEDS = 10
@@ -46,9 +46,9 @@ def choices_of(known: Option, given: object) -> list[Choice]:
     """Return the values of an option in a text with commas and ranges, or in a collection."""
     is_interval = known.convert is values.time_range and type(given) is tuple
     texts: dict[str, None] = {}
-    for part in [given] if is_interval else values.several(given):
-        texts |= dict.fromkeys(_texts(known, _text_of(values.plain(part))))
-        input_limits.at_most(len(texts), input_limits.SWEEP_ROWS, "rows in the table")
+    for part in [given] if is_interval else values.ensure_list(given):
+        texts |= dict.fromkeys(_texts(known, _text_of(values.unwrap_numpy_scalar(part))))
+        input_limits.check_limit(len(texts), input_limits.MAX_SWEEP_ROWS, "rows in the table")
     if not texts:
         raise BadValue("there are no values")
     choices = (_choice(known, text) for text in texts)
@@ -60,7 +60,7 @@ def _text_of(value: object) -> str:
         return "yes" if value else "no"
     if isinstance(value, Path):
         return str(value)
-    return "none" if value is None else values.text_of(value, is_interval=True)
+    return "none" if value is None else values.format_option_value(value, is_interval=True)
 
 
 def _texts(known: Option, text: str) -> Iterable[str]:
@@ -72,9 +72,9 @@ def _texts(known: Option, text: str) -> Iterable[str]:
     for part in parts:
         is_interval = known.convert is values.time_range and part.count(":") < 2
         is_single = is_interval or known.convert in _TEXTS
-        found = [part] if is_single else expanded(part, known.convert is values.probability)
-        input_limits.at_most(
-            count := count + len(found), input_limits.SWEEP_ROWS, "rows in the table"
+        found = [part] if is_single else expand_range(part, known.convert is values.probability)
+        input_limits.check_limit(
+            count := count + len(found), input_limits.MAX_SWEEP_ROWS, "rows in the table"
         )
         yield from found
 
@@ -83,15 +83,15 @@ def _choice(known: Option, text: str) -> Choice:
     name = known.flag.removeprefix("--")
     if known.is_switch:
         is_on = values.one_of("no", "yes")(text) == "yes"
-        return Choice(name, text, (*known.words(is_on),), known.name, is_on)
-    if text == "none" and known.default in (None, ()) and known.group != PROGRAM:
+        return Choice(name, text, (*known.to_arguments(is_on),), known.name, is_on)
+    if text == "none" and known.default in (None, ()) and known.group != PROGRAM_GROUP:
         return Choice(name, text, ())
     value = given = (known.convert or str)(text)
     if isinstance(value, tuple):  # an interval
         value = value[0] if value[0] == value[1] else text
     value = int(value) if isinstance(value, float) and value.is_integer() else value
     shown = text if isinstance(value, Path) else value
-    return Choice(name, shown, known.with_text(text), known.name, given)
+    return Choice(name, shown, known.arguments_for_text(text), known.name, given)
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
@@ -112,7 +112,7 @@ class PointRequest(ProgramRequest):
 
 
 def _names(text: object) -> tuple[str, ...]:
-    return tuple(",".join(map(str, values.several(text))).split(","))
+    return tuple(",".join(map(str, values.ensure_list(text))).split(","))
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
@@ -132,7 +132,7 @@ class SweepRequest(Request):
         "the seed of the first run of each combination (default: 1)",
         values.whole_number,
         "S",
-        group=PROGRAM,
+        group=PROGRAM_GROUP,
     )
     checks: Sequence[str] = option(
         (),
@@ -141,7 +141,7 @@ class SweepRequest(Request):
         "algorithm promises",
         metavar="NAME",
         flags="--check",
-        group=PROGRAM,
+        group=PROGRAM_GROUP,
     )
     seeds: int = option(
         _SEEDS,

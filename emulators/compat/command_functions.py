@@ -7,7 +7,7 @@ import json
 from collections.abc import Callable
 from typing import Any, TextIO
 
-from emulators.check.guard import raise_mistake
+from emulators.check.guard import raise_first_mistake
 from emulators.cli.commands.run_summary import print_report
 from emulators.cli.host import Host
 from emulators.cli.main import perform, status_of
@@ -16,7 +16,7 @@ from emulators.cli.terminal.presenter import print_last
 from emulators.commands import run_result
 from emulators.commands.run_result import RunResult
 from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import Verdict
+from emulators.runs.verdict import RunVerdict
 
 
 def _main_of(command: str) -> Callable[[list[str]], int]:
@@ -32,7 +32,9 @@ bank_main, explore_main, game_main, grade_main, stress_main, sweep_main, watch_m
 )
 
 
-def print_all(result: Result, options: argparse.Namespace, verdict: Verdict | None = None) -> None:
+def print_all(
+    result: Result, options: argparse.Namespace, verdict: RunVerdict | None = None
+) -> None:
     """Print the results, statistics and failures of a run, and at last its verdict."""
     print_report(ended := RunResult(result, verdict, bool(options.replay)))
     print_last(ended.summary, ended.tone)
@@ -52,5 +54,5 @@ def as_dict(result: Result, results: list[str]) -> dict[str, Any]:
 
 def status(result: Result) -> int:
     """Return the exit status of a run. Raises `PropertyMistake`."""
-    raise_mistake(result.emulator.properties)
+    raise_first_mistake(result.emulator.properties)
     return run_result.status_of(result)

@@ -3,24 +3,24 @@
 from collections.abc import Iterator
 from typing import Any
 
-from emulators.trace.events import RawEnvelope, named_envelope
+from emulators.trace.events import RawEnvelope, as_envelope
 
 
 def is_a(envelope: RawEnvelope, *names: str) -> bool:
     """Call `Envelope.is_a`."""
-    return named_envelope(envelope).is_a(*names)
+    return as_envelope(envelope).is_a(*names)
 
 
 def field(envelope: RawEnvelope, name: str) -> Any:
     """Call `Envelope.field`."""
-    return named_envelope(envelope).field(name)
+    return as_envelope(envelope).field(name)
 
 
 def required_field(envelope: RawEnvelope, name: str) -> Any:
     """Call `Envelope.required`."""
-    return named_envelope(envelope).required(name)
+    return as_envelope(envelope).required(name)
 
 
 def carried(envelope: RawEnvelope) -> Iterator[Any]:
     """Call `Envelope.carried`."""
-    return named_envelope(envelope).carried()
+    return as_envelope(envelope).carried()

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from emulators.trace.events import Trace
     from emulators.trace.statistics import Statistics
 
-    Properties = Sequence[Declared] | Callable[[], Sequence[Declared]]
+    DeclaredProperties = Sequence[Declared] | Callable[[], Sequence[Declared]]
     """Properties, or a function that imports and returns them: a plain run needs none."""
     DeclaredWorkload = Workload | Callable[[], Workload] | None
     """A workload, or a function that imports and returns it."""
@@ -31,14 +31,14 @@ It returns the value of a constant of the exercise file, or the default if there
 constant.
 """
 
-USUAL_LIMITS = Limits(rounds=1000, time=100.0, messages=100_000)
-USUAL_DEVICES = 3
+DEFAULT_LIMITS = Limits(rounds=1000, time=100.0, messages=100_000)
+DEFAULT_DEVICES = 3
 NO_LECTURE = -1
 """Stands for the number of the lecture where a file runs by itself."""
 _NOTHING: Mapping[str, Any] = MappingProxyType({})
 
 
-Count = int | Callable[[int], int]
+FaultCount = int | Callable[[int], int]
 """A number of faulty devices, or a function that returns it for the number of victims."""
 
 
@@ -55,11 +55,11 @@ class Assumptions(NamedTuple):
     """The devices that may crash, lie or be cut off. The default is all devices. Pass class names,
     as in `("Server",)`, or a function of the number of devices and `constant` that returns indices.
     """
-    most_crashes: Count | None = None
+    most_crashes: FaultCount | None = None
     """How many victims may be down at the same time: a number, or a function of the number of
     victims. The default is fewer than half of them, but at least one.
     """
-    most_liars: Count | None = None
+    most_liars: FaultCount | None = None
     """How many victims may lie: a number, or a function of the number of victims. The default is
     fewer than a third of them.
     """
@@ -133,7 +133,7 @@ class Algorithm(NamedTuple):
     """Whether the algorithm is correct only in a synchronous network. If so, `explore` and `stress`
     use a synchronous network.
     """
-    properties: Properties = ()
+    properties: DeclaredProperties = ()
     """Properties that have a different meaning here than in the rest of the lecture."""
     breaks: tuple[str, ...] = ()
     """Promised properties that the provided class is known to violate."""
@@ -311,7 +311,7 @@ class Lecture(NamedTuple):
     """The declaration of a lecture, which specifies what the framework cannot infer from the
     template.
 
-    Assign it to `LECTURE` in `lectures/lectureN.py`. Every field is optional.
+    Assign it to `LECTURE_AUTHOR` in `lectures/lectureN.py`. Every field is optional.
     """
 
     title: str = ""
@@ -331,11 +331,11 @@ class Lecture(NamedTuple):
     """The smallest and the largest number of devices that the algorithms are meant for. By default,
     a run has 3 devices, or the nearest number in this range.
     """
-    limits: Limits = USUAL_LIMITS
+    limits: Limits = DEFAULT_LIMITS
     """Where to stop a run that does not end by itself. The default is 1,000 rounds, 100 virtual
     seconds and 100,000 messages. A limit that is None keeps its default.
     """
-    properties: Properties = ()
+    properties: DeclaredProperties = ()
     """The lecture's own properties, each as described for `Declared`. They can then be used by
     name, and replace general properties of the same name. To keep plain runs fast, pass a function
     that imports and returns them.
@@ -363,7 +363,7 @@ class Lecture(NamedTuple):
     """
     script: Callable[[str], int] | None = None
     """A function that returns how many devices the text of `--script` needs. The exercise receives
-    that text as `SCRIPT`.
+    that text as `RUNNER_SCRIPT`.
     """
     commands: Mapping[str, Command] = _NOTHING
     """The commands that the lecture adds, by name."""
@@ -402,7 +402,7 @@ class Lecture(NamedTuple):
         return "this file" if self.number == NO_LECTURE else f"lecture {self.number}"
 
     @property
-    def networks(self) -> list[str]:
+    def fixed_size_algorithms(self) -> list[str]:
         """The algorithms that need a certain number of devices, and are offered first."""
         return [name for name, known in self.algorithms.items() if known.requires]
 

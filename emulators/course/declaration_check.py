@@ -10,9 +10,9 @@ from typing import Any
 from emulators.course.declaration import Algorithm, Assumptions, Command, Lecture, Measure, Picture
 from emulators.kernel.time_units import Limits
 from emulators.network.corners import NO_MIX, Corner
-from emulators.network.fault_kinds import FAULTS
+from emulators.network.fault_kinds import MODEL_FAULTS
 
-Rule = tuple[Callable[[Any], bool], str]
+FieldRule = tuple[Callable[[Any], bool], str]
 """What a value must satisfy, and that in words."""
 
 
@@ -80,10 +80,10 @@ def _are_sentences(value: object) -> bool:
 
 
 def _wrong_laws(laws: Mapping[str, object]) -> Iterator[tuple[str, str]]:
-    from emulators.course.laws import is_law
+    from emulators.course.laws import is_valid_law
 
     for text in laws.values():
-        if not is_law(text):
+        if not is_valid_law(text):
             yield (
                 "laws",
                 (
@@ -93,23 +93,26 @@ def _wrong_laws(laws: Mapping[str, object]) -> Iterator[tuple[str, str]]:
             )
 
 
-def _table_of(kind: type) -> Rule:
+def _table_of(kind: type) -> FieldRule:
     def fits(value: object) -> bool:
         return isinstance(value, Mapping) and all(isinstance(row, kind) for row in value.values())
 
     return fits, f'a dictionary, such as {{"Name": {kind.__name__}(…)}}'
 
 
-_NAMES: Rule = (_are_names, 'a tuple of names, such as ("first",)')
-_PATHS: Rule = (_are_paths, 'a tuple of paths within the course, such as ("data/*",)')
-_TEXT: Rule = (lambda value: isinstance(value, str), "a text")
-_FUNCTION: Rule = (callable, "a function")
-_COUNT: Rule = (lambda value: _is_count(value) or callable(value), "a whole number or a function")
-_DURATION: Rule = (
+_NAMES: FieldRule = (_are_names, 'a tuple of names, such as ("first",)')
+_PATHS: FieldRule = (_are_paths, 'a tuple of paths within the course, such as ("data/*",)')
+_TEXT: FieldRule = (lambda value: isinstance(value, str), "a text")
+_FUNCTION: FieldRule = (callable, "a function")
+_COUNT: FieldRule = (
+    lambda value: _is_count(value) or callable(value),
+    "a whole number or a function",
+)
+_DURATION: FieldRule = (
     lambda value: type(value) in (int, float) and value >= 0,
     "a non-negative number of seconds",
 )
-_RULES: dict[str, Rule] = {
+_RULES: dict[str, FieldRule] = {
     **dict.fromkeys(("promises", "breaks", "roles", "reads", "harness", "editable"), _NAMES),
     **dict.fromkeys(("data", "solutions"), _PATHS),
     **dict.fromkeys(("title", "file"), _TEXT),
@@ -123,8 +126,8 @@ _RULES: dict[str, Rule] = {
         'a dictionary of strings, such as {"vote": "{device} votes {value}"}',
     ),
     "survives": (
-        lambda value: _are_names(value) and set(value) <= set(FAULTS),
-        f"a tuple of some of {', '.join(FAULTS)}",
+        lambda value: _are_names(value) and set(value) <= set(MODEL_FAULTS),
+        f"a tuple of some of {', '.join(MODEL_FAULTS)}",
     ),
     "devices": (_are_sizes, "the smallest and the largest number, both at least 2, such as (3, 7)"),
     "limits": (_are_limits, "Limits(rounds=…, time=…, messages=…) with positive numbers"),
@@ -163,7 +166,7 @@ _RULES: dict[str, Rule] = {
 }
 
 
-def flaws(
+def find_invalid_fields(
     declared: Lecture | Algorithm | Assumptions | Picture | Measure,
 ) -> Iterator[tuple[str, str]]:
     """Return the fields of a declaration that are wrong, each with what it must be."""
@@ -177,7 +180,7 @@ def flaws(
         elif name == "laws":
             yield from _wrong_laws(value)
         elif name in ("picture", "assumes"):
-            yield from flaws(value)
+            yield from find_invalid_fields(value)
         elif name in ("algorithms", "measures"):
             for row in value.values():
-                yield from flaws(row)
+                yield from find_invalid_fields(row)

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, NamedTuple
 from emulators.course.catalog import current_course
 
 if TYPE_CHECKING:
-    from emulators.course.declaration import Properties
+    from emulators.course.declaration import DeclaredProperties
 
-OURS, ORIGINAL = TEMPLATES = ("ours", "original")
+CURRENT_TEMPLATE, ORIGINAL = TEMPLATE_KINDS = ("ours", "original")
 """What a file may rest on: the template of this course, or that of the original course."""
 _NOTHING: Mapping[str, str] = MappingProxyType({})
 
@@ -43,7 +43,7 @@ class EarlierTemplates(NamedTuple):
     """The cases that require less of a file based on the original template, by name, each with the
     sentence to show instead.
     """
-    properties: Properties = ()
+    properties: DeclaredProperties = ()
     """Properties that replace the lecture's properties of the same name when a file is based on the
     original template.
     """
@@ -56,9 +56,9 @@ class EarlierTemplates(NamedTuple):
 def earlier_templates(number: int) -> EarlierTemplates:
     """Return what is known about the earlier templates of a lecture of the course."""
     course = current_course()
-    folder = course.declaration(number) if number in course else None
+    folder = course.declaration_path(number) if number in course else None
     if folder is None or not os.path.isfile(os.path.join(folder, "original.py")):
         return EarlierTemplates()
     course.lecture(number)  # the package of that file
-    known: EarlierTemplates = import_module(f"{course.package(number)}.original").EARLIER
+    known: EarlierTemplates = import_module(f"{course.package_name(number)}.original").EARLIER
     return known

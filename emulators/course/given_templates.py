@@ -10,19 +10,19 @@ from pathlib import Path
 
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
-from emulators.course.given_files import RECORD, Given, decode, plain
-from emulators.start.course_folders import DECLARATIONS
+from emulators.course.given_files import MANIFEST_NAME, Manifest, decode_manifest, normalize_text
+from emulators.start.course_folders import LECTURES_FOLDER
 
-LIST = f"{DECLARATIONS}/given_templates.json"
+TEMPLATE_MANIFEST = f"{LECTURES_FOLDER}/given_templates.json"
 """Does for a checkout of the project what the record of given files does for a handout."""
 
 
-def given_text(name: str, file: Path | str, homes: Sequence[str]) -> bytes | None:
+def provided_template_text(name: str, file: Path | str, homes: Sequence[str]) -> bytes | None:
     """Return a template that `file` may have overwritten, or None if it is not known."""
-    if (text := _recorded(Path(homes[0], RECORD), name)) is not None:
+    if (text := _recorded(Path(homes[0], MANIFEST_NAME), name)) is not None:
         return text
     for home in homes:
-        if (text := _recorded(Path(home, LIST), name)) is not None:
+        if (text := _recorded(Path(home, TEMPLATE_MANIFEST), name)) is not None:
             return text
         with suppress(OSError, ValueError):
             template = Path(home, "exercises", name)
@@ -31,14 +31,14 @@ def given_text(name: str, file: Path | str, homes: Sequence[str]) -> bytes | Non
     return None
 
 
-def given_template(lecture: int, file: Path) -> Path:
+def provided_template_path(lecture: int, file: Path) -> Path:
     """Return the path of a lecture's template, or of a copy if `file` has overwritten it."""
     course = current_course()
-    template = course.template(lecture)
+    template = course.template_path(lecture)
     with suppress(OSError):
         if template.samefile(file):
-            text = given_text(template.name, file, course.homes_of(lecture))
-            if text is not None and plain(text) != plain(file.read_bytes()):
+            text = provided_template_text(template.name, file, course.roots_of(lecture))
+            if text is not None and normalize_text(text) != normalize_text(file.read_bytes()):
                 return _copy(template.name, text)
     return template
 
@@ -52,8 +52,8 @@ def _recorded(record: Path, name: str) -> bytes | None:
 
 
 @lru_cache(maxsize=4)
-def _decoded(content: bytes) -> Given:
-    return decode(content, RECORD, remedy="")
+def _decoded(content: bytes) -> Manifest:
+    return decode_manifest(content, MANIFEST_NAME, remedy="")
 
 
 @cache

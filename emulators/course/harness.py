@@ -14,14 +14,14 @@ from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.course.provided_code import ProvidedCode, provided_code
-from emulators.course.template_choice import template_of_file
+from emulators.course.provided_code import ProvidedCode, load_provided_code
+from emulators.course.template_choice import detect_template
 from emulators.inspection.file_parts import Binding, FileParts, names_read
-from emulators.inspection.source import parse, source_of_file
-from emulators.inspection.syntax import all_of
+from emulators.inspection.source import parse_source, read_source
+from emulators.inspection.syntax import find_nodes
 
 
-def changed_harness(lecture: int, file: Path, template: str = "") -> list[str]:
+def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[str]:
     """Return the parts of the harness that a file has changed. Raises SyntaxError and OSError.
 
     `template` is what the file rests on, if that is known. We cannot restore the original course's
@@ -30,47 +30,47 @@ def changed_harness(lecture: int, file: Path, template: str = "") -> list[str]:
     course = current_course()
     if lecture not in course or not course[lecture].harness:
         return []
-    if (template or template_of_file(lecture, file)) == ORIGINAL:
+    if (template or detect_template(lecture, file)) == ORIGINAL:
         return []
-    return _changed_harness(course.homes, lecture, file, source_of_file(file))
+    return _changed_harness(course.roots, lecture, file, read_source(file))
 
 
-def harness_fits(lecture: int, file: Path) -> bool:
+def can_restore_harness(lecture: int, file: Path) -> bool:
     """Return whether a file still has the names that tie the template's harness to the rest.
 
     If a student has renamed one of them, even a correct solution would fail with that harness.
     Raises SyntaxError and OSError.
     """
-    return _harness_fits(current_course().homes, lecture, file, source_of_file(file))
+    return _harness_fits(current_course().roots, lecture, file, read_source(file))
 
 
-def with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:
+def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:
     """Return the tree of a file with the template's harness, or None if it already has that.
 
     It is also None if that harness does not fit. Nobody may change the tree. Raises SyntaxError and
     OSError.
     """
-    if not changed_harness(lecture, file, template) or not harness_fits(lecture, file):
+    if not changed_harness_parts(lecture, file, template) or not can_restore_harness(lecture, file):
         return None
-    return _restored(current_course().homes, lecture, file, source_of_file(file))
+    return _restored(current_course().roots, lecture, file, read_source(file))
 
 
 @lru_cache(maxsize=16)  # every run asks; `homes` tells the courses apart
 def _changed_harness(homes: tuple[str, ...], lecture: int, file: Path, source: bytes) -> list[str]:
-    provided = provided_code(lecture, file)
+    provided = load_provided_code(lecture, file)
     if provided is None:
         return []
-    parts = provided.split(source)
-    return [part for part in provided.changes(parts) if provided.is_harness(part, parts)]
+    parts = provided.parse_parts(source)
+    return [part for part in provided.changed_parts(parts) if provided.is_harness(part, parts)]
 
 
 @lru_cache(maxsize=16)
 def _harness_fits(homes: tuple[str, ...], lecture: int, file: Path, source: bytes) -> bool:
-    provided = provided_code(lecture, file)
+    provided = load_provided_code(lecture, file)
     if provided is None:
         return True
-    parts = provided.split(source)
-    if parts.inherited:  # it gets the names from the template
+    parts = provided.parse_parts(source)
+    if parts.classes_extending_template:  # it gets the names from the template
         return True
     return _interface(provided) <= _identifiers([parts.tree])
 
@@ -88,24 +88,24 @@ def _interface(provided: ProvidedCode) -> set[str]:
 
 
 def _identifiers(trees: list[ast.AST]) -> set[str]:
-    names = {node.id for node in all_of(ast.Name, *trees)}
-    names |= {node.attr for node in all_of(ast.Attribute, *trees)}
+    names = {node.id for node in find_nodes(ast.Name, *trees)}
+    names |= {node.attr for node in find_nodes(ast.Attribute, *trees)}
     return names.union(*map(_defined_names, trees))
 
 
 def _defined_names(tree: ast.AST) -> set[str]:
     """Return the names of the classes, functions and attributes that some code defines."""
-    names = {node.name for node in all_of(ast.ClassDef, tree)}
-    names |= {node.name for node in all_of(ast.FunctionDef, tree)}
-    attributes = all_of(ast.Attribute, tree)
+    names = {node.name for node in find_nodes(ast.ClassDef, tree)}
+    names |= {node.name for node in find_nodes(ast.FunctionDef, tree)}
+    attributes = find_nodes(ast.Attribute, tree)
     return names | {node.attr for node in attributes if isinstance(node.ctx, ast.Store)}
 
 
 @lru_cache(maxsize=16)
 def _restored(homes: tuple[str, ...], lecture: int, file: Path, source: bytes) -> ast.Module:
-    provided = provided_code(lecture, file)
+    provided = load_provided_code(lecture, file)
     assert provided is not None
-    restorer = _Restorer(provided, FileParts(parse(source), provided.template_name))
+    restorer = _Restorer(provided, FileParts(parse_source(source), provided.template_name))
     for part in _changed_harness(homes, lecture, file, source):
         restorer.restore(part)
     restorer.restore_imports()
@@ -124,9 +124,9 @@ class _Restorer:
         """Undo every change to a part."""
         originals = self._template.definitions(part)
         owner, _, member = part.partition(".")
-        if member and owner in self.file.inherited:
+        if member and owner in self.file.classes_extending_template:
             originals = []  # it inherits the template's version once its own is gone
-        for binding in self._provided.foreign_bindings(part, self.file):
+        for binding in self._provided.student_bindings(part, self.file):
             self._undo(binding, originals)
         if part in self.file.bindings:
             return

@@ -7,9 +7,9 @@ import sys
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import ModuleType
 
-from emulators.start.course_folders import DECLARATIONS, SUITES, homes
+from emulators.start.course_folders import LECTURES_FOLDER, SUITES_FOLDER, course_roots
 
-_FOLDERS = {"lectures": DECLARATIONS, "tests.lectures": SUITES}
+_FOLDERS = {"lectures": LECTURES_FOLDER, "tests.lectures": SUITES_FOLDER}
 
 
 class LectureFinder:
@@ -20,10 +20,10 @@ class LectureFinder:
     ) -> ModuleSpec | None:
         """Return an import spec for one of the packages, or for a module right inside it."""
         package = name.rpartition(".")[0]
-        if name in _FOLDERS or (name == "tests" and len(homes()) > 1):
+        if name in _FOLDERS or (name == "tests" and len(course_roots()) > 1):
             return ModuleSpec(name, None, is_package=True)
         if package in _FOLDERS:
-            folders = [os.path.join(home, _FOLDERS[package]) for home in homes()]
+            folders = [os.path.join(home, _FOLDERS[package]) for home in course_roots()]
             return PathFinder.find_spec(name, folders)
         return None
 
@@ -31,15 +31,15 @@ class LectureFinder:
 sys.meta_path.append(LectureFinder())
 
 
-def module_name(file: str) -> str:
+def declaration_module_name(file: str) -> str:
     """Return the name under which the file of a declaration is imported."""
     path = file.removesuffix(f"{os.sep}__init__.py").removesuffix(".py")
-    return f"{DECLARATIONS}.{os.path.basename(path)}"
+    return f"{LECTURES_FOLDER}.{os.path.basename(path)}"
 
 
 def import_declaration(file: str) -> ModuleType:
     """Return the module in the file of a declaration. Raises what the file raises."""
-    name = module_name(file)
+    name = declaration_module_name(file)
     known = sys.modules.get(name)
     if known is not None and os.path.realpath(known.__file__ or "") == os.path.realpath(file):
         return known

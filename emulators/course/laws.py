@@ -1,6 +1,6 @@
 """Laws that a lecture declares: what the theory says of a measure, as a textbook writes it.
 
-A law is one of the `GROWTHS`, or a formula in n, perhaps after ``about`` or ``at most``. A formula
+A law is one of the `GROWTH_RATES`, or a formula in n, perhaps after ``about`` or ``at most``. A formula
 has numbers, + - * / ^ ² ³ √, brackets, ⌈ ⌉ and ⌊ ⌋, ``log`` to base 2, and ``ln``.
 """
 
@@ -12,7 +12,7 @@ from collections.abc import Callable
 from functools import cache
 from typing import NamedTuple
 
-GROWTHS = ("constant", "logarithmic", "square root", "linear", "n log n", "quadratic")
+GROWTH_RATES = ("constant", "logarithmic", "square root", "linear", "n log n", "quadratic")
 EXACTLY, ABOUT, AT_MOST = "", "about ", "at most "
 _FUNCTIONS = {
     "log": math.log2,
@@ -30,14 +30,14 @@ _WORD = re.compile(rf"\d+(?:\.\d+)?|{_NAME}|[-+*/^()n]")
 _LONGEST = 200
 
 
-class Law(NamedTuple):
+class CostLaw(NamedTuple):
     """A declared law. With a `formula` it has a `kind`; without one, its `text` names a growth."""
 
     text: str
     kind: str = EXACTLY
     formula: Callable[[float], float] | None = None
 
-    def at(self, devices: float) -> float | None:
+    def evaluate(self, devices: float) -> float | None:
         """Return the value of the formula for a number of devices; None where it has none."""
         try:
             return None if self.formula is None else float(self.formula(float(devices)))
@@ -46,25 +46,25 @@ class Law(NamedTuple):
 
 
 @cache
-def law_of(text: str) -> Law:
+def parse_law(text: str) -> CostLaw:
     """Return the law that a text states. Raises `ValueError` if it states none."""
-    if text in GROWTHS:
-        return Law(text)
+    if text in GROWTH_RATES:
+        return CostLaw(text)
     kind = next(kind for kind in (ABOUT, AT_MOST, EXACTLY) if text.startswith(kind))
     try:
         formula = eval(f"lambda n: {_in_python(text.removeprefix(kind))}", {**_FUNCTIONS})
     except SyntaxError:
         raise ValueError(text) from None
-    return Law(text, kind, formula)
+    return CostLaw(text, kind, formula)
 
 
-def is_law(text: object) -> bool:
+def is_valid_law(text: object) -> bool:
     """Return whether something is the text of a law."""
     try:
-        law = law_of(text) if isinstance(text, str) else None
+        law = parse_law(text) if isinstance(text, str) else None
     except ValueError:
         return False
-    return law is not None and (law.formula is None or law.at(10) is not None)
+    return law is not None and (law.formula is None or law.evaluate(10) is not None)
 
 
 def _in_python(formula: str) -> str:

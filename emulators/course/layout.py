@@ -13,23 +13,23 @@ from emulators.base.errors import describe
 from emulators.base.usage_error import warn
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.course.declaration import Picture, Score
-from emulators.course.mistakes import mistake_in_course
+from emulators.course.mistakes import describe_course_error
 from emulators.inspection.attributes import variables_of
 from emulators.network.topology import circle
 
 if TYPE_CHECKING:
     from emulators.Device import Device
 
-Places = tuple[tuple[float, float], ...]
+Positions = tuple[tuple[float, float], ...]
 """Where devices stand in a unit square."""
-MOST_DEVICES = 64
+MAX_DETAILED_DEVICES = 64
 """With more devices than this the picture shows no roles and no partners."""
 _LEAST_TURN = 1 / 14
 """The share of a ring that lies between two devices at least."""
 _Answer = TypeVar("_Answer")
 
 
-class Layout:
+class LectureLayout:
     """Layout by a lecture's picture. A function of it that fails is left out, with a warning."""
 
     def __init__(self, picture: Picture) -> None:
@@ -39,7 +39,7 @@ class Layout:
     def roles(self, devices: Sequence[Device]) -> dict[int, str]:
         """Return the role of each device, such as master or client, if their classes differ."""
         names = [type(device).__name__ for device in devices]
-        if len(set(names)) < 2 or len(names) > MOST_DEVICES:
+        if len(set(names)) < 2 or len(names) > MAX_DETAILED_DEVICES:
             return {}
         words = [re.findall(r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+", name) for name in names]
         while all(len(name) > 1 and name[0] == words[0][0] for name in words):
@@ -57,7 +57,7 @@ class Layout:
         if device is None:
             return None
         declared = self.picture.partners
-        found = self.asked("partners", lambda: declared(device)) if declared else None
+        found = self.call_or_warn("partners", lambda: declared(device)) if declared else None
         if found is None:
             found = variables_of(device).get("neighbors")
         with contextlib.suppress(TypeError, ValueError):  # a student keeps something else there
@@ -68,17 +68,17 @@ class Layout:
         """Return the channels to draw: along a ring, or between partners; else None."""
         if ring := self._ring(devices):
             return tuple(zip(ring, ring[1:] + ring[:1], strict=True))
-        known = [self.partners(device) for device in devices[: MOST_DEVICES + 1]]
-        if len(known) > MOST_DEVICES or None in known:
+        known = [self.partners(device) for device in devices[: MAX_DETAILED_DEVICES + 1]]
+        if len(known) > MAX_DETAILED_DEVICES or None in known:
             return None
         pairs = {(min(a, b), max(a, b)) for a, others in enumerate(known) for b in others or ()}
         return tuple(sorted((a, b) for a, b in pairs if 0 <= a < b < len(devices)))
 
-    def places(self, devices: Sequence[Device]) -> Places:
+    def positions(self, devices: Sequence[Device]) -> Positions:
         """Return positions for the devices: as declared, on a ring, or by role; or none."""
-        if declared := self.declared_places(devices):
+        if declared := self.declared_positions(devices):
             return declared
-        if turns := self.turns(devices):
+        if turns := self.ring_fractions(devices):
             return _on_ring(turns, len(devices))
         if not (ring := self._ring(devices)):
             return self._by_roles(devices)
@@ -89,21 +89,21 @@ class Layout:
             found[index] = (0.5 + share * (x - 0.5), 0.5 + share * (y - 0.5))
         return tuple(found[index] for index in range(len(devices)))
 
-    def turns(self, devices: Sequence[Device]) -> dict[int, float]:
+    def ring_fractions(self, devices: Sequence[Device]) -> dict[int, float]:
         """Return how far round the ring each of its devices is, from 0 to 1, if it has a size."""
         addresses, size_of = self._addresses(devices), self.picture.addresses
-        if size_of is None or len(devices) > MOST_DEVICES:
+        if size_of is None or len(devices) > MAX_DETAILED_DEVICES:
             return {}
 
         def checked() -> dict[int, float]:
             return {at: place / size_of(devices[at]) % 1 for at, place in addresses.items()}
 
-        return self.asked("addresses", checked) or {}
+        return self.call_or_warn("addresses", checked) or {}
 
-    def declared_places(self, devices: Sequence[Device]) -> Places:
+    def declared_positions(self, devices: Sequence[Device]) -> Positions:
         """Return the positions that the lecture gives to the devices, or none."""
 
-        def checked() -> Places:
+        def checked() -> Positions:
             declared = self.picture.places(devices) if self.picture.places else ()
             found = tuple((float(x), float(y)) for x, y in declared)
             is_inside = all(0 <= x <= 1 and 0 <= y <= 1 for x, y in found)
@@ -111,7 +111,7 @@ class Layout:
                 raise ValueError("every device needs one place, with x and y from 0 to 1")
             return found
 
-        return self.asked("places", checked) or ()
+        return self.call_or_warn("places", checked) or ()
 
     def chain(self, holder: object) -> list[tuple[str, str]]:
         """Return the blocks that a device or a message holds, each with its parent."""
@@ -120,7 +120,7 @@ class Layout:
             declared = self.picture.chain(holder) if self.picture.chain else ()
             return [(str(name), str(parent)) for name, parent in declared]
 
-        return self.asked("chain", checked) or []
+        return self.call_or_warn("chain", checked) or []
 
     def score(self, devices: Sequence[Device]) -> Score | None:
         """Return the score of a run so far, if the lecture keeps one."""
@@ -133,9 +133,9 @@ class Layout:
                 raise ValueError("it must be a Score(…), whose tone is good, open or bad")
             return Score(round(found.points), round(found.most), str(found.reason), found.tone)
 
-        return self.asked("score", checked)
+        return self.call_or_warn("score", checked)
 
-    def _by_roles(self, devices: Sequence[Device]) -> Places:
+    def _by_roles(self, devices: Sequence[Device]) -> Positions:
         """Return positions with the most common role at the bottom, and the others on top."""
         roles = self.roles(devices)
         known = [roles.get(index, "") for index in range(len(devices) if roles else 0)]
@@ -154,39 +154,39 @@ class Layout:
     def _addresses(self, devices: Sequence[Device]) -> dict[int, int]:
         def checked() -> dict[int, int]:
             address = self.picture.address
-            found = map(address, devices[: MOST_DEVICES + 1]) if address else ()
+            found = map(address, devices[: MAX_DETAILED_DEVICES + 1]) if address else ()
             return {index: int(place) for index, place in enumerate(found) if place is not None}
 
-        return self.asked("address", checked) or {}
+        return self.call_or_warn("address", checked) or {}
 
     def _ring(self, devices: Sequence[Device]) -> list[int]:
         """Return the devices with an address in the order of a ring; none if only one has one."""
         addresses = self._addresses(devices)
         return sorted(addresses, key=addresses.__getitem__) if len(addresses) > 1 else []
 
-    def asked(self, name: str, question: Callable[[], _Answer]) -> _Answer | None:
+    def call_or_warn(self, name: str, question: Callable[[], _Answer]) -> _Answer | None:
         """Return what a function of the picture answers; None, with a warning, if it fails."""
         try:
             return question()
         except Exception as error:
             if name not in self._warned:
                 self._warned.add(name)
-                mistake = mistake_in_course(error) or f"your declaration: {describe(error)}"
+                mistake = describe_course_error(error) or f"your declaration: {describe(error)}"
                 warn(f"the picture is drawn without its {name}: {mistake}")
             return None
 
 
-def row(devices: Sized) -> Places:
+def row(devices: Sized) -> Positions:
     """Place the devices side by side. Their annotations then form a table below them."""
     return tuple(((index + 0.5) / len(devices), 0.5) for index in range(len(devices)))
 
 
-def column(devices: Sized) -> Places:
+def column(devices: Sized) -> Positions:
     """Place the devices one below the other. Their annotations then form a table beside them."""
     return tuple((y, x) for x, y in row(devices))
 
 
-def _on_ring(turns: Mapping[int, float], count: int) -> Places:
+def _on_ring(turns: Mapping[int, float], count: int) -> Positions:
     """Return places on a circle, clockwise from its top; other devices stand at the left edge."""
     order = sorted(turns, key=turns.__getitem__)
     apart = _apart([turns[index] for index in order], min(_LEAST_TURN, 1 / len(order)))
@@ -218,7 +218,9 @@ def _apart(turns: Sequence[float], gap: float) -> list[float]:
     return found[wrapped:] + found[:wrapped]
 
 
-def matrix(devices: Sequence[Device], partners: Callable[[Device], Iterable[int] | None]) -> Places:
+def matrix(
+    devices: Sequence[Device], partners: Callable[[Device], Iterable[int] | None]
+) -> Positions:
     """Place the devices in a grid, column by column.
 
     This applies only if there are 4 to 64 devices, and the `partners` of each device are exactly
@@ -226,7 +228,7 @@ def matrix(devices: Sequence[Device], partners: Callable[[Device], Iterable[int]
     returned.
     """
     count = len(devices)
-    if not 3 < count <= MOST_DEVICES:
+    if not 3 < count <= MAX_DETAILED_DEVICES:
         return ()
     try:
         known = [set(partners(device) or ()) for device in devices]

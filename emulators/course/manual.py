@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
-CONTENTS = "docs/README.md"
-BROWSER_HELP = "docs/how-to/browser.md"
+CONTENTS_PAGE = "docs/README.md"
+BROWSER_HELP_PAGE = "docs/how-to/browser.md"
 
 _GUIDES = (
     *("install", "devices", "check-your-work", "debug", "browser", "update", "faults"),
@@ -64,7 +64,7 @@ _FORMER_SECTIONS = {
     "stress": {"On all cores, or a cluster": "how-to/cluster.md"},
     "watching": {"The run of a lecture": "reference/formats.md#watchtoml"},
 }
-PRINTED_BY_RELEASES = tuple(
+PERMANENT_FORWARDING_PAGES = tuple(
     f"docs/{name}.md"
     for name in ("device", "experiments", "grading", "stress", "watching", "web-site")
 )
@@ -74,7 +74,7 @@ PRINTED_BY_RELEASES = tuple(
 def files_for_students(home: Path) -> Iterator[tuple[str, Path]]:
     """Return the pages, examples and pictures that students get, each with its path in `home`."""
     files = [file for pattern in _FOR_STUDENTS for file in sorted((home / "docs").glob(pattern))]
-    for file in (*files, *(home / name for name in PRINTED_BY_RELEASES)):
+    for file in (*files, *(home / name for name in PERMANENT_FORWARDING_PAGES)):
         if file.is_file():
             yield file.relative_to(home).as_posix(), file
 
@@ -82,7 +82,7 @@ def files_for_students(home: Path) -> Iterator[tuple[str, Path]]:
 def contents_for_students(home: Path) -> str:
     """Return the manual's table of contents, reduced to the pages that students get."""
     pages = {name for name, _ in files_for_students(home)} | {"docs/lectures/README.md"}
-    introduction, *sections = (home / CONTENTS).read_text("utf-8").split("\n## ")
+    introduction, *sections = (home / CONTENTS_PAGE).read_text("utf-8").split("\n## ")
     kept = [introduction]
     for section in sections:
         heading, *lines = section.splitlines()

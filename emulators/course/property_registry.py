@@ -10,14 +10,14 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING
 
-from emulators.base.remembered import remembered
+from emulators.base.remembered import cached_while_files_unchanged
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.check.factories import (
     GENERAL_PROPERTIES,
     ChosenProperty,
     PropertyFactory,
-    by_name,
-    choose,
+    choose_property,
+    factories_by_name,
 )
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
@@ -26,9 +26,9 @@ from emulators.course.earlier_templates import ORIGINAL, earlier_templates
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from emulators.course.declaration import Properties
+    from emulators.course.declaration import DeclaredProperties
 
-    File = Path | Callable[[], Path] | None
+    ExerciseFileSource = Path | Callable[[], Path] | None
     """An exercise file, or a function that finds it: most classes are known by their names."""
 
 
@@ -36,74 +36,84 @@ def _lecture(number: int | None) -> Lecture:
     return current_course().get(NO_LECTURE if number is None else number, Lecture())
 
 
-@remembered
-def declared(lecture: int | None, algorithm: str, file: File = None) -> Algorithm:
+@cached_while_files_unchanged
+def algorithm_declaration(
+    lecture: int | None, algorithm: str, file: ExerciseFileSource = None
+) -> Algorithm:
     """Return what a lecture declares for a class, by its name or by those of its base classes."""
     known = _lecture(lecture)
     if not known.algorithms or not algorithm or algorithm in known.algorithms:
         return known.algorithm([algorithm])
-    from emulators.inspection.lineage import lineage
+    from emulators.inspection.lineage import lineage_names
 
-    path = file() if callable(file) else file or current_course().template(known.number)
-    return known.algorithm(lineage(path, algorithm))
+    path = file() if callable(file) else file or current_course().template_path(known.number)
+    return known.algorithm(lineage_names(path, algorithm))
 
 
-def promised(lecture: int, algorithm: str, file: File = None) -> tuple[str, ...]:
+def promised(lecture: int, algorithm: str, file: ExerciseFileSource = None) -> tuple[str, ...]:
     """Return the names of the properties that an algorithm must satisfy."""
-    return declared(lecture, algorithm, file).promises or ()
+    return algorithm_declaration(lecture, algorithm, file).promises or ()
 
 
-def own_properties(properties: Properties) -> dict[str, PropertyFactory]:
+def load_declared_properties(properties: DeclaredProperties) -> dict[str, PropertyFactory]:
     """Return the declared properties by name. Raises `UsageError` for a mistake in them."""
     try:
-        return by_name(*(properties() if callable(properties) else properties))
+        return factories_by_name(*(properties() if callable(properties) else properties))
     except UsageError:
         raise
     except Exception as error:
-        from emulators.course.mistakes import mistake_in_course
+        from emulators.course.mistakes import describe_course_error
 
         words = f"your declaration: its properties cannot be used: {error}"
-        raise UsageError(mistake_in_course(error) or words) from None
+        raise UsageError(describe_course_error(error) or words) from None
 
 
-@remembered
-def properties_of(
-    lecture: int | None, algorithm: str = "", file: File = None, template: str = ""
+@cached_while_files_unchanged
+def available_properties(
+    lecture: int | None, algorithm: str = "", file: ExerciseFileSource = None, template: str = ""
 ) -> dict[str, PropertyFactory]:
     """Return all properties that can be checked for an algorithm of a lecture.
 
     `template` says what the file rests on; by default the file is looked at.
     """
-    special = declared(lecture, algorithm, file).properties
-    here = own_properties(_lecture(lecture).properties)
-    earlier = own_properties(_of_original(lecture, file, template))
-    return {**GENERAL_PROPERTIES, **here, **own_properties(special), **earlier}
+    special = algorithm_declaration(lecture, algorithm, file).properties
+    here = load_declared_properties(_lecture(lecture).properties)
+    earlier = load_declared_properties(_of_original(lecture, file, template))
+    return {**GENERAL_PROPERTIES, **here, **load_declared_properties(special), **earlier}
 
 
-def _of_original(lecture: int | None, file: File, template: str) -> Properties:
+def _of_original(
+    lecture: int | None, file: ExerciseFileSource, template: str
+) -> DeclaredProperties:
     """Return the properties that are different for a file, if it is on the original template."""
     if lecture is None or not (properties := earlier_templates(lecture).properties):
         return ()
     if file is not None and not template:
-        from emulators.course.template_choice import template_of_file
+        from emulators.course.template_choice import detect_template
 
-        template = template_of_file(lecture, file() if callable(file) else file)
+        template = detect_template(lecture, file() if callable(file) else file)
     return properties if template == ORIGINAL else ()
 
 
 def choose_properties(
-    wanted: Iterable[str], lecture: int, algorithm: str, file: File = None, template: str = ""
+    wanted: Iterable[str],
+    lecture: int,
+    algorithm: str,
+    file: ExerciseFileSource = None,
+    template: str = "",
 ) -> list[ChosenProperty]:
     """Parse names of properties, such as ``mutual_exclusion,message_budget=18`` or ``all``.
 
     Raises `UsageError` for a name that does not exist, with what was probably meant.
     """
     names = dict.fromkeys(_names(wanted, lecture, algorithm, file))
-    known = properties_of(lecture, algorithm, file, template) if names else {}
-    return [choose(name, known, partial(_unknown, known=known)) for name in names]
+    known = available_properties(lecture, algorithm, file, template) if names else {}
+    return [choose_property(name, known, partial(_unknown, known=known)) for name in names]
 
 
-def _names(wanted: Iterable[str], lecture: int, algorithm: str, file: File) -> Iterator[str]:
+def _names(
+    wanted: Iterable[str], lecture: int, algorithm: str, file: ExerciseFileSource
+) -> Iterator[str]:
     for text in wanted:
         for name in map(str.strip, text.split(",")):
             if name == "all":
@@ -112,7 +122,7 @@ def _names(wanted: Iterable[str], lecture: int, algorithm: str, file: File) -> I
                 yield name
 
 
-def _all(lecture: int, algorithm: str, file: File) -> tuple[str, ...]:
+def _all(lecture: int, algorithm: str, file: ExerciseFileSource) -> tuple[str, ...]:
     names = promised(lecture, algorithm, file)
     if not names:
         who, option = f"lecture {lecture} names no", f" --lecture {lecture}"
@@ -126,9 +136,9 @@ def _all(lecture: int, algorithm: str, file: File) -> tuple[str, ...]:
 
 
 def _of_lectures() -> Iterator[tuple[int, dict[str, PropertyFactory]]]:
-    for lecture in current_course().usable():
+    for lecture in current_course().valid_lectures():
         with contextlib.suppress(UsageError):  # said to whoever uses that lecture
-            if own := own_properties(lecture.properties):
+            if own := load_declared_properties(lecture.properties):
                 yield lecture.number, own
 
 
@@ -143,14 +153,16 @@ def _unknown(name: str, known: dict[str, PropertyFactory]) -> str:
     return f"{text}; choose from {', '.join(known)}"
 
 
-def print_properties(lecture: int | None, algorithm: str | None, file: File = None) -> None:
+def print_properties(
+    lecture: int | None, algorithm: str | None, file: ExerciseFileSource = None
+) -> None:
     """Print the properties of all lectures, or of one."""
     if lecture is None:
         _print_all()
         return
     current_course().lecture(lecture)
     stars = promised(lecture, algorithm, file) if algorithm else ()
-    _print(properties_of(lecture, algorithm or "", file), stars)
+    _print(available_properties(lecture, algorithm or "", file), stars)
     if stars:
         print(f"* what {algorithm} promises: --check all")
 

@@ -15,21 +15,21 @@ from importlib import import_module
 from pathlib import Path
 
 from emulators.course.catalog import Course, current_course
-from emulators.course.given_templates import given_template
-from emulators.course.unfinished import is_left_open
+from emulators.course.given_templates import provided_template_path
+from emulators.course.unfinished import is_left_to_student
 from emulators.Device import Device, WorkerDevice
-from emulators.inspection.class_source import Function, methods_of
-from emulators.inspection.file_parts import Binding, FileParts, names_read, parts_of
-from emulators.inspection.lineage import classes_in_lineage, lineage
-from emulators.inspection.source import source_of_file
-from emulators.inspection.syntax import all_of
+from emulators.inspection.class_source import FunctionNode, methods_of
+from emulators.inspection.file_parts import Binding, FileParts, names_read, split_into_parts
+from emulators.inspection.lineage import classes_in_lineage, lineage_names
+from emulators.inspection.source import read_source
+from emulators.inspection.syntax import find_nodes
 from emulators.System import System
 
-EARLIER_PARTS = "earlier_parts.json"
+EARLIER_PARTS_FILE = "earlier_parts.json"
 """The file beside a declaration that has the fingerprints of each part in the released templates.
 tests/contract/make_earlier_parts.py writes it.
 """
-ABSENT = "-"
+ABSENT_FINGERPRINT = "-"
 """Among the fingerprints of a part: some release did not have that part."""
 _DISPLAY_METHODS = frozenset({"print_result", "appearance", "__str__", "__repr__"})
 _PLAIN_DECORATORS = frozenset({"property", "staticmethod", "classmethod"})
@@ -42,17 +42,17 @@ class ProvidedCode:
     def __init__(self, course: Course, lecture: int, template: Path) -> None:
         self._path = template
         self._declaration = course[lecture]
-        self._earlier = _earlier_parts(course.declaration(lecture))
+        self._earlier = _earlier_parts(course.declaration_path(lecture))
         self.template_name = template.stem
-        self.template = self.split(source_of_file(template))
+        self.template = self.parse_parts(read_source(template))
 
-    def split(self, source: bytes) -> FileParts:
+    def parse_parts(self, source: bytes) -> FileParts:
         """Return the parts of a file that rests on this template. Raises SyntaxError."""
-        return parts_of(source, self.template_name)
+        return split_into_parts(source, self.template_name)
 
     # -- what has changed
 
-    def changes(self, file: FileParts) -> list[str]:
+    def changed_parts(self, file: FileParts) -> list[str]:
         """Return the provided parts that a file has changed, overridden or deleted.
 
         This includes those that the tasks ask students to change.
@@ -60,17 +60,17 @@ class ProvidedCode:
         parts = [
             part
             for part in file.bindings
-            if self.foreign_bindings(part, file) and self._affects_provided_code(part, file)
+            if self.student_bindings(part, file) and self._affects_provided_code(part, file)
         ]
         parts += [part for part in self.template.bindings if self._is_deleted(part, file)]
         parts = [part for part in parts if _member(part) not in _DISPLAY_METHODS]
         return [part for part in parts if not _is_listed(part, self._declaration.editable)]
 
-    def foreign_bindings(self, part: str, file: FileParts) -> list[Binding]:
+    def student_bindings(self, part: str, file: FileParts) -> list[Binding]:
         """Return the statements of a part that no template has."""
         known = {binding.fingerprint for binding in self.template.bindings.get(part, ())}
         known.update(self._earlier.get(part, ()))
-        printers = file.printers - self._names_in_template
+        printers = file.print_only_functions - self._names_in_template
         return [
             binding
             for binding in file.bindings.get(part, ())
@@ -81,8 +81,8 @@ class ProvidedCode:
     def _names_in_template(self) -> set[str]:
         """All names that the template uses. Its own calls count, whatever a student defines."""
         tree = self.template.tree
-        names = {node.id for node in all_of(ast.Name, tree)}
-        return names | {node.attr for node in all_of(ast.Attribute, tree)}
+        names = {node.id for node in find_nodes(ast.Name, tree)}
+        return names | {node.attr for node in find_nodes(ast.Attribute, tree)}
 
     def _affects_provided_code(self, part: str, file: FileParts) -> bool:
         """Return whether a part replaces something provided, rather than being a new helper."""
@@ -107,11 +107,11 @@ class ProvidedCode:
     def _is_deleted(self, part: str, file: FileParts) -> bool:
         if part in file.bindings or not self.template.definitions(part) or self._is_import(part):
             return False
-        if self._earlier and ABSENT in self._earlier.get(part, [ABSENT]):
+        if self._earlier and ABSENT_FINGERPRINT in self._earlier.get(part, [ABSENT_FINGERPRINT]):
             return False  # the file may rest on a release that did not have it
         owner = _owner(part)
         if part != owner:
-            return owner in file.classes and owner not in file.inherited
+            return owner in file.classes and owner not in file.classes_extending_template
         # A class that nothing uses may go. If another one took its place, the roles have changed.
         return not file.imports_template and part in _names_read_by(file, file.bindings)
 
@@ -128,7 +128,7 @@ class ProvidedCode:
         parts = [part for part in self.template.bindings if _is_listed(part, declared)]
         return {*declared, *self._dependencies(parts)}
 
-    def protected(
+    def forbidden_changes(
         self, file: FileParts, graded: Collection[str], solution_edits: Collection[str]
     ) -> list[str]:
         """Return the changes in a file that no task asks for.
@@ -136,7 +136,7 @@ class ProvidedCode:
         Cases award points for the classes in `graded`, and the reference solution changes the parts
         in `solution_edits`.
         """
-        changes = self.changes(file)
+        changes = self.changed_parts(file)
         if not changes:
             return []
         fixed = {
@@ -161,12 +161,12 @@ class ProvidedCode:
             return False
         definition = self.template.classes.get(name)
         if definition is None:
-            functions = [n for n in self.template.definitions(name) if isinstance(n, Function)]
-            return bool(functions) and not any(map(is_left_open, functions))
+            functions = [n for n in self.template.definitions(name) if isinstance(n, FunctionNode)]
+            return bool(functions) and not any(map(is_left_to_student, functions))
         methods = [m for m in methods_of(definition) if m.name not in _DISPLAY_METHODS]
-        if any(map(is_left_open, methods)):
+        if any(map(is_left_to_student, methods)):
             return False
-        ancestors = lineage(self._path, name)
+        ancestors = lineage_names(self._path, name)
         if "MessageStub" in ancestors:  # most solutions add fields, and a message demands nothing
             return False
         assigns_roles = "System" in ancestors or f"{name}.__new__" in self.template.bindings
@@ -183,8 +183,10 @@ class ProvidedCode:
         return used
 
     def _is_dependency(self, name: str) -> bool:
-        functions = [node for node in self.template.definitions(name) if isinstance(node, Function)]
-        return name not in self.template.classes and not any(map(is_left_open, functions))
+        functions = [
+            node for node in self.template.definitions(name) if isinstance(node, FunctionNode)
+        ]
+        return name not in self.template.classes and not any(map(is_left_to_student, functions))
 
     def _is_import(self, part: str) -> bool:
         return any(binding.is_import for binding in self.template.bindings[part])
@@ -192,7 +194,7 @@ class ProvidedCode:
     def _attributes(self, name: str) -> set[str]:
         """Return the names that a class of the template defines or inherits."""
         names = set(dir(object))
-        for ancestor in lineage(self._path, name):
+        for ancestor in lineage_names(self._path, name):
             names.update(dir(self._imported_class(ancestor)))
         for definition in classes_in_lineage(self._path, name):
             names.update(_members_of(definition))
@@ -208,13 +210,13 @@ class ProvidedCode:
         return _FRAMEWORK_BASES.get(name, object)
 
 
-def provided_code(lecture: int, file: Path) -> ProvidedCode | None:
+def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
     """Return the provided code that a file rests on, or None if there is nothing to compare."""
     if lecture not in current_course():
         return None
-    template = given_template(lecture, file)
+    template = provided_template_path(lecture, file)
     try:
-        if source_of_file(template) == source_of_file(file):
+        if read_source(template) == read_source(file):
             return None
         return ProvidedCode(current_course(), lecture, template)
     except (OSError, SyntaxError):
@@ -222,9 +224,9 @@ def provided_code(lecture: int, file: Path) -> ProvidedCode | None:
 
 
 def _earlier_parts(folder: Path | None) -> dict[str, list[str]]:
-    if folder is None or not (folder / EARLIER_PARTS).is_file():
+    if folder is None or not (folder / EARLIER_PARTS_FILE).is_file():
         return {}
-    table = json.loads((folder / EARLIER_PARTS).read_bytes())
+    table = json.loads((folder / EARLIER_PARTS_FILE).read_bytes())
     return {part: fingerprints.split() for part, fingerprints in table.items()}
 
 
@@ -253,7 +255,7 @@ def _names_read_by(file: FileParts, parts: Iterable[str]) -> set[str]:
 
 def _is_registered(statement: ast.stmt) -> bool:
     """Return whether a method has a decorator that may have it called, as `@endpoint` does."""
-    decorators = statement.decorator_list if isinstance(statement, Function) else []
+    decorators = statement.decorator_list if isinstance(statement, FunctionNode) else []
     return any(ast.unparse(decorator) not in _PLAIN_DECORATORS for decorator in decorators)
 
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Lecture
 from emulators.inspection.device_classes import find_algorithms, find_bases
-from emulators.inspection.source import source_of_file, syntax_tree
+from emulators.inspection.source import cached_syntax_tree, read_source
 from emulators.System import System
 
 if TYPE_CHECKING:
@@ -45,21 +45,23 @@ def algorithms_and_parts(lecture: Lecture, path: Path | str) -> tuple[list[str],
     return [name for name in find_algorithms(path) if name not in parts], parts
 
 
-def usual_algorithm(lecture: Lecture, algorithms: Sequence[str]) -> str:
+def default_algorithm(lecture: Lecture, algorithms: Sequence[str]) -> str:
     """Return with which of the algorithms of its file a lecture begins, or an empty text."""
-    return next((name for name in (*lecture.networks, *algorithms) if name in algorithms), "")
+    return next(
+        (name for name in (*lecture.fixed_size_algorithms, *algorithms) if name in algorithms), ""
+    )
 
 
 def role_tables(path: Path | str) -> Mapping[str, ast.expr]:
     """Return what the classes of a file assign to `roles`. Raises SyntaxError and OSError."""
-    source = source_of_file(path)
+    source = read_source(path)
     return _role_tables(source) if b"roles" in source else {}
 
 
 @lru_cache(maxsize=16)
 def _role_tables(source: bytes) -> Mapping[str, ast.expr]:
     tables = {}
-    for made in syntax_tree(source).body:
+    for made in cached_syntax_tree(source).body:
         for line in made.body if isinstance(made, ast.ClassDef) and made.bases else ():
             match line:
                 case ast.Assign([ast.Name("roles")], table) | ast.AnnAssign(
@@ -69,7 +71,7 @@ def _role_tables(source: bytes) -> Mapping[str, ast.expr]:
     return tables
 
 
-def count_roles_anew(modules: Iterable[ModuleType]) -> None:
+def reevaluate_roles(modules: Iterable[ModuleType]) -> None:
     """Evaluate the `roles` of each `System` again, because constants have been changed."""
     for module in modules:
         for name, made in vars(module).items():

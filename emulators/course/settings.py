@@ -10,17 +10,17 @@ from emulators.base.input_limits import read_toml
 from emulators.base.usage_error import UsageError
 
 
-class Settings(NamedTuple):
+class CourseSettings(NamedTuple):
     """What course.toml says. Without `lectures`, a course has all that are found."""
 
     title: str = ""
     lectures: list[int] | None = None
 
 
-def read_settings(file: Path, found: Collection[int]) -> Settings:
+def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
     """Return the settings of a course in which some lectures were `found`. Raises `UsageError`."""
     values = read_toml(file, "settings of a course")
-    for key in values.keys() - Settings._fields:
+    for key in values.keys() - CourseSettings._fields:
         raise UsageError(f"{file}: there is no key {key}; the keys are title and lectures")
     title, lectures = values.get("title", ""), values.get("lectures", [])
     if not isinstance(title, str):
@@ -30,4 +30,4 @@ def read_settings(file: Path, found: Collection[int]) -> Settings:
     for number in lectures:
         if number not in found:
             raise UsageError(f"{file}: lecture {number} has no file exercises/exercise{number}.py")
-    return Settings(title, values.get("lectures"))
+    return CourseSettings(title, values.get("lectures"))

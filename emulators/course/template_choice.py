@@ -20,48 +20,48 @@ from functools import lru_cache
 from pathlib import Path
 
 from emulators.course.catalog import current_course
-from emulators.course.earlier_templates import ORIGINAL, OURS
-from emulators.course.given_templates import given_template
-from emulators.inspection.fingerprints import does_nothing
-from emulators.inspection.source import syntax_tree
+from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
+from emulators.course.given_templates import provided_template_path
+from emulators.inspection.fingerprints import is_noop_or_print
+from emulators.inspection.source import cached_syntax_tree
 
 Traits = Mapping[str, set[str]]
 """Hashed traits by the name of their class; those outside of classes are under the empty name."""
-TRAITS = "original.json"
+TRAITS_FILE = "original.json"
 """The file beside a declaration that has the traits of each edition of the original template."""
 _LEAST_NODES = 6
 """A shorter statement could be anybody's."""
 
 
-def has_original(lecture: int) -> bool:
+def has_original_template(lecture: int) -> bool:
     """Return whether the original course had a template for a lecture."""
     return _traits_file(lecture) is not None
 
 
-def template_of_file(lecture: int, file: Path) -> str:
-    """Return `ORIGINAL` for a file on the template of the original course, or else `OURS`."""
+def detect_template(lecture: int, file: Path) -> str:
+    """Return `ORIGINAL` for a file on the template of the original course, or else `CURRENT_TEMPLATE`."""
     known = _traits_file(lecture)
     if known is None:
-        return OURS
+        return CURRENT_TEMPLATE
     try:
-        files = (file, given_template(lecture, file), known)
+        files = (file, provided_template_path(lecture, file), known)
         return _template_of(*(path.read_bytes() for path in files))
     except (OSError, SyntaxError, ValueError, RecursionError):
-        return OURS
+        return CURRENT_TEMPLATE
 
 
 @lru_cache(maxsize=16)  # every case asks, and every run
 def _template_of(file: bytes, template: bytes, editions: bytes) -> str:
     lines = set(template.splitlines())
     if 4 * len(lines.intersection(file.splitlines())) > 3 * len(lines):
-        return OURS  # the usual file, which then need not be taken apart
-    ours, original = resemblances(file, template, editions)
-    return ORIGINAL if original > max(ours, 0) else OURS
+        return CURRENT_TEMPLATE  # the usual file, which then need not be taken apart
+    ours, original = similarity_scores(file, template, editions)
+    return ORIGINAL if original > max(ours, 0) else CURRENT_TEMPLATE
 
 
-def added_statements(lecture: int, tree: ast.Module) -> int:
+def count_added_statements(lecture: int, tree: ast.Module) -> int:
     """Count the shapes of the statements in a file that no template of the lecture has."""
-    ours = _traits_of_source(current_course().template(lecture).read_bytes())
+    ours = _traits_of_source(current_course().template_path(lecture).read_bytes())
     known = _traits_file(lecture)
     editions = json.loads(known.read_bytes()) if known else []
     given = set().union(*ours.values())
@@ -70,14 +70,14 @@ def added_statements(lecture: int, tree: ast.Module) -> int:
     shapes = {
         _hashed(trait)
         for statement in statements
-        if not does_nothing(statement)
+        if not is_noop_or_print(statement)
         for trait in _traits_of(statement)
         if " " in trait  # any other is a name
     }
     return len(shapes - given)
 
 
-def shortened_classes(lecture: int, file: Path, names: Iterable[str]) -> list[str]:
+def classes_with_removed_code(lecture: int, file: Path, names: Iterable[str]) -> list[str]:
     """Return the named classes that lack code which each edition of the original template has.
 
     Added code does not count, because the original course's tasks often ask for it.
@@ -96,13 +96,13 @@ def shortened_classes(lecture: int, file: Path, names: Iterable[str]) -> list[st
 
 def _traits_file(lecture: int) -> Path | None:
     course = current_course()
-    folder = course.declaration(lecture) if lecture in course else None
-    return folder / TRAITS if folder is not None and (folder / TRAITS).is_file() else None
+    folder = course.declaration_path(lecture) if lecture in course else None
+    return folder / TRAITS_FILE if folder is not None and (folder / TRAITS_FILE).is_file() else None
 
 
-def resemblances(file: bytes, template: bytes, editions: bytes) -> tuple[int, int]:
+def similarity_scores(file: bytes, template: bytes, editions: bytes) -> tuple[int, int]:
     """Return how much a file resembles our template, and the nearest edition of the original."""
-    tree, ours = syntax_tree(file), _traits_of_source(template)
+    tree, ours = cached_syntax_tree(file), _traits_of_source(template)
     imported = {node.name for node in ast.walk(tree) if isinstance(node, ast.alias)}
     bases = (base for node in tree.body for base in getattr(node, "bases", ()))
     imported |= {base.attr for base in bases if isinstance(base, ast.Attribute)}
@@ -123,10 +123,10 @@ def _resemblance(file: Traits, template: Traits) -> int:
 
 @lru_cache(maxsize=32)
 def _traits_of_source(source: bytes) -> Traits:
-    return traits(syntax_tree(source))
+    return extract_traits(cached_syntax_tree(source))
 
 
-def traits(tree: ast.Module) -> Traits:
+def extract_traits(tree: ast.Module) -> Traits:
     """Return the traits of a file."""
     found: dict[str, set[str]] = defaultdict(set, {"": set()})
     for statement in tree.body:

@@ -16,19 +16,23 @@ from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import EarlierTemplates, earlier_templates
 from emulators.Device import WorkerDevice
 from emulators.inspection.class_source import (
-    Function,
+    FunctionNode,
     classes_in,
-    classes_without_unused,
-    defines,
-    functions_in,
+    classes_without_unused_members,
+    defines_class,
+    methods_by_qualified_name,
     methods_of,
+    reachable_definitions,
     used_classes,
-    used_parts,
 )
-from emulators.inspection.fingerprints import does_nothing, fingerprint, shape
-from emulators.inspection.source import decoded
+from emulators.inspection.fingerprints import (
+    is_noop_or_print,
+    loose_fingerprint,
+    structural_fingerprint,
+)
+from emulators.inspection.source import decode_source_leniently
 from emulators.inspection.syntax import first_line
-from emulators.start.course_folders import number_of_template
+from emulators.start.course_folders import template_lecture_number
 
 UNTOUCHED = "still as in the template"
 
@@ -42,23 +46,23 @@ def open_parts(
     as an earlier template has it. Nothing for a file that does not parse. With `reached`, only the
     methods that begin in these lines.
     """
-    parts = open_lines(file, algorithm, template, reached)
-    return [with_line(words, file, line) for words, line in parts]
+    parts = unfinished_parts_with_lines(file, algorithm, template, reached)
+    return [format_with_location(words, file, line) for words, line in parts]
 
 
-def with_line(words: str, file: Path, line: int) -> str:
+def format_with_location(words: str, file: Path, line: int) -> str:
     """Return what is not implemented yet, with its place behind it."""
     return f"{words} ({file.name}, line {line})"
 
 
-def open_lines(
+def unfinished_parts_with_lines(
     file: Path, algorithm: str, template: Path | None = None, reached: Container[int] | None = None
 ) -> list[tuple[str, int]]:
     """Return the `open_parts`, each as its words and the number of its line."""
     try:
-        wanted = {} if template is None else functions_in(classes_in(template))
+        wanted = {} if template is None else methods_by_qualified_name(classes_in(template))
         marked = {name for name, made in wanted.items() if _calls_todo(made)}
-        parts = list(used_parts(classes_in(file), algorithm))
+        parts = list(reachable_definitions(classes_in(file), algorithm))
         earlier = _earlier(template or file)
         return [
             (f"{name} is {state}", made.lineno)
@@ -70,27 +74,27 @@ def open_lines(
         return []
 
 
-def is_open(file: Path, algorithm: str) -> bool:
+def has_unfinished_parts(file: Path, algorithm: str) -> bool:
     """Return whether some part of a class is not implemented yet: marked with `todo`, empty or
     unchanged.
     """
     try:
-        parts = dict(used_parts(classes_in(file), algorithm))
+        parts = dict(reachable_definitions(classes_in(file), algorithm))
     except (OSError, SyntaxError, ValueError):
         return False
     earlier = _earlier(file)
     return any(
-        (isinstance(part, Function) and _calls_todo(part)) or _state(name, part, set(), earlier)
+        (isinstance(part, FunctionNode) and _calls_todo(part)) or _state(name, part, set(), earlier)
         for name, part in parts.items()
     )
 
 
-def is_left_open(function: Function) -> bool:
+def is_left_to_student(function: FunctionNode) -> bool:
     """Return whether a function of a template is for students to write: empty, or with `todo`."""
     return _calls_todo(function) or _is_empty(function)
 
 
-def is_given(file: Path, name: str, template: Path | None = None) -> bool:
+def is_unchanged_class(file: Path, name: str, template: Path | None = None) -> bool:
     """Return whether a class, and the given ones that it uses, are as the student got them."""
     try:
         versions = classes_in(file), _used(file, template)
@@ -106,11 +110,13 @@ def is_given(file: Path, name: str, template: Path | None = None) -> bool:
 
 def _used(file: Path, template: Path | None) -> dict[str, ast.ClassDef]:
     """Return the classes of a file without what the student has added and never uses."""
-    given = re.findall(r"\w+", decoded(template.read_bytes())) if template else ()
-    return classes_without_unused(file.read_bytes(), frozenset((*dir(WorkerDevice), *given)))
+    given = re.findall(r"\w+", decode_source_leniently(template.read_bytes())) if template else ()
+    return classes_without_unused_members(
+        file.read_bytes(), frozenset((*dir(WorkerDevice), *given))
+    )
 
 
-def has_given_mistake(file: Path, name: str) -> bool:
+def has_provided_mistake(file: Path, name: str) -> bool:
     """Return whether a class still has a method that was given with a mistake."""
     try:
         made = classes_in(file).get(name)
@@ -118,7 +124,7 @@ def has_given_mistake(file: Path, name: str) -> bool:
         return False
     earlier = _earlier(file)
     return made is not None and any(
-        shape(method, made) in earlier.mistaken[f"{name}.{method.name}"].split()
+        structural_fingerprint(method, made) in earlier.mistaken[f"{name}.{method.name}"].split()
         for method in methods_of(made)
         if f"{name}.{method.name}" in earlier.mistaken
     )
@@ -129,11 +135,11 @@ def _is_as_given(
 ) -> bool:
     """Return whether a class is a given one: that of its own name, or a copy of that of `name`."""
     known = earlier.given.get(name or made.name, "").split()
-    known += [] if ours is None else [shape(ours, ours)]
-    return bool(known) and shape(made, made, name) in known
+    known += [] if ours is None else [structural_fingerprint(ours, ours)]
+    return bool(known) and structural_fingerprint(made, made, name) in known
 
 
-def adds_nothing_to(file: Path, name: str, template: Path) -> str:
+def find_duplicated_class(file: Path, name: str, template: Path) -> str:
     """Return the given class that a student class only repeats, or an empty text.
 
     It extends that class without any change, or is a copy of it.
@@ -146,7 +152,7 @@ def adds_nothing_to(file: Path, name: str, template: Path) -> str:
 
 @lru_cache(maxsize=64)
 def _repeated(file: Path, name: str, template: Path, *contents: bytes) -> str:
-    """Return what `adds_nothing_to` says, as long as the files have these `contents`."""
+    """Return what `find_duplicated_class` says, as long as the files have these `contents`."""
     try:
         made = _used(file, template).get(name)
         given = classes_in(template)
@@ -156,8 +162,10 @@ def _repeated(file: Path, name: str, template: Path, *contents: bytes) -> str:
         return ""
     base = made.bases[0] if len(made.bases) == 1 else None
     of = base.id if isinstance(base, ast.Name) else ""
-    untouched = of in given and (not defines(file, of) or is_given(file, of, template))
-    if untouched and all(map(does_nothing, made.body)):
+    untouched = of in given and (
+        not defines_class(file, of) or is_unchanged_class(file, of, template)
+    )
+    if untouched and all(map(is_noop_or_print, made.body)):
         return of
     earlier = _earlier(template)
     names = {**earlier.given, **given}
@@ -167,7 +175,10 @@ def _repeated(file: Path, name: str, template: Path, *contents: bytes) -> str:
 def _state(name: str, made: ast.AST, marked: set[str], earlier: EarlierTemplates) -> str:
     known = earlier.left_open.get(name, "").split()
     is_class = isinstance(made, ast.ClassDef)
-    if known and (shape(made, made) if is_class else fingerprint(made)) in known:
+    if (
+        known
+        and (structural_fingerprint(made, made) if is_class else loose_fingerprint(made)) in known
+    ):
         return f"empty, {UNTOUCHED}" if _is_empty(made) else UNTOUCHED
     is_open = name in marked or name in earlier.left_open or name.endswith(".run")
     return "empty" if is_open and _is_empty(made) else ""
@@ -183,15 +194,15 @@ def _calls_todo(function: ast.AST) -> bool:
 
 def _is_empty(made: ast.AST) -> bool:
     is_function = isinstance(made, (ast.FunctionDef, ast.AsyncFunctionDef))
-    return is_function and all(map(does_nothing, made.body))  # type: ignore[attr-defined]
+    return is_function and all(map(is_noop_or_print, made.body))  # type: ignore[attr-defined]
 
 
 def _earlier(file: Path) -> EarlierTemplates:
     """Return the earlier templates of a file's lecture; those of all for a file from elsewhere."""
-    course, number = current_course(), number_of_template(file.name)
-    if number is not None or file.parent == course.exercises:
+    course, number = current_course(), template_lecture_number(file.name)
+    if number is not None or file.parent == course.exercises_folder:
         return EarlierTemplates() if number is None else earlier_templates(number)
-    of_all = [earlier_templates(lecture.number) for lecture in course.usable()][::-1]
+    of_all = [earlier_templates(lecture.number) for lecture in course.valid_lectures()][::-1]
     return EarlierTemplates(
         {name: known for earlier in of_all for name, known in earlier.left_open.items()},
         {name: known for earlier in of_all for name, known in earlier.given.items()},

@@ -22,10 +22,10 @@ from traceback import walk_stack
 from typing import Any
 
 from emulators.base.errors import is_library_file
-from emulators.start.file_locations import PACKAGE
+from emulators.start.file_locations import PACKAGE_DIR
 
-Use = tuple[str, str]
-"""The absolute path of a file or folder, and the `fingerprint` that it had when it was used."""
+FileUse = tuple[str, str]
+"""The absolute path of a file or folder, and the `path_fingerprint` that it had when it was used."""
 
 _EVENTS = frozenset({"open", "os.listdir", "os.scandir"})
 _WRITING = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
@@ -37,7 +37,7 @@ _TESTS_OF_EXISTENCE = (
 _CACHE = "__pycache__"
 
 
-def fingerprint(path: str | os.PathLike[str]) -> str:
+def path_fingerprint(path: str | os.PathLike[str]) -> str:
     """Return a hash of a file's bytes, or of the names in a folder; an empty text for all else."""
     digest = hashlib.sha256()
     try:
@@ -54,12 +54,14 @@ def fingerprint(path: str | os.PathLike[str]) -> str:
     return digest.hexdigest()[:16]
 
 
-def changed(uses: Iterable[Use], now: Callable[[str], str] = fingerprint) -> list[str]:
+def changed_paths(
+    uses: Iterable[FileUse], now: Callable[[str], str] = path_fingerprint
+) -> list[str]:
     """Return the paths that are not as they were used, here and now."""
     return sorted({path for path, then in uses if now(path) != then})
 
 
-class UsedFiles:
+class FileUseTracker:
     """The files that this process uses from now on, also those that it looks for in vain.
 
     Left out are Python, its packages, the framework, the `ignored` folders, what the process
@@ -68,7 +70,7 @@ class UsedFiles:
     """
 
     def __init__(self, ignored: Sequence[str] = (), submission: str = "") -> None:
-        folders = (PACKAGE, *_OF_THE_SYSTEM, *ignored)
+        folders = (PACKAGE_DIR, *_OF_THE_SYSTEM, *ignored)
         self._ignored = tuple(
             os.path.join(spelled(folder), "")
             for folder in folders
@@ -83,7 +85,7 @@ class UsedFiles:
 
         sys.addaudithook(hook)
 
-    def uses(self) -> list[Use]:
+    def uses(self) -> list[FileUse]:
         """Return what has been used so far."""
         return [(path, then) for path, then in [*self._fingerprints.items()] if then is not None]
 
@@ -102,7 +104,7 @@ class UsedFiles:
 
         return noting
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         """Begin again."""
         self._fingerprints.clear()
 
@@ -119,6 +121,6 @@ class UsedFiles:
                 return
             path = source_from_cache(path) if path.endswith(".pyc") else path
             if path not in self._fingerprints:
-                self._fingerprints[path] = None  # `fingerprint` opens it, too
+                self._fingerprints[path] = None  # `path_fingerprint` opens it, too
                 is_given = is_library_file(path) or (path + os.sep).startswith(self._ignored)
-                self._fingerprints[path] = None if is_given else fingerprint(path)
+                self._fingerprints[path] = None if is_given else path_fingerprint(path)

@@ -9,26 +9,26 @@ from typing import Any
 
 from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Algorithm
-from emulators.course.mistakes import mistake_in_course
+from emulators.course.mistakes import describe_course_error
 from emulators.network.workload import ClientRequest, Workload
-from emulators.stdlib.given_programs import give_stand_ins
+from emulators.stdlib.given_programs import install_stand_ins
 
 _DEVICES = 'a tuple of class names, such as ("Server",), or a function'
 
 
-def workload_of(algorithm: Algorithm) -> Workload:
+def load_workload(algorithm: Algorithm) -> Workload:
     """Return the workload of an algorithm, which may be empty. Raises `UsageError`."""
     declared = algorithm.workload
     try:
         workload = declared() if callable(declared) else declared or Workload()
     except Exception as error:
         words = f"your declaration: its workload cannot be used: {error}"
-        raise UsageError(mistake_in_course(error) or words) from None
+        raise UsageError(describe_course_error(error) or words) from None
     for flaw in _flaws(workload):
         raise UsageError(f"your declaration: {flaw}")
     deeds = (request.do for request in workload.requests.values())
     for function in (*deeds, workload.stop, workload.idle, workload.finish):
-        give_stand_ins(getattr(function, "func", function))  # it runs in a device
+        install_stand_ins(getattr(function, "func", function))  # it runs in a device
     return workload
 
 

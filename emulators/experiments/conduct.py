@@ -8,91 +8,95 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.experiments.jobs import Job, sampled
-from emulators.experiments.journal import Journal
-from emulators.experiments.measures import BY_CLASS, GENERAL
-from emulators.experiments.plan import DEVICES, Plan, Point, first_of_each_program
-from emulators.experiments.results import Results, Row
+from emulators.experiments.jobs import SampleJob, collect_samples
+from emulators.experiments.journal import ExperimentJournal
+from emulators.experiments.measures import BUILTIN_MEASURES, MESSAGES_BY_CLASS
+from emulators.experiments.plan import DEVICES, ExperimentPlan, SweepPoint, first_point_per_program
+from emulators.experiments.results import ExperimentResults, PointResults
 from emulators.experiments.sampler import Sample
-from emulators.processes.child_process import cores
+from emulators.processes.child_process import available_cores
 from emulators.start.progress import Progress
 from emulators.workers.cluster import ClusterPool
 from emulators.workers.local import LocalPool
-from emulators.workers.pool import InlinePool, Pool, Purpose
+from emulators.workers.pool import ClusterErrorText, InlinePool, Pool
 
-_PURPOSE = Purpose("measure", "docs/how-to/cluster.md", "the same command resumes")
+_PURPOSE = ClusterErrorText("measure", "docs/how-to/cluster.md", "the same command resumes")
 
 
-class Means(NamedTuple):
+class ExecutionOptions(NamedTuple):
     """What an experiment works with: so many `processes`, or a `cluster`, or only this process.
 
-    By default it has a process for each core. With `anew` it forgets runs that were interrupted.
+    By default it has a process for each core. With `start_over` it forgets runs that were interrupted.
     """
 
     processes: int | None = None
     cluster: str = ""
-    is_in_this_process: bool = False
-    anew: bool = False
+    in_process: bool = False
+    start_over: bool = False
 
 
-def conduct(plan: Plan, means: Means) -> Results:
+def run_experiment(plan: ExperimentPlan, means: ExecutionOptions) -> ExperimentResults:
     """Do all runs of a plan; after Ctrl-C, return the rows that are finished.
 
     Raises `UsageError` for a measure that no program has.
     """
-    journal = None if means.is_in_this_process else Journal(plan)
+    journal = None if means.in_process else ExperimentJournal(plan)
     experiment = _Experiment(plan, journal)
     try:
         with contextlib.suppress(KeyboardInterrupt):
             if journal is not None:
-                experiment.resume(journal.begin(means.anew))
+                experiment.resume(journal.begin(means.start_over))
             with _pool(plan, means) as pool:
                 experiment.run(pool)
     finally:
         rows = experiment.rows()
         if journal is not None:
             journal.end(is_needed=len(rows) < len(plan.points))
-    return Results(plan, rows, journal is not None and journal.is_kept)
+    return ExperimentResults(plan, rows, journal is not None and journal.is_saved)
 
 
-def _pool(plan: Plan, means: Means) -> Pool:
-    if means.is_in_this_process:
+def _pool(plan: ExperimentPlan, means: ExecutionOptions) -> Pool:
+    if means.in_process:
         return InlinePool()
     in_turn = any(
         point.declared.assumes.shares_files for point in plan.points if point.declared.assumes
     )
     if means.cluster:
         return ClusterPool(means.cluster, _PURPOSE, lambda job: job.config, 1 if in_turn else None)
-    return LocalPool(1 if in_turn else min(means.processes or cores(), plan.runs))
+    return LocalPool(1 if in_turn else min(means.processes or available_cores(), plan.run_count))
 
 
 class _Experiment:
     """The samples of a plan so far, by the number of the point and by seed."""
 
-    def __init__(self, plan: Plan, journal: Journal | None) -> None:
+    def __init__(self, plan: ExperimentPlan, journal: ExperimentJournal | None) -> None:
         self._plan, self._journal = plan, journal
         self._samples: list[dict[int, Sample]] = [{} for _ in plan.points]
-        self._progress = Progress("Measuring", plan.runs, "runs")
+        self._progress = Progress("Measuring", plan.run_count, "runs")
 
     def resume(self, finished: Iterable[tuple[int, int, Sample]]) -> None:
         for point, seed, sample in finished:
             if 0 <= point < len(self._samples) and seed in self._plan.seeds:
                 self._samples[point][seed] = sample
         if count := sum(map(len, self._samples)):
-            words = f"Resuming after {count:,} of {self._plan.runs:,} runs; --again starts over"
+            words = (
+                f"Resuming after {count:,} of {self._plan.run_count:,} runs; --again starts over"
+            )
             print(words, file=sys.stderr)
-            self._progress.total = self._plan.runs - count
+            self._progress.total = self._plan.run_count - count
 
     def run(self, pool: Pool) -> None:
         with self._progress:
-            if any(name not in (*GENERAL, BY_CLASS) for name in self._plan.measures):
+            if any(
+                name not in (*BUILTIN_MEASURES, MESSAGES_BY_CLASS) for name in self._plan.measures
+            ):
                 self._try_measures(pool)
             self._do(pool, range(len(self._samples)), self._plan.seeds)
 
-    def rows(self) -> list[Row]:
+    def rows(self) -> list[PointResults]:
         seeds = self._plan.seeds
         return [
-            Row(point, {seed: samples[seed] for seed in seeds}, self._options_of(point))
+            PointResults(point, {seed: samples[seed] for seed in seeds}, self._options_of(point))
             for point, samples in zip(self._plan.points, self._samples, strict=True)
             if len(samples) == len(seeds)
         ]
@@ -100,10 +104,10 @@ class _Experiment:
     def _try_measures(self, pool: Pool) -> None:
         """Raise `UsageError` for a measure that no program has in its first or its last row."""
         points, seeds = self._plan.points, self._plan.seeds[:1]
-        tried = [*first_of_each_program(points)]
+        tried = [*first_point_per_program(points)]
         self._do(pool, tried, seeds)
         if all(self._samples[point][seeds[0]].unknown for point in tried):
-            tried += [len(points) - 1 - place for place in first_of_each_program(points[::-1])]
+            tried += [len(points) - 1 - place for place in first_point_per_program(points[::-1])]
             self._do(pool, tried, seeds)
         samples = [self._samples[point][seeds[0]] for point in tried]
         for name in samples[0].unknown:
@@ -118,7 +122,7 @@ class _Experiment:
                 )
 
     def _do(self, pool: Pool, points: Iterable[int], seeds: Sequence[int]) -> None:
-        for done in sampled(pool, self._jobs(points, seeds)):
+        for done in collect_samples(pool, self._jobs(points, seeds)):
             point, seed, sample = done
             self._samples[point][seed] = sample
             if self._journal is not None:
@@ -126,13 +130,15 @@ class _Experiment:
             sample.uses = []
             self._progress.update()
 
-    def _jobs(self, points: Iterable[int], seeds: Sequence[int]) -> Iterator[Job]:
+    def _jobs(self, points: Iterable[int], seeds: Sequence[int]) -> Iterator[SampleJob]:
         for point in points:
             for seed in seeds:
                 if seed not in self._samples[point]:
-                    yield Job(point, self._plan.points[point].with_seed(seed), self._plan.measures)
+                    yield SampleJob(
+                        point, self._plan.points[point].with_seed(seed), self._plan.measures
+                    )
 
-    def _options_of(self, point: Point) -> list[str]:
+    def _options_of(self, point: SweepPoint) -> list[str]:
         """Return the options that set the runs of a point apart from the others."""
-        names = dict.fromkeys([*self._plan.varied, DEVICES, *self._plan.constants])
+        names = dict.fromkeys([*self._plan.varied_options, DEVICES, *self._plan.constants])
         return [word for name in names for word in point.options.get(name, ())]

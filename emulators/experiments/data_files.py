@@ -8,13 +8,13 @@ from collections.abc import Container, Sequence
 from dataclasses import asdict
 from typing import Any
 
-from emulators.base.spreadsheet_cells import harmless
+from emulators.base.spreadsheet_cells import escape_formula
 from emulators.course.declaration import NO_LECTURE
-from emulators.experiments.findings import Finding
+from emulators.experiments.findings import GrowthFinding
 from emulators.experiments.measures import ROUNDS, TIME
-from emulators.experiments.plan import Point, is_number, text_of
-from emulators.experiments.report import options_of
-from emulators.experiments.results import BadRun, Results, Row
+from emulators.experiments.plan import SweepPoint, format_option_value, is_number
+from emulators.experiments.report import option_columns
+from emulators.experiments.results import BadRun, ExperimentResults, PointResults
 from emulators.experiments.summary import Summary
 
 Record = dict[str, Any]
@@ -28,23 +28,26 @@ _OWN_KEYS = (
 )
 
 
-def records_of_points(results: Results) -> list[Record]:
+def point_records(results: ExperimentResults) -> list[Record]:
     """Return a record for each point: its options, and each measure with its interval."""
     records, columns = [], _columns(results)
     for row in results.rows:
-        record = _options(results, row.point) | {"runs": len(row.samples), "failed": row.failed}
+        record = _options(results, row.point) | {
+            "runs": len(row.samples),
+            "failed": row.failed_count,
+        }
         for measure, column in columns.items():
             told = row.summary(measure) if row.has_mean(measure) else None
             record[column] = told and told.mean
             record |= {f"{column}_{part}": told and getattr(told, part) for part in _PARTS}
-        published = row.point.published.items()
+        published = row.point.published_values.items()
         records.append(
             record | {f"{columns.get(name, name)}_published": x for name, x in published}
         )
     return records
 
 
-def records_of_runs(results: Results) -> list[Record]:
+def run_records(results: ExperimentResults) -> list[Record]:
     """Return a record for each run: its options, its seed, its measures, and its problem."""
     records, names = [], _columns(results)
     for row in results.rows:
@@ -56,11 +59,11 @@ def records_of_runs(results: Results) -> list[Record]:
     return records
 
 
-def _columns(results: Results) -> dict[str, str]:
+def _columns(results: ExperimentResults) -> dict[str, str]:
     """Return the name of the column of each measure and property; no two columns have the same."""
     measures = [*results.measures, *results.properties]
     parts = (f"{measure}_{part}" for measure in measures for part in (*_PARTS, "published"))
-    taken = {*_OWN_COLUMNS, "algorithm", *options_of(results), *parts}
+    taken = {*_OWN_COLUMNS, "algorithm", *option_columns(results), *parts}
     return {measure: _free(measure, taken, "measure") for measure in measures}
 
 
@@ -69,19 +72,19 @@ def _free(name: str, taken: Container[str], kind: str) -> str:
     return f"{kind}:{name}" if name in taken else name
 
 
-def as_csv(results: Results) -> str:
+def format_csv(results: ExperimentResults) -> str:
     """Return a line for each point, and after them one for each bad run."""
     bad_runs = [_options(results, run.point) | _bad_run(run) for run in results.bad_runs]
-    records = [*records_of_points(results), *bad_runs]
+    records = [*point_records(results), *bad_runs]
     names = [*dict.fromkeys(name for record in records for name in record)]
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
-    writer.writerow(map(harmless, names))
+    writer.writerow(map(escape_formula, names))
     writer.writerows([_cell(record.get(name)) for name in names] for record in records)
     return text.getvalue()
 
 
-def as_tree(results: Results, findings: Sequence[Finding]) -> Record:
+def results_to_json(results: ExperimentResults, findings: Sequence[GrowthFinding]) -> Record:
     """Return all results as values for JSON. At the top stand the options of the first point."""
     plan = results.plan
     config = plan.points[0].config
@@ -98,7 +101,7 @@ def as_tree(results: Results, findings: Sequence[Finding]) -> Record:
     }
 
 
-def _row(results: Results, row: Row) -> Record:
+def _row(results: ExperimentResults, row: PointResults) -> Record:
     config, tallies = row.point.config, row.tallies
     summaries = {name: row.summary(name) for name in results.measures}
     is_expected = ROUNDS in results.plan.measures or TIME in results.plan.measures
@@ -111,15 +114,15 @@ def _row(results: Results, row: Row) -> Record:
         "settings": {name: _plain(value) for name, value in config.settings.items()},
         "options": {name: _plain(value) for name, value in row.point.values.items()},
         "runs": len(row.samples),
-        "failed": row.failed,
+        "failed": row.failed_count,
         "bad_runs": [*map(_bad_run, row.bad_runs)],
         **{_free(name, _OWN_KEYS, "measure"): _tree(told) for name, told in summaries.items()},
-        "published": dict(row.point.published),
+        "published": dict(row.point.published_values),
         **({"properties": verdicts} if verdicts else {}),
     }
 
 
-def _law(results: Results, finding: Finding) -> Record:
+def _law(results: ExperimentResults, finding: GrowthFinding) -> Record:
     curve, *_ = finding
     options = _options(results, curve.rows[0].point)
     return {
@@ -128,7 +131,7 @@ def _law(results: Results, finding: Finding) -> Record:
         "formula": finding.formula or None,
         "growth": finding.growth or None,
         "doubt": finding.doubt or None,
-        "declared": curve.law and curve.law.text,
+        "declared": curve.declared_growth and curve.declared_growth.text,
         "agrees": finding.agrees,
         "caveat": finding.caveat or None,
     }
@@ -138,10 +141,12 @@ def _bad_run(run: BadRun) -> Record:
     return {"seed": run.seed, "problem": run.problem, "command": run.command}
 
 
-def _options(results: Results, point: Point) -> Record:
-    names = dict.fromkeys(["algorithm", *options_of(results)])
+def _options(results: ExperimentResults, point: SweepPoint) -> Record:
+    names = dict.fromkeys(["algorithm", *option_columns(results)])
     values = ((_free(name, _OWN_COLUMNS, "option"), point.values[name]) for name in names)
-    return {name: value if is_number(value) else text_of(value) for name, value in values}
+    return {
+        name: value if is_number(value) else format_option_value(value) for name, value in values
+    }
 
 
 def _tree(told: Summary | None) -> Record | None:
@@ -158,4 +163,10 @@ def _plain(value: Any) -> Any:
 
 
 def _cell(value: object) -> str:
-    return "" if value is None else harmless(value) if isinstance(value, str) else text_of(value)
+    return (
+        ""
+        if value is None
+        else escape_formula(value)
+        if isinstance(value, str)
+        else format_option_value(value)
+    )

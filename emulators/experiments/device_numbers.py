@@ -10,9 +10,9 @@ from numbers import Real
 from typing import Any
 
 from emulators.base.errors import Unresponsive
-from emulators.check.guard import without_endless_loop
+from emulators.check.guard import interrupt_endless_loop
 from emulators.course.declaration import Picture
-from emulators.inspection.attributes import has
+from emulators.inspection.attributes import has_static_attribute
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.picture.marks import marks_of
 from emulators.picture.telling.student_calls import only_reading
@@ -28,13 +28,13 @@ def as_number(value: object) -> float | None:
         return -math.inf if value < 0 else math.inf
 
 
-def finite(value: object) -> float | None:
+def as_finite_number(value: object) -> float | None:
     """Return a value as a number that can be averaged; None if it is no such number."""
     number = as_number(value)
     return number if number is not None and math.isfinite(number) else None
 
 
-def public_number(device: object, name: str) -> float | None:
+def read_public_number(device: object, name: str) -> float | None:
     """Return a public attribute or property of a device, if it is a number."""
     if not name.startswith("_") and has_attribute(device, name):
         with _reading(device):
@@ -44,10 +44,10 @@ def public_number(device: object, name: str) -> float | None:
 
 def has_attribute(device: object, name: str) -> bool:
     """Return whether a device has an attribute or a property, without evaluating it."""
-    return has(device, name)
+    return has_static_attribute(device, name)
 
 
-def shown_numbers(device: Any, picture: Picture) -> dict[str, float]:
+def read_device_numbers(device: Any, picture: Picture) -> dict[str, float]:
     """Return the numbers of a device by their names, without a leading underscore."""
     found: dict[str, object] = {}
     for appearance in filter(None, (picture.marks, type(device).appearance)):
@@ -74,7 +74,7 @@ def _reading(device: object) -> Iterator[None]:
     """Context manager: leave out what a device cannot tell; a run of it shows why."""
     with (
         contextlib.suppress(Exception, Unresponsive, SystemExit),
-        without_endless_loop(),
+        interrupt_endless_loop(),
         only_reading(device),
     ):
         yield

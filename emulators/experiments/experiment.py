@@ -13,14 +13,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError, warn, write_text
 from emulators.experiments import data_files, report
-from emulators.experiments.findings import Finding, finding_of
+from emulators.experiments.findings import GrowthFinding, analyze_curve
 from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS
-from emulators.experiments.results import Results
+from emulators.experiments.results import ExperimentResults
 from emulators.picture.missing_glyphs import glyph_warning
-from emulators.start.bootstrap import install
+from emulators.start.bootstrap import install_group
 from emulators.start.required_packages import SetupError
 
 if TYPE_CHECKING:
@@ -35,11 +35,11 @@ class Experiment:
     As a text it is the table with its laws. A notebook shows the figure, the laws and the table.
     """
 
-    def __init__(self, results: Results, fits: bool) -> None:
+    def __init__(self, results: ExperimentResults, fits: bool) -> None:
         self.results, self._fits = results, fits
 
     @cached_property
-    def laws(self) -> list[Finding]:
+    def laws(self) -> list[GrowthFinding]:
         """The growth rate of each curve. An entry has the fitted `formula` and its `growth`, or
         else a `doubt`. `agrees` says whether it matches the cost that the lecture expects, and is
         None if the comparison is inconclusive.
@@ -47,7 +47,7 @@ class Experiment:
         results = self.results
         is_by_program = results.plan.axis in PROGRAM_OPTIONS  # each has a law of its own
         curves = results.curves_along(DEVICES) if is_by_program else results.curves
-        return [finding_of(curve, self._fits) for curve in curves if not curve.is_share]
+        return [analyze_curve(curve, self._fits) for curve in curves if not curve.is_proportion]
 
     @cached_property
     def figure(self) -> Figure:
@@ -58,36 +58,36 @@ class Experiment:
         if not curves:
             raise UsageError("there is no figure, because no run produced a value")
         measures = len({curve.measure for curve in curves})
-        input_limits.at_most(measures, input_limits.FIGURE_PANELS, "measures for a figure")
-        provide_figures()
-        from emulators.experiments.figure import draw
+        input_limits.check_limit(measures, input_limits.MAX_FIGURE_PANELS, "measures for a figure")
+        ensure_matplotlib()
+        from emulators.experiments.figure import draw_figure
 
-        return draw(self.results, self.laws)
+        return draw_figure(self.results, self.laws)
 
     @property
     def points(self) -> Any:
         """A row for each combination of options: a DataFrame if pandas is installed, and otherwise
         a list of dictionaries.
         """
-        return _frame(data_files.records_of_points(self.results))
+        return _frame(data_files.point_records(self.results))
 
     @property
     def runs(self) -> Any:
         """A row for each run: a DataFrame if pandas is installed, and otherwise a list of
         dictionaries.
         """
-        return _frame(data_files.records_of_runs(self.results))
+        return _frame(data_files.run_records(self.results))
 
     def as_dict(self) -> dict[str, Any]:
         """Return what ``--json`` writes."""
-        return data_files.as_tree(self.results, self.laws)
+        return data_files.results_to_json(self.results, self.laws)
 
     def save(self, file: str | os.PathLike[str], kind: str = "") -> None:
         """Write an `.svg`, `.png`, `.pdf`, `.csv` or `.json` file. `kind` overrides the suffix."""
         path = Path(file)
         kind = kind or path.suffix[1:].lower()
         if kind == "csv":
-            text = data_files.as_csv(self.results)
+            text = data_files.format_csv(self.results)
             write_text(path, text, "utf-8" if text.isascii() else "utf-8-sig")  # for Excel
         elif kind == "json":
             write_text(path, json.dumps(self.as_dict(), indent=2) + "\n")
@@ -95,7 +95,7 @@ class Experiment:
             content, missing = self._picture(kind)
             try:
                 path.parent.mkdir(parents=True, exist_ok=True)
-                write_whole(path, content)
+                write_atomically(path, content)
             except OSError as error:
                 raise UsageError(f"cannot write {path}: {error.strerror}") from None
             if missing:
@@ -106,10 +106,10 @@ class Experiment:
     def text(self, is_short: bool = False) -> str:
         """Return the table, the bad runs and the laws; if it `is_short`, no heading and no laws."""
         results = self.results
-        table = [report.heading_of(results)] * (not is_short)
-        table += report.aligned(report.table_of(results))
+        table = [report.format_heading(results)] * (not is_short)
+        table += report.align_columns(report.table_cells(results))
         table += report.verdict_lines(results)
-        laws = [] if is_short else [*report.law_lines(results, self.laws)]
+        laws = [] if is_short else [*report.growth_rate_lines(results, self.laws)]
         parts = (table, [*report.bad_run_lines(results)], laws)
         return "\n\n".join("\n".join(lines) for lines in parts if lines)
 
@@ -119,7 +119,7 @@ class Experiment:
     def _repr_html_(self) -> str:
         results = self.results
         words = [
-            *report.law_lines(results, self.laws),
+            *report.growth_rate_lines(results, self.laws),
             *report.verdict_lines(results),
             *report.bad_run_lines(results),
         ]
@@ -131,7 +131,9 @@ class Experiment:
             figure, words = "", [*words, str(error)]
         points = self.points
         table = (
-            "<pre>{}</pre>".format(html.escape("\n".join(report.aligned(report.table_of(results)))))
+            "<pre>{}</pre>".format(
+                html.escape("\n".join(report.align_columns(report.table_cells(results))))
+            )
             if isinstance(points, list)
             else points._repr_html_()
         )
@@ -139,15 +141,15 @@ class Experiment:
 
     def _picture(self, kind: str) -> tuple[bytes, list[str]]:
         figure = self.figure
-        from emulators.experiments.figure import render
+        from emulators.experiments.figure import render_figure
 
-        return render(figure, kind)
+        return render_figure(figure, kind)
 
 
-def provide_figures() -> None:
+def ensure_matplotlib() -> None:
     """Make matplotlib ready, and install it if need be. Raises `UsageError` if that fails."""
     try:
-        install("figures")
+        install_group("figures")
     except SetupError as error:
         raise UsageError(f"a figure needs matplotlib: {error}") from None
     if "matplotlib" not in sys.modules and (backend := os.environ.pop(_BACKEND, "")):

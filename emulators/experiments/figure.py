@@ -23,13 +23,13 @@ from matplotlib.style import context as style_context
 from matplotlib.ticker import FuncFormatter, MaxNLocator, NullLocator, PercentFormatter
 from matplotlib.transforms import ScaledTranslation
 
-from emulators.base.errors import legible
-from emulators.check.judgement import holding
-from emulators.experiments.findings import Finding
-from emulators.experiments.labels import short_labels
-from emulators.experiments.measures import NOT_FINITE, OF_CLASS, label_of
-from emulators.experiments.plan import DEVICES, text_of
-from emulators.experiments.results import Curve, Results, Row
+from emulators.base.errors import replace_unprintable
+from emulators.check.judgement import describe_holds
+from emulators.experiments.findings import GrowthFinding
+from emulators.experiments.labels import shorten_labels
+from emulators.experiments.measures import MESSAGE_CLASS_PREFIX, NOT_FINITE_WARNING, measure_label
+from emulators.experiments.plan import DEVICES, format_option_value
+from emulators.experiments.results import ExperimentResults, MeasuredCurve, PointResults
 
 _COLORS = ("#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#555555")
 """After Okabe and Ito, for the colour-blind; without their yellow, which is pale in print."""
@@ -62,10 +62,10 @@ class _Figure(Figure):
     """A figure that a notebook shows without pyplot."""
 
     def _repr_png_(self) -> tuple[bytes, dict[str, int]]:
-        return as_bytes(self, "png"), {"width": round(96 * self.get_figwidth())}
+        return figure_to_bytes(self, "png"), {"width": round(96 * self.get_figwidth())}
 
 
-def draw(results: Results, findings: Sequence[Finding]) -> Figure:
+def draw_figure(results: ExperimentResults, findings: Sequence[GrowthFinding]) -> Figure:
     """Return the figure of some results, which must have a curve."""
     growths = {(found.curve.name, found.curve.measure): found.growth for found in findings}
     panels = _panels(results)
@@ -88,12 +88,12 @@ def draw(results: Results, findings: Sequence[Finding]) -> Figure:
     return figure
 
 
-def as_bytes(figure: Figure, kind: str) -> bytes:
+def figure_to_bytes(figure: Figure, kind: str) -> bytes:
     """Return a figure as a file of the kind ``png``, ``svg`` or ``pdf``; each time the same."""
-    return render(figure, kind)[0]
+    return render_figure(figure, kind)[0]
 
 
-def render(figure: Figure, kind: str) -> tuple[bytes, list[str]]:
+def render_figure(figure: Figure, kind: str) -> tuple[bytes, list[str]]:
     """Return the content of such a file, and the characters that it shows as boxes."""
     file = io.BytesIO()
     with _styled(), warnings.catch_warnings(record=True) as caught:
@@ -115,19 +115,22 @@ def _styled() -> Iterator[None]:
         yield
 
 
-def _panels(results: Results) -> dict[str, dict[str, Curve]]:
+def _panels(results: ExperimentResults) -> dict[str, dict[str, MeasuredCurve]]:
     """Return the curves by the label of their panel and their name in it."""
-    panels: dict[str, dict[str, Curve]] = {}
+    panels: dict[str, dict[str, MeasuredCurve]] = {}
     for curve in results.curves:
-        label, name = label_of(curve.measure, results.plan.own_measures), curve.name
+        label, name = measure_label(curve.measure, results.plan.lecture_measures), curve.name
         if curve.measure in results.properties:
-            holds = holding(curve.measure)
+            holds = describe_holds(curve.measure)
             label, name = (
                 (f"fraction of runs: {holds}", name) if name else ("fraction of runs", holds)
             )
-        elif curve.measure.startswith(OF_CLASS) and "/" not in curve.measure:
-            kind = curve.measure.removeprefix(OF_CLASS)
-            is_alone = name or sum(other.startswith(OF_CLASS) for other in results.measures) == 1
+        elif curve.measure.startswith(MESSAGE_CLASS_PREFIX) and "/" not in curve.measure:
+            kind = curve.measure.removeprefix(MESSAGE_CLASS_PREFIX)
+            is_alone = (
+                name
+                or sum(other.startswith(MESSAGE_CLASS_PREFIX) for other in results.measures) == 1
+            )
             label, name = (f"messages: {kind}", name) if is_alone else ("messages by class", kind)
         panels.setdefault(label, {})[name] = curve
     return panels
@@ -144,36 +147,38 @@ def _style(number: int) -> dict[str, Any]:
     }
 
 
-def _title(results: Results, width: int) -> str:
+def _title(results: ExperimentResults, width: int) -> str:
     runs = len(results.plan.seeds)
-    are_fewer = any(told.runs < runs for curve in results.curves for _, told in curve.measured)
+    are_fewer = any(told.runs < runs for curve in results.curves for _, told in curve.measured_rows)
     mean = f"Mean of {'up to ' * are_fewer}{runs} runs, with its 95 % interval"
     notes = ["NOT IMPLEMENTED YET"] * bool(results.todos) + [mean if runs > 1 else "One run each"]
-    notes += results.plan.conditions
-    if failed := sum(row.failed for row in results.rows):
+    notes += results.plan.fixed_conditions
+    if failed := sum(row.failed_count for row in results.rows):
         notes.append(f"{failed:,} of {runs * len(results.rows):,} runs failed")
-    if infinite := sum(NOT_FINITE in sample.flaws.values() for sample in results.samples):
+    if infinite := sum(NOT_FINITE_WARNING in sample.flaws.values() for sample in results.samples):
         notes.append(f"the values of {infinite:,} runs are not finite, and are left out")
     lines = (results.heading, "; ".join(notes))
-    return "\n".join(textwrap.fill(legible(line), width, max_lines=2) for line in lines)
+    return "\n".join(textwrap.fill(replace_unprintable(line), width, max_lines=2) for line in lines)
 
 
 class _Panel:
     """One pair of axes, with its curves and their legend, whose lines have so many `letters`."""
 
-    def __init__(self, axes: Axes, results: Results, letters: int) -> None:
+    def __init__(self, axes: Axes, results: ExperimentResults, letters: int) -> None:
         self._letters = letters
         self._axes, self._results, self._axis = axes, results, results.plan.axis
         values = results.plan.values[self._axis]
-        self._is_scale = results.plan.is_scale(self._axis)
+        self._is_scale = results.plan.is_numeric(self._axis)
         self._is_ordered = results.plan.is_ordered(self._axis)
-        self._values: list[Any] = sorted(values) if self._is_scale else [*map(text_of, values)]
+        self._values: list[Any] = (
+            sorted(values) if self._is_scale else [*map(format_option_value, values)]
+        )
         self._legend: dict[str, Any] = {}
         self._notes: dict[str, Any] = {}
 
-    def add(self, curve: Curve, name: str, growth: str, style: dict[str, Any]) -> None:
+    def add(self, curve: MeasuredCurve, name: str, growth: str, style: dict[str, Any]) -> None:
         """Draw a curve with its intervals, its theory and its published figures."""
-        rows, summaries = zip(*curve.measured, strict=True)
+        rows, summaries = zip(*curve.measured_rows, strict=True)
         places, means = [*map(self._place, rows)], [told.mean for told in summaries]
         below = [told.mean - told.low if told.low is not None else 0 for told in summaries]
         above = [told.high - told.mean if told.high is not None else 0 for told in summaries]
@@ -187,17 +192,21 @@ class _Panel:
         laws = f": {growth}" * bool(growth) + self._theory(curve)
         if name or laws:
             self._legend[(name or rows[0].point.config.algorithm) + laws] = line
-        cut = [(self._place(row), told.mean) for row, told in curve.measured if curve.limit_of(row)]
+        cut = [
+            (self._place(row), told.mean)
+            for row, told in curve.measured_rows
+            if curve.truncating_limit(row)
+        ]
         self._mark(cut, "cut short by a limit", "x", "black")
-        published = ((row, row.point.published.get(curve.measure)) for row in curve.rows)
+        published = ((row, row.point.published_values.get(curve.measure)) for row in curve.rows)
         figures = [(self._place(row), figure) for row, figure in published if figure is not None]
         self._mark(figures, "published", "*", color)
 
-    def finish(self, label: str, curves: Sequence[Curve]) -> None:
+    def finish(self, label: str, curves: Sequence[MeasuredCurve]) -> None:
         """Give the axes their scales and words, and add the legend."""
         axes = self._axes
         axes.set_xlabel("devices (n)" if self._axis == DEVICES else self._axis)
-        axes.set_ylabel(textwrap.fill(legible(label), 38))
+        axes.set_ylabel(textwrap.fill(replace_unprintable(label), 38))
         self._scale_places()
         self._scale_values(curves)
         if entries := self._legend | self._notes:
@@ -206,7 +215,7 @@ class _Panel:
             ]
             inches = 0.55 + 0.033 * max(turned, default=0)
             below = ScaledTranslation(0, -inches, axes.figure.dpi_scale_trans)
-            names = short_labels([*map(legible, entries)], 2 * self._letters)
+            names = shorten_labels([*map(replace_unprintable, entries)], 2 * self._letters)
             axes.legend(
                 entries.values(),
                 [textwrap.fill(name, self._letters) for name in names],
@@ -219,20 +228,20 @@ class _Panel:
                 fontsize=9,
             )
 
-    def _place(self, row: Row) -> Any:
+    def _place(self, row: PointResults) -> Any:
         value = row.point.values[self._axis]
-        return value if self._is_scale else self._values.index(text_of(value))
+        return value if self._is_scale else self._values.index(format_option_value(value))
 
-    def _theory(self, curve: Curve) -> str:
+    def _theory(self, curve: MeasuredCurve) -> str:
         """Draw the law that the lecture declares, if it has a formula; return it in words."""
-        if (law := curve.law) is None:
+        if (law := curve.declared_growth) is None:
             return ""
-        points = [(self._place(row), row.point.config.devices) for row, _ in curve.measured]
+        points = [(self._place(row), row.point.config.devices) for row, _ in curve.measured_rows]
         if self._axis == DEVICES:
             first, last = points[0][0], points[-1][0]
             ratio = (last / first) ** (1 / _THEORY_POINTS)
             points = [(first * ratio**step,) * 2 for step in range(_THEORY_POINTS + 1)]
-        known = [(place, value) for place, n in points if (value := law.at(n)) is not None]
+        known = [(place, value) for place, n in points if (value := law.evaluate(n)) is not None]
         if known:
             is_point = known[0][0] == known[-1][0] or not self._is_ordered
             looks: Any = {"marker": "_", "markersize": 24, "linestyle": "none"} if is_point else {}
@@ -253,7 +262,7 @@ class _Panel:
         axes, values = self._axes, self._values
         if not self._is_scale:
             is_long = len(values) * max(map(len, values)) > 60
-            names = short_labels([*map(legible, values)], _TICK_LETTERS)
+            names = shorten_labels([*map(replace_unprintable, values)], _TICK_LETTERS)
             looks: Any = {"rotation": 25, "ha": "right"} if is_long else {}
             axes.set_xticks(range(len(values)), names, **looks)
             axes.set_xlim(-0.5, len(values) - 0.5)
@@ -269,11 +278,11 @@ class _Panel:
         elif all(type(value) is int for value in values):
             axes.xaxis.set_major_locator(MaxNLocator(integer=True, steps=[1, 2, 5, 10]))
         if len(values) <= _MOST_TICKS and not is_crowded:
-            axes.set_xticks(values, [*map(text_of, values)])
+            axes.set_xticks(values, [*map(format_option_value, values)])
 
-    def _scale_values(self, curves: Sequence[Curve]) -> None:
-        axes, means = self._axes, [told.mean for curve in curves for _, told in curve.measured]
-        if curves[0].is_share:
+    def _scale_values(self, curves: Sequence[MeasuredCurve]) -> None:
+        axes, means = self._axes, [told.mean for curve in curves for _, told in curve.measured_rows]
+        if curves[0].is_proportion:
             axes.set_ylim(-0.04, 1.04)
             axes.yaxis.set_major_formatter(PercentFormatter(1, symbol=" %"))
             return
@@ -286,9 +295,9 @@ class _Panel:
             axes.yaxis.set_major_locator(MaxNLocator(7, steps=[1, 2, 5, 10], integer=top > 3))
         axes.yaxis.set_major_formatter(_PLAIN)
 
-    def _is_log(self, curves: Sequence[Curve]) -> bool:
+    def _is_log(self, curves: Sequence[MeasuredCurve]) -> bool:
         """Return whether a linear scale would bend a straight line, or hide a whole curve."""
-        tops = [max(told.mean for _, told in curve.measured) for curve in curves]
+        tops = [max(told.mean for _, told in curve.measured_rows) for curve in curves]
         return self._axes.get_xscale() == "log" or max(tops) >= _WIDE_RANGE * min(tops)
 
 

@@ -9,50 +9,53 @@ from itertools import combinations
 import numpy as np
 
 from emulators.experiments.curves import (
+    BASIC_TERMS,
     CONSTANT,
     HIGHER_TERMS,
     LINEAR,
     LOGARITHMIC,
     N_LOG_N,
-    PLAIN,
     QUADRATIC,
     RARE_TERMS,
     TERMS,
     Array,
-    Term,
+    GrowthTerm,
 )
 
-Formula = list[tuple[float, Term]]
+Formula = list[tuple[float, GrowthTerm]]
 """A sum of multiples of terms, the leading one first."""
 
-EXACT = 1e-10
+EXACT_TOLERANCE = 1e-10
 """The share of their range by which exact values may be off."""
-ROUNDING = 1e-14
+FLOAT_TOLERANCE = 1e-14
 """The share of its size by which floating point may have moved a value."""
-SPARE = 2
+SPARE_SIZES = 2
 """How many more sizes than parameters make an exact fit more than luck; a step needs one more."""
-LEVELS = 3
+MIN_STAIRCASE_LEVELS = 3
 """How many levels tell a staircase from a jump."""
-EVIDENCE = 40
+MIN_EVIDENCE = 40
 """The least spare sizes times squared height of a staircase: 2, 3, 3, 4, 4 is ⌈√n⌉ by luck."""
-DENOMINATOR = 1000
+DECIMAL_DENOMINATOR = 1000
 """A coefficient is written exactly as a decimal if its denominator divides this …"""
-HANDY = 12
+MAX_FRACTION_DENOMINATOR = 12
 """… and as a fraction if it is no larger than this."""
 
 
-def exact(sizes: Array, values: Array, grain: float) -> Formula:
+def find_exact_formula(sizes: Array, values: Array, grain: float) -> Formula:
     """Return the shortest formula that gives the values; nothing if none does or two laws do.
 
     The values differ by multiples of the grain, which is 0 if they are not whole numbers.
     """
     height = float(np.ptp(values)) / grain if grain else np.inf
-    tolerance = EXACT * np.ptp(values) + ROUNDING * np.abs(values).max()
+    tolerance = EXACT_TOLERANCE * np.ptp(values) + FLOAT_TOLERANCE * np.abs(values).max()
     columns = {
-        term: term.at(sizes) for term in (*HIGHER_TERMS, *TERMS, *RARE_TERMS, PLAIN[CONSTANT])
+        term: term.evaluate(sizes)
+        for term in (*HIGHER_TERMS, *TERMS, *RARE_TERMS, BASIC_TERMS[CONSTANT])
     }
     for group in _shapes():
-        shapes = [(*shape, PLAIN[CONSTANT]) for shape in group if _testable(shape, columns, height)]
+        shapes = [
+            (*shape, BASIC_TERMS[CONSTANT]) for shape in group if _testable(shape, columns, height)
+        ]
         if not shapes:
             continue
         tables = np.array([[columns[term] for term in shape] for shape in shapes])
@@ -65,51 +68,59 @@ def exact(sizes: Array, values: Array, grain: float) -> Formula:
         ]
         found = [formula for formula in found if not _cancels(formula, values)]
         if found:
-            return found[0] if len({formula[0][1].law for formula in found}) == 1 else []
+            return found[0] if len({formula[0][1].growth_rate for formula in found}) == 1 else []
     return []
 
 
-def _shapes() -> Iterator[list[tuple[Term, ...]]]:
+def _shapes() -> Iterator[list[tuple[GrowthTerm, ...]]]:
     """Yield the terms that a formula may have beside its constant, the simplest kinds first."""
     yield [()]
-    terms: Sequence[Term]
-    for terms in (PLAIN[1:], TERMS + RARE_TERMS):
+    terms: Sequence[GrowthTerm]
+    for terms in (BASIC_TERMS[1:], TERMS + RARE_TERMS):
         yield [(term,) for term in terms]
-    for terms in (PLAIN[1:], TERMS):
-        yield [tuple(sorted(pair, key=lambda term: -term.law)) for pair in combinations(terms, 2)]
-    yield [(term, PLAIN[QUADRATIC], PLAIN[LINEAR]) for term in HIGHER_TERMS]
-    yield [(PLAIN[N_LOG_N], PLAIN[LINEAR], PLAIN[LOGARITHMIC])]
+    for terms in (BASIC_TERMS[1:], TERMS):
+        yield [
+            tuple(sorted(pair, key=lambda term: -term.growth_rate))
+            for pair in combinations(terms, 2)
+        ]
+    yield [(term, BASIC_TERMS[QUADRATIC], BASIC_TERMS[LINEAR]) for term in HIGHER_TERMS]
+    yield [(BASIC_TERMS[N_LOG_N], BASIC_TERMS[LINEAR], BASIC_TERMS[LOGARITHMIC])]
 
 
-def _testable(shape: Sequence[Term], columns: dict[Term, Array], height: float) -> bool:
+def _testable(shape: Sequence[GrowthTerm], columns: dict[GrowthTerm, Array], height: float) -> bool:
     """Say whether an exact fit of these terms would be more than luck."""
-    steps = sum(term.stepped for term in shape)
-    spare = len(columns[PLAIN[CONSTANT]]) - len(shape) - 1
-    if (steps or len(shape) > 1) and spare * height**2 < EVIDENCE * len(shape) ** 2:
+    steps = sum(term.is_rounded for term in shape)
+    spare = len(columns[BASIC_TERMS[CONSTANT]]) - len(shape) - 1
+    if (steps or len(shape) > 1) and spare * height**2 < MIN_EVIDENCE * len(shape) ** 2:
         return False
     levels = (np.count_nonzero(np.diff(columns[term])) + 1 for term in shape)
-    return spare >= SPARE + steps and all(count >= LEVELS for count in levels)
+    return spare >= SPARE_SIZES + steps and all(count >= MIN_STAIRCASE_LEVELS for count in levels)
 
 
 def _cancels(formula: Formula, values: Array) -> bool:
     """Say whether terms only make a saw together, as ⌈n/2⌉ - ⌊n/2⌋ and n - 5⌈√n⌉ do."""
-    leading = [factor for factor, term in formula if term.law == formula[0][1].law]
-    steps = any(term.stepped for _, term in formula)
-    return min(leading) < 0 < max(leading) or (steps and np.diff(values).min() < -ROUNDING)
+    leading = [factor for factor, term in formula if term.growth_rate == formula[0][1].growth_rate]
+    steps = any(term.is_rounded for _, term in formula)
+    return min(leading) < 0 < max(leading) or (steps and np.diff(values).min() < -FLOAT_TOLERANCE)
 
 
-def written(formula: Formula, unit: float, sizes: Array, *, exactly: bool) -> str:
+def format_formula(formula: Formula, unit: float, sizes: Array, *, exactly: bool) -> str:
     """Return a formula times a unit: in fractions if it holds exactly with them, else rounded."""
-    largest = max(abs(factor) * float(term.at(sizes).max()) for factor, term in formula)
-    parts: list[tuple[float, Fraction, Term]] = []
+    largest = max(abs(factor) * float(term.evaluate(sizes).max()) for factor, term in formula)
+    parts: list[tuple[float, Fraction, GrowthTerm]] = []
     for share, term in formula:
         factor = float(np.nan_to_num(share * unit))
-        slack = 100 * ROUNDING * largest / float(term.at(sizes).max()) * unit
+        slack = 100 * FLOAT_TOLERANCE * largest / float(term.evaluate(sizes).max()) * unit
         if abs(factor) > slack or not parts:
             whole = abs(factor - round(factor)) <= slack
-            fraction = Fraction(factor).limit_denominator(1 if whole else DENOMINATOR)
-            exactly = exactly and abs(fraction - factor) <= slack and abs(factor) < 1 / ROUNDING
-            is_handy = fraction.denominator <= HANDY or DENOMINATOR % fraction.denominator == 0
+            fraction = Fraction(factor).limit_denominator(1 if whole else DECIMAL_DENOMINATOR)
+            exactly = (
+                exactly and abs(fraction - factor) <= slack and abs(factor) < 1 / FLOAT_TOLERANCE
+            )
+            is_handy = (
+                fraction.denominator <= MAX_FRACTION_DENOMINATOR
+                or DECIMAL_DENOMINATOR % fraction.denominator == 0
+            )
             exactly = exactly and is_handy
             parts.append((factor, fraction, term))
     text = ""
@@ -120,10 +131,10 @@ def written(formula: Formula, unit: float, sizes: Array, *, exactly: bool) -> st
     return ("" if exactly else "about ") + text
 
 
-def _exactly(factor: Fraction, term: Term) -> str:
-    if DENOMINATOR % factor.denominator == 0:
+def _exactly(factor: Fraction, term: GrowthTerm) -> str:
+    if DECIMAL_DENOMINATOR % factor.denominator == 0:
         return _times(f"{float(factor):.15g}", term)
-    if "log₂ #" in term.text and not term.stepped:
+    if "log₂ #" in term.text and not term.is_rounded:
         return _times(f"({factor})", term)
     return f"{_times(str(factor.numerator), term)}/{factor.denominator}"
 
@@ -132,13 +143,13 @@ def _rounded(factor: float) -> str:
     return f"{float(f'{factor:.3g}' if factor >= 10 else f'{factor:.2g}'):g}"
 
 
-def _times(number: str, term: Term) -> str:
+def _times(number: str, term: GrowthTerm) -> str:
     if number == "1" and term.text:
         return term.text
     return number + (" " if term.text.startswith("log") or "e" in number else "") + term.text
 
 
-def named(text: str, variable: str) -> str:
+def substitute_variable(text: str, variable: str) -> str:
     """Return a text with the variable for each #; a word is set off from its factor."""
     if len(variable) > 1:
         for before in "0123456789)":

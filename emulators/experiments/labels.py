@@ -10,7 +10,7 @@ from operator import eq
 _CUT = "…"
 
 
-def short_labels(names: Sequence[str], letters: int) -> list[str]:
+def shorten_labels(names: Sequence[str], letters: int) -> list[str]:
     """Return some names in at most so many letters each. Any that come out equal are numbered."""
     labels = [_shortened(name, names, letters) for name in names]
     if max(Counter(labels).values(), default=0) < 2:

@@ -11,15 +11,15 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Measure, MeasuredRun
-from emulators.course.layout import Layout
+from emulators.course.layout import LectureLayout
 from emulators.experiments.device_numbers import (
+    as_finite_number,
     as_number,
-    finite,
     has_attribute,
-    public_number,
-    shown_numbers,
+    read_device_numbers,
+    read_public_number,
 )
-from emulators.experiments.meters import CausalChains, CostOfEntries, Requests
+from emulators.experiments.meters import CausalChainMeter, EntryCostMeter, RequestMeter
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.trace.events import Trace
@@ -28,42 +28,49 @@ if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result
     from emulators.trace.statistics import Statistics
 
-ROUNDS, TIME, PER_ENTRY, FAILURE_RATE = "rounds", "time", "messages_per_entry", "failure_rate"
-NOT_FINITE = "is not finite, and is left out"
-BY_CLASS, OF_CLASS = "messages_by_class", "messages."
+ROUNDS, TIME, MESSAGES_PER_ENTRY, FAILURE_RATE = (
+    "rounds",
+    "time",
+    "messages_per_entry",
+    "failure_rate",
+)
+NOT_FINITE_WARNING = "is not finite, and is left out"
+MESSAGES_BY_CLASS, MESSAGE_CLASS_PREFIX = "messages_by_class", "messages."
 
 
-class General(NamedTuple):
-    """A measure of any run: how it is `read`, its `label`, and what a run `needs` to have it."""
+class BuiltinMeasure(NamedTuple):
+    """A measure of any run: how it is `read`, its `label`, and what a run `requirement` to have it."""
 
-    read: Callable[[Gauge], float | None]
+    read: Callable[[MeasureReader], float | None]
     label: str
-    needs: str = ""
+    requirement: str = ""
 
 
-GENERAL = {
-    "messages": General(lambda run: run.totals.sent, "messages"),
-    PER_ENTRY: General(
-        lambda run: run.cost.messages_per_entry(run.result.ended == "done"),
+BUILTIN_MEASURES = {
+    "messages": BuiltinMeasure(lambda run: run.totals.sent, "messages"),
+    MESSAGES_PER_ENTRY: BuiltinMeasure(
+        lambda run: run.entry_cost.messages_per_entry(run.result.ended == "done"),
         "messages per entry",
         "several entries into the critical section",
     ),
-    "busiest": General(lambda run: run.busiest(), "messages of the busiest device"),
-    "lost": General(lambda run: run.totals.lost, "lost messages"),
-    "bytes": General(lambda run: run.totals.bytes, "bytes"),
-    ROUNDS: General(lambda run: run.rounds(), "rounds", "a synchronous network"),
-    TIME: General(lambda run: seconds(run.totals.time), "simulated time (s)"),
-    "hops": General(lambda run: run.chains.longest, "hops in the longest chain of messages"),
-    "entries": General(lambda run: run.requests.entries, "entries"),
-    "operations": General(lambda run: run.requests.operations, "operations"),
-    "refusals": General(lambda run: run.requests.refusals, "refused operations"),
-    "waiting_time": General(
+    "busiest": BuiltinMeasure(
+        lambda run: run.busiest_device_messages(), "messages of the busiest device"
+    ),
+    "lost": BuiltinMeasure(lambda run: run.totals.lost, "lost messages"),
+    "bytes": BuiltinMeasure(lambda run: run.totals.bytes, "bytes"),
+    ROUNDS: BuiltinMeasure(lambda run: run.rounds(), "rounds", "a synchronous network"),
+    TIME: BuiltinMeasure(lambda run: seconds(run.totals.time), "simulated time (s)"),
+    "hops": BuiltinMeasure(lambda run: run.chains.longest, "hops in the longest chain of messages"),
+    "entries": BuiltinMeasure(lambda run: run.requests.entries, "entries"),
+    "operations": BuiltinMeasure(lambda run: run.requests.operations, "operations"),
+    "refusals": BuiltinMeasure(lambda run: run.requests.refusals, "refused operations"),
+    "waiting_time": BuiltinMeasure(
         lambda run: run.requests.waiting_time,
         "waiting time (simulated s)",
         "a request for the critical section, or an operation, that is answered",
     ),
-    "score": General(lambda run: run.score(), "score", "a lecture that keeps a score"),
-    FAILURE_RATE: General(lambda run: run.result.ended == "failed", "runs that fail"),
+    "score": BuiltinMeasure(lambda run: run.score(), "score", "a lecture that keeps a score"),
+    FAILURE_RATE: BuiltinMeasure(lambda run: run.result.ended == "failed", "runs that fail"),
 }
 _ABOVE_ATTRIBUTES = ("messages", "bytes", ROUNDS, "entries")
 """For any other name a public attribute of the devices comes first, as scripts rely on."""
@@ -75,18 +82,18 @@ _OVER_DEVICES: dict[str, Callable[[Sequence[float]], float]] = {
 }
 
 
-def parts_of(measure: str) -> list[str]:
+def split_ratio(measure: str) -> list[str]:
     """Return the two measures of a ratio such as ``messages/operations``, or the one."""
     return measure.split("/", 1)
 
 
-def label_of(measure: str, own: Mapping[str, Measure]) -> str:
+def measure_label(measure: str, own: Mapping[str, Measure]) -> str:
     """Return a measure in words, for the axis of a figure."""
-    known: Measure | General | None = own.get(measure, GENERAL.get(measure))
+    known: Measure | BuiltinMeasure | None = own.get(measure, BUILTIN_MEASURES.get(measure))
     return (known and known.label) or measure.replace("_", " ").replace("/", " / ")
 
 
-class Gauge:
+class MeasureReader:
     """Takes some measures from one run. Its `observers` have to watch that run.
 
     `own` are the measures of the lecture; it needs the properties that `checks` names.
@@ -94,66 +101,82 @@ class Gauge:
 
     result: Result
     totals: Statistics
-    requests: Requests
-    cost: CostOfEntries
-    chains: CausalChains
+    requests: RequestMeter
+    entry_cost: EntryCostMeter
+    chains: CausalChainMeter
 
     def __init__(self, measures: Sequence[str], own: Mapping[str, Measure]) -> None:
         self._measures, self._own = measures, own
-        self.requests, self.cost, self.chains = Requests(), CostOfEntries(), CausalChains()
+        self.requests, self.entry_cost, self.chains = (
+            RequestMeter(),
+            EntryCostMeter(),
+            CausalChainMeter(),
+        )
         self._trace = Trace()
-        names = [name for measure in measures for name in parts_of(measure)]
+        names = [name for measure in measures for name in split_ratio(measure)]
         asked = [own[name] for name in names if name in own]
         self.checks = [measure.checks for measure in asked if measure.checks]
         self.observers: list[object] = [self.requests]
-        self.observers += [self.cost] * (PER_ENTRY in names) + [self.chains] * ("hops" in names)
+        self.observers += [self.entry_cost] * (MESSAGES_PER_ENTRY in names) + [self.chains] * (
+            "hops" in names
+        )
         self.observers += [self._trace] * bool(asked)
-        self.unknown: list[str] = []
-        self.flaws: dict[str, str] = {}
+        self.unknown_measures: list[str] = []
+        self.warnings: dict[str, str] = {}
 
     def read(self, result: Result) -> dict[str, float]:
-        """Return the measures that the run has. Those that mean nothing become `unknown`."""
+        """Return the measures that the run has. Those that mean nothing become `unknown_measures`."""
         self.result, self.totals = result, result.statistics
         values: dict[str, float | None] = {}
         for measure in self._measures:
-            if measure == BY_CLASS:
-                values |= {OF_CLASS + name: sent for name, sent in self.totals.by_type().items()}
+            if measure == MESSAGES_BY_CLASS:
+                values |= {
+                    MESSAGE_CLASS_PREFIX + name: sent
+                    for name, sent in self.totals.by_type().items()
+                }
             else:
-                values[measure] = _ratio(*map(self._value, parts_of(measure)))
+                values[measure] = _ratio(*map(self._value, split_ratio(measure)))
         for name, value in values.items():
             if value is not None and not math.isfinite(value):
-                self.flaws[name] = NOT_FINITE
-        numbers = ((name, finite(value)) for name, value in values.items())
+                self.warnings[name] = NOT_FINITE_WARNING
+        numbers = ((name, as_finite_number(value)) for name, value in values.items())
         return {name: _rounded(number) for name, number in numbers if number is not None}
 
-    def names(self) -> list[str]:
+    def available_measures(self) -> list[str]:
         """Return the names of all measures that the run has."""
-        classes = (OF_CLASS + name for name in self.totals.by_type())
+        classes = (MESSAGE_CLASS_PREFIX + name for name in self.totals.by_type())
         shown = (name for numbers in self._shown for name in numbers)
-        return [*dict.fromkeys([*self._own, *GENERAL, BY_CLASS, *classes, *shown])]
+        return [
+            *dict.fromkeys([*self._own, *BUILTIN_MEASURES, MESSAGES_BY_CLASS, *classes, *shown])
+        ]
 
     def rounds(self) -> int | None:
         """Return the number of rounds, if the network has any."""
         return self.totals.rounds if self.result.config.type == "sync" else None
 
-    def busiest(self) -> int:
+    def busiest_device_messages(self) -> int:
         """Return the most messages that one device has sent and received."""
         return max(map(sum, zip(self.totals.sent_by, self.totals.received_by, strict=True)))
 
     def score(self) -> int | None:
         """Return the points of the run, if its lecture gives any."""
-        score = Layout(self.result.config.declaration.picture).score(self.result.devices)
+        score = LectureLayout(self.result.config.declared_lecture.picture).score(
+            self.result.devices
+        )
         return None if score is None else score.points
 
     def _value(self, measure: str) -> float | None:
         how, _, name = measure.rpartition(":")
-        if measure.startswith(OF_CLASS) and (name := measure[len(OF_CLASS) :]) in self._classes():
+        if (
+            measure.startswith(MESSAGE_CLASS_PREFIX)
+            and (name := measure[len(MESSAGE_CLASS_PREFIX) :]) in self._classes()
+        ):
             return self.totals.by_type().get(name, 0)
         found = [] if measure in _ABOVE_ATTRIBUTES else self._public(name)
         if not found and measure in self._own:
             return _checked(measure, self._declared(self._own[measure]))
-        if not found and measure in GENERAL:
-            return GENERAL[measure].read(self)
+        if not found and measure in BUILTIN_MEASURES:
+            return BUILTIN_MEASURES[measure].read(self)
         plain = name.lstrip("_")
         found = found or [numbers[plain] for numbers in self._shown if plain in numbers]
         if found and (how or "sum") in _OVER_DEVICES:
@@ -162,15 +185,15 @@ class Gauge:
                 any(has_attribute(device, name) for name in names) for device in self._devices
             )
             if sum(having) > len(found):
-                self.flaws[measure] = "leaves out devices whose value is not a number"
+                self.warnings[measure] = "leaves out devices whose value is not a number"
             elif how not in ("", "sum") and len(found) < len(self._devices):
-                self.flaws[measure] = "leaves out devices that have no such number"
+                self.warnings[measure] = "leaves out devices that have no such number"
             return _combined(_OVER_DEVICES[how or "sum"], found)
-        self.unknown.append(measure)
+        self.unknown_measures.append(measure)
         return None
 
     def _public(self, name: str) -> list[float]:
-        numbers = (public_number(device, name) for device in self._devices)
+        numbers = (read_public_number(device, name) for device in self._devices)
         return [number for number in numbers if number is not None]
 
     @cached_property
@@ -179,8 +202,8 @@ class Gauge:
 
     @cached_property
     def _shown(self) -> list[dict[str, float]]:
-        picture = self.result.config.declaration.picture
-        return [shown_numbers(device, picture) for device in self._devices]
+        picture = self.result.config.declared_lecture.picture
+        return [read_device_numbers(device, picture) for device in self._devices]
 
     def _classes(self) -> set[str]:
         """Return the names of the classes of messages, also of those that were never sent."""

@@ -6,7 +6,7 @@ from emulators.kernel.time_units import seconds
 from emulators.trace.events import Envelope, Observer, RawEvent
 
 
-class Requests(Observer):
+class RequestMeter(Observer):
     """Observer of requests: for the critical section, and the operations of clients."""
 
     def __init__(self) -> None:
@@ -47,7 +47,7 @@ class Requests(Observer):
             self._answered += 1
 
 
-class CostOfEntries(Observer):
+class EntryCostMeter(Observer):
     """Observer of what an entry into the critical section costs in messages.
 
     A request that is still open has cost messages, too. So in a run that a limit stops, only those
@@ -83,7 +83,7 @@ class CostOfEntries(Observer):
         self._longest = max(self._longest, (self._entries - entries, self._sent - sent))
 
 
-class CausalChains(Observer):
+class CausalChainMeter(Observer):
     """Observer of the `longest` chain of messages, each received before the next one was sent."""
 
     def __init__(self) -> None:

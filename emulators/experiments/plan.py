@@ -16,25 +16,25 @@ PROGRAM_OPTIONS = ("lecture", "algorithm", "file", "exercises")
 """The options that say which program runs."""
 
 
-class Point(NamedTuple):
+class SweepPoint(NamedTuple):
     """One combination of options: the configuration of its first run.
 
     The options and constants that were given have `values` and words in `options`, by their names.
-    `declared` is what the lecture says about the algorithm, and `published` are its figures of
+    `declared` is what the lecture says about the algorithm, and `published_values` are its figures of
     the literature. `command` plays a run, with a seed added; a class of a notebook has none.
-    `given` has the options of a run, as a request takes them.
+    `run_options` has the options of a run, as a request takes them.
     """
 
     config: RunConfig
     values: Mapping[str, Any]
     options: Mapping[str, Sequence[str]]
     declared: Algorithm
-    published: Mapping[str, float]
+    published_values: Mapping[str, float]
     command: str = ""
-    given: Mapping[str, Any] = MappingProxyType({})
+    run_options: Mapping[str, Any] = MappingProxyType({})
 
     @property
-    def words(self) -> tuple[str, ...]:
+    def arguments(self) -> tuple[str, ...]:
         """The command line of a run, without its seed."""
         checks = (word for text in self.config.checks for word in ("--check", text))
         return *(word for words in self.options.values() for word in words), *checks
@@ -45,21 +45,21 @@ class Point(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Plan:
+class ExperimentPlan:
     """The `points` of an experiment, each run with all `seeds`, and the names of its `measures`.
 
-    `own_measures` are those that its lectures declare.
-    `by` names the option along which curves run, if that is not to be the one with most values.
+    `lecture_measures` are those that its lectures declare.
+    `requested_axis` names the option along which curves run, if that is not to be the one with most values.
     """
 
-    points: Sequence[Point]
+    points: Sequence[SweepPoint]
     seeds: range
     measures: Sequence[str]
-    own_measures: Mapping[str, Measure]
-    by: str = ""
+    lecture_measures: Mapping[str, Measure]
+    requested_axis: str = ""
 
     @property
-    def runs(self) -> int:
+    def run_count(self) -> int:
         """The number of all runs."""
         return len(self.points) * len(self.seeds)
 
@@ -72,7 +72,7 @@ class Plan:
         }
 
     @property
-    def varied(self) -> list[str]:
+    def varied_options(self) -> list[str]:
         """The options that have more than one value."""
         return [name for name, values in self.values.items() if len(values) > 1]
 
@@ -82,11 +82,11 @@ class Plan:
         return [name for name, words in self.points[0].options.items() if "--set" in words]
 
     @property
-    def conditions(self) -> list[str]:
+    def fixed_conditions(self) -> list[str]:
         """The options that all points share, beyond those of a heading, as in ``loss 0.1``."""
-        known = (*PROGRAM_OPTIONS, *self.varied, self.axis, "type", "load", "script")
+        known = (*PROGRAM_OPTIONS, *self.varied_options, self.axis, "type", "load", "script")
         shared = [name for name in self.values if name not in known]
-        return [f"{name} {text_of(self.values[name][0])}" for name in shared]
+        return [f"{name} {format_option_value(self.values[name][0])}" for name in shared]
 
     @cached_property
     def axis(self) -> str:
@@ -96,19 +96,19 @@ class Plan:
             count = len(self.values[name])
             return self.is_ordered(name), name not in PROGRAM_OPTIONS, count, name == DEVICES
 
-        return self.by or max(self.varied, key=rank, default=DEVICES)
+        return self.requested_axis or max(self.varied_options, key=rank, default=DEVICES)
 
-    def is_scale(self, name: str) -> bool:
+    def is_numeric(self, name: str) -> bool:
         """Return whether the values of an option are amounts."""
         return name not in PROGRAM_OPTIONS and all(map(is_number, self.values[name]))
 
     def is_ordered(self, name: str) -> bool:
         """Return whether the values of an option are amounts or intervals, for a line to join."""
         are_intervals = all(type(value) is tuple for value in self.values[name])
-        return self.is_scale(name) or are_intervals or name == "latency"
+        return self.is_numeric(name) or are_intervals or name == "latency"
 
 
-def first_of_each_program(points: Sequence[Point]) -> dict[int, Point]:
+def first_point_per_program(points: Sequence[SweepPoint]) -> dict[int, SweepPoint]:
     """Return the first point of each program, by its number."""
     firsts: dict[object, int] = {}
     for number, (config, *_) in enumerate(points):
@@ -126,6 +126,6 @@ def distinct(values: Iterable[Any]) -> list[Any]:
     return list({repr(value): value for value in values}.values())
 
 
-def text_of(value: object) -> str:
+def format_option_value(value: object) -> str:
     """Return the value of an option as a table shows it."""
     return f"{value:.12g}" if type(value) is float else str(value)

@@ -8,29 +8,43 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from emulators.check.judgement import BLOCKED, HOLDS, VIOLATED
-from emulators.check.tally import Tally
-from emulators.course.laws import Law, law_of
-from emulators.experiments.measures import BY_CLASS, FAILURE_RATE, OF_CLASS, PER_ENTRY, ROUNDS, TIME
-from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS, Plan, Point, is_number, text_of
+from emulators.check.tally import PropertyTally
+from emulators.course.laws import CostLaw, parse_law
+from emulators.experiments.measures import (
+    FAILURE_RATE,
+    MESSAGE_CLASS_PREFIX,
+    MESSAGES_BY_CLASS,
+    MESSAGES_PER_ENTRY,
+    ROUNDS,
+    TIME,
+)
+from emulators.experiments.plan import (
+    DEVICES,
+    PROGRAM_OPTIONS,
+    ExperimentPlan,
+    SweepPoint,
+    format_option_value,
+    is_number,
+)
 from emulators.experiments.sampler import Sample
-from emulators.experiments.summary import Summary, summary, summary_of_share
-from emulators.start.file_locations import command_line
+from emulators.experiments.summary import Summary, summarize_proportion, summarize_values
+from emulators.start.file_locations import format_command_line
 
-_AVERAGES = (PER_ENTRY, "waiting_time")
+_AVERAGES = (MESSAGES_PER_ENTRY, "waiting_time")
 """Measures that are right even if a limit cuts their run short."""
 
 
 class BadRun(NamedTuple):
-    """A run that has failed or violates a property, with the `words` that play it."""
+    """A run that has failed or violates a property, with the `arguments` that play it."""
 
-    point: Point
+    point: SweepPoint
     seed: int
     problem: str
 
     @property
-    def words(self) -> tuple[str, ...]:
+    def arguments(self) -> tuple[str, ...]:
         """The command line of the run."""
-        return *self.point.words, "--seed", str(self.seed)
+        return *self.point.arguments, "--seed", str(self.seed)
 
     @property
     def command(self) -> str:
@@ -39,22 +53,22 @@ class BadRun(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Row:
+class PointResults:
     """A point with the `samples` of all its seeds; `options` tell it from the other points."""
 
-    point: Point
+    point: SweepPoint
     samples: Mapping[int, Sample]
     options: Sequence[str] = ()
 
     @cached_property
-    def failed(self) -> int:
+    def failed_count(self) -> int:
         """How many of its runs have failed."""
         return sum(bool(sample.failure) for sample in self.samples.values())
 
     @property
-    def has_only_failed(self) -> bool:
+    def all_failed(self) -> bool:
         """Whether all its runs have failed, so that its measures are those up to the failures."""
-        return self.failed == len(self.samples)
+        return self.failed_count == len(self.samples)
 
     @property
     def bad_runs(self) -> list[BadRun]:
@@ -65,25 +79,25 @@ class Row:
     @property
     def is_bad(self) -> bool:
         """Whether one of its runs would have exit status 1."""
-        return bool(self.failed) or any(tally.is_bad for tally in self.tallies.values())
+        return bool(self.failed_count) or any(tally.is_bad for tally in self.tallies.values())
 
     @cached_property
-    def tallies(self) -> dict[str, Tally]:
+    def tallies(self) -> dict[str, PropertyTally]:
         """The verdicts of its runs, by property."""
-        found: dict[str, Tally] = {}
+        found: dict[str, PropertyTally] = {}
         for seed, sample in self.samples.items():
-            run = command_line([*self.options, "--seed", seed])
+            run = format_command_line([*self.options, "--seed", seed])
             for vote in sample.votes:
-                found.setdefault(vote.name, Tally(vote.name)).count(vote, run)
+                found.setdefault(vote.name, PropertyTally(vote.name)).add(vote, run)
         return found
 
-    def is_share(self, measure: str) -> bool:
+    def is_proportion(self, measure: str) -> bool:
         """Return whether a measure is a share of the runs."""
         return measure == FAILURE_RATE or measure in self.tallies
 
     def has_mean(self, measure: str) -> bool:
         """Return whether the mean of a measure counts: not if it is only up to the failures."""
-        return self.is_share(measure) or not self.has_only_failed
+        return self.is_proportion(measure) or not self.all_failed
 
     def values(self, measure: str) -> list[float | None]:
         """Return a measure for each seed; None where a run has none, or has failed."""
@@ -95,11 +109,11 @@ class Row:
             is_judged = not {HOLDS, VIOLATED, BLOCKED}.isdisjoint(said)
             return [float(outcome == HOLDS) if is_judged else None for outcome in said]
         return [
-            None if sample.failure and not self.has_only_failed else _value(sample, measure)
+            None if sample.failure and not self.all_failed else _value(sample, measure)
             for sample in samples
         ]
 
-    def lacking(self, measure: str) -> int:
+    def count_missing(self, measure: str) -> int:
         """Return how many runs have not failed, and yet lack a measure that other runs have."""
         values = zip(self.samples.values(), self.values(measure), strict=True)
         lacks = [value is None for sample, value in values if not sample.failure]
@@ -108,58 +122,58 @@ class Row:
     def summary(self, measure: str) -> Summary | None:
         """Return the summary of a measure, or None if no run has it."""
         values = [value for value in self.values(measure) if value is not None]
-        summarize = summary_of_share if self.is_share(measure) else summary
+        summarize = summarize_proportion if self.is_proportion(measure) else summarize_values
         return summarize(values) if values else None
 
 
 def _value(sample: Sample, measure: str) -> float | None:
-    is_of_class = measure.startswith(OF_CLASS) and "/" not in measure
+    is_of_class = measure.startswith(MESSAGE_CLASS_PREFIX) and "/" not in measure
     return sample.values.get(
         measure, 0.0 if is_of_class and measure not in sample.unknown else None
     )
 
 
 @dataclass(frozen=True)
-class Curve:
+class MeasuredCurve:
     """One measure in the rows that differ in the option `axis` only; `name` tells the others."""
 
     name: str
     measure: str
     axis: str
-    rows: Sequence[Row]
+    rows: Sequence[PointResults]
 
     @cached_property
-    def measured(self) -> list[tuple[Row, Summary]]:
+    def measured_rows(self) -> list[tuple[PointResults, Summary]]:
         """The rows that have the measure from a run that has not failed, each with its summary."""
         rows = (row for row in self.rows if row.has_mean(self.measure))
         found = [(row, told) for row in rows if (told := row.summary(self.measure))]
-        is_scale = all(is_number(self.place(row)) for row in self.rows)
-        return sorted(found, key=lambda pair: self.place(pair[0])) if is_scale else found
+        is_scale = all(is_number(self.axis_value(row)) for row in self.rows)
+        return sorted(found, key=lambda pair: self.axis_value(pair[0])) if is_scale else found
 
     @property
-    def is_share(self) -> bool:
+    def is_proportion(self) -> bool:
         """Whether the measure is a share of the runs."""
-        return any(row.is_share(self.measure) for row in self.rows)
+        return any(row.is_proportion(self.measure) for row in self.rows)
 
     @property
-    def law(self) -> Law | None:
+    def declared_growth(self) -> CostLaw | None:
         """The law that the lecture declares, if it is the same for all rows and applies to them."""
         text, *others = {row.point.declared.laws.get(self.measure) for row in self.rows}
-        law = None if text is None or others else law_of(text)
+        law = None if text is None or others else parse_law(text)
         return law if law is not None and (law.formula or self.axis == DEVICES) else None
 
-    def place(self, row: Row) -> Any:
+    def axis_value(self, row: PointResults) -> Any:
         """Return where a row stands on the axis."""
         return row.point.values[self.axis]
 
-    def limit_of(self, row: Row) -> str:
+    def truncating_limit(self, row: PointResults) -> str:
         """Return the limit that has cut runs of a row short, or an empty text.
 
         An algorithm that never ends is meant to run until the limit of rounds or time, so that
         only its duration means nothing.
         """
         limits = [sample.limit for sample in row.samples.values() if sample.limit]
-        if not limits or self.measure in _AVERAGES or self.is_share:
+        if not limits or self.measure in _AVERAGES or self.is_proportion:
             return ""
         is_cut = self._can_end or self.measure in (ROUNDS, TIME)
         return limits[0] if is_cut else "messages" * ("messages" in limits)
@@ -174,12 +188,12 @@ class Curve:
 
 
 @dataclass(frozen=True)
-class Results:
-    """The `rows` of a plan that are finished. `is_kept` tells that the rest can follow later."""
+class ExperimentResults:
+    """The `rows` of a plan that are finished. `is_resumable` tells that the rest can follow later."""
 
-    plan: Plan
-    rows: Sequence[Row]
-    is_kept: bool = False
+    plan: ExperimentPlan
+    rows: Sequence[PointResults]
+    is_resumable: bool = False
 
     @property
     def is_complete(self) -> bool:
@@ -206,19 +220,21 @@ class Results:
         """All runs that have failed, or violate a property."""
         return [run for row in self.rows for run in row.bad_runs]
 
-    def some_bad_runs(self, most: int) -> list[BadRun]:
+    def select_bad_runs(self, most: int) -> list[BadRun]:
         """Return at most so many bad runs: first one of each row, then a second, and so on."""
         rows = [row.bad_runs for row in self.rows]
         ranked = sorted((rank, at) for at, runs in enumerate(rows) for rank in range(len(runs)))
         return [rows[at][rank] for at, rank in sorted((at, rank) for rank, at in ranked[:most])]
 
-    def is_cut_short(self, row: Row) -> bool:
+    def is_cut_short(self, row: PointResults) -> bool:
         """Return whether a limit has cut runs of a row short, so that a measure is too small."""
         return id(row) in self._cut_short
 
     @cached_property
     def _cut_short(self) -> set[int]:
-        return {id(row) for curve in self.curves for row in curve.rows if curve.limit_of(row)}
+        return {
+            id(row) for curve in self.curves for row in curve.rows if curve.truncating_limit(row)
+        }
 
     @cached_property
     def properties(self) -> list[str]:
@@ -229,26 +245,28 @@ class Results:
     def measures(self) -> list[str]:
         """The measures that some run has; those of the messages by class, each by itself."""
         found = {name for sample in self.samples for name in sample.values} | {FAILURE_RATE}
-        classes = sorted(name for name in found if name.startswith(OF_CLASS) and "/" not in name)
-        asked = (classes if name == BY_CLASS else [name] for name in self.plan.measures)
+        classes = sorted(
+            name for name in found if name.startswith(MESSAGE_CLASS_PREFIX) and "/" not in name
+        )
+        asked = (classes if name == MESSAGES_BY_CLASS else [name] for name in self.plan.measures)
         return [*dict.fromkeys(name for names in asked for name in names if name in found)]
 
     @cached_property
-    def curves(self) -> list[Curve]:
+    def curves(self) -> list[MeasuredCurve]:
         """The curves of the figure."""
         return self.curves_along(self.plan.axis)
 
-    def curves_along(self, axis: str) -> list[Curve]:
+    def curves_along(self, axis: str) -> list[MeasuredCurve]:
         """Return all curves along an option that have a point, measure by measure."""
-        others = [name for name in self.plan.varied if name != axis]
-        groups: dict[str, list[Row]] = {}
+        others = [name for name in self.plan.varied_options if name != axis]
+        groups: dict[str, list[PointResults]] = {}
         for row in self.rows:
-            groups.setdefault(name_of(row.point, others), []).append(row)
+            groups.setdefault(describe_point(row.point, others), []).append(row)
         return [
             curve
             for measure in (*self.measures, *self.properties)
             for name, rows in groups.items()
-            if (curve := Curve(name, measure, axis, rows)).measured
+            if (curve := MeasuredCurve(name, measure, axis, rows)).measured_rows
         ]
 
     @property
@@ -259,7 +277,7 @@ class Results:
         program = next(iter(configs)) if len(configs) == 1 else ", ".join(sources)
         if not self.plan.points[0].command:  # classes of a notebook
             program = ", ".join(self.plan.values["algorithm"])
-        first, varied = self.plan.points[0].config, self.plan.varied
+        first, varied = self.plan.points[0].config, self.plan.varied_options
         load = [_LOADS[first.load]] * (self.has_load and "load" not in varied)
         conditions = [f"{first.type} network"] * ("type" not in varied) + load
         return ": ".join(filter(None, [program, ", ".join(conditions)]))
@@ -269,8 +287,9 @@ _LOADS = {"low": "low load (one request at a time)", "high": "high load"}
 _NAMED_BY_VALUE = (*PROGRAM_OPTIONS[1:], "type", "topology", "network")
 
 
-def name_of(point: Point, options: Sequence[str]) -> str:
+def describe_point(point: SweepPoint, options: Sequence[str]) -> str:
     """Return the values that some options have at a point, as in ``Largest, loss 0.1``."""
     return ", ".join(
-        f"{name} " * (name not in _NAMED_BY_VALUE) + text_of(point.values[name]) for name in options
+        f"{name} " * (name not in _NAMED_BY_VALUE) + format_option_value(point.values[name])
+        for name in options
     )

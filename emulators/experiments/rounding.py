@@ -7,30 +7,41 @@ from collections.abc import Sequence
 import numpy as np
 from scipy import optimize
 
-from emulators.experiments.curves import CONSTANT, LAWS, PLAIN, Array, decoys, family
-from emulators.experiments.formulas import EVIDENCE, Formula
+from emulators.experiments.curves import (
+    BASIC_TERMS,
+    CONSTANT,
+    RATE_INDICES,
+    Array,
+    curve_family,
+    decoy_curves,
+)
+from emulators.experiments.formulas import MIN_EVIDENCE, Formula
 
-ROUNDED = 0.5 + 1e-6
+MAX_ROUNDING_ERROR = 0.5 + 1e-6
 """The most that rounding moves a value, in steps. Rounding down or up only shifts the constant."""
-MISSED = 0.6
+MIN_RIVAL_ERROR = 0.6
 """By so many steps every rival has to miss some value."""
 
 
-def rounded(sizes: Array, values: Array, grain: float) -> Formula:
+def find_rounded_formula(sizes: Array, values: Array, grain: float) -> Formula:
     """Return the one law that gives the values if it is rounded to steps of the grain, if any."""
     steps = (values - values.min()) / grain
-    if (len(sizes) - 2) * steps.max() ** 2 < EVIDENCE**2:
+    if (len(sizes) - 2) * steps.max() ** 2 < MIN_EVIDENCE**2:
         return []
-    laws = [law for law in LAWS[1:] if _miss(steps, [PLAIN[law].at(sizes)]) <= ROUNDED]
+    laws = [
+        law
+        for law in RATE_INDICES[1:]
+        if _miss(steps, [BASIC_TERMS[law].evaluate(sizes)]) <= MAX_ROUNDING_ERROR
+    ]
     if len(laws) != 1:
         return []
-    rivals = [family(law, sizes) for law in LAWS[1:] if law != laws[0]]
-    rivals += [[decoy.curve] for decoy in decoys(sizes)]
-    if any(_miss(steps, curves) < MISSED for curves in rivals):
+    rivals = [curve_family(law, sizes) for law in RATE_INDICES[1:] if law != laws[0]]
+    rivals += [[decoy.curve] for decoy in decoy_curves(sizes)]
+    if any(_miss(steps, curves) < MIN_RIVAL_ERROR for curves in rivals):
         return []
-    term = PLAIN[laws[0]]
-    factor, constant = np.polyfit(term.at(sizes), values, 1).tolist()
-    return [(factor, term), *[(constant, PLAIN[CONSTANT])] * (abs(constant) > grain)]
+    term = BASIC_TERMS[laws[0]]
+    factor, constant = np.polyfit(term.evaluate(sizes), values, 1).tolist()
+    return [(factor, term), *[(constant, BASIC_TERMS[CONSTANT])] * (abs(constant) > grain)]
 
 
 def _miss(values: Array, curves: Sequence[Array]) -> float:

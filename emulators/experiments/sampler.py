@@ -8,16 +8,16 @@ from pathlib import Path
 
 import msgspec
 
-from emulators.base.blame import raise_if_ours
-from emulators.check.guard import raise_mistake
+from emulators.base.blame import raise_if_framework_fault
+from emulators.check.guard import raise_first_mistake
 from emulators.check.judgement import VIOLATED
-from emulators.check.tally import Vote
-from emulators.course.used_files import Use
-from emulators.experiments.measures import Gauge
+from emulators.check.tally import TallyEntry
+from emulators.course.used_files import FileUse
+from emulators.experiments.measures import MeasureReader
 from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
 from emulators.runs.prepared_run import Result, prepared
 from emulators.runs.verdict import verdict_of
-from emulators.stdlib.loader import Program
+from emulators.stdlib.loader import ProgramCode
 from emulators.stdlib.output_capture import capture_output
 
 
@@ -33,13 +33,13 @@ class Sample(msgspec.Struct, omit_defaults=True):
     values: dict[str, float] = {}
     failure: str = ""
     limit: str = ""
-    votes: list[Vote] = []
+    votes: list[TallyEntry] = []
     todos: list[str] = []
     has_load: bool = False
     unknown: list[str] = []
     offers: list[str] = []
     flaws: dict[str, str] = {}
-    uses: list[Use] = []
+    uses: list[FileUse] = []
 
     @property
     def problem(self) -> str:
@@ -53,36 +53,40 @@ class Sampler:
     """Does runs in this process, and keeps the code of their files between them."""
 
     def __init__(self) -> None:
-        self._programs: dict[tuple[Path, str], Program] = {}
+        self._programs: dict[tuple[Path, str], ProgramCode] = {}
 
     def sample(self, config: RunConfig, measures: Sequence[str]) -> Sample:
         """Do a run. Raises `UsageError`, and `KeyboardInterrupt` if it is interrupted."""
-        gauge = Gauge(measures, config.declaration.measures)
+        gauge = MeasureReader(measures, config.declared_lecture.measures)
         asked = [name for name in config.checks if name != NO_CHECKS]
         wanted = len(config.chosen_properties(asked))
         judged = replace(config, checks=(*asked, *gauge.checks))
-        program = self._programs.setdefault((exercise_file(config), config.algorithm), Program())
+        program = self._programs.setdefault(
+            (exercise_file(config), config.algorithm), ProgramCode()
+        )
         with (
             capture_output(),
             prepared(judged, observers=gauge.observers, quiet=True, program=program) as run,
         ):
-            result = run.go_as_part()
-            raise_if_ours(result.failures)
-            raise_mistake(result.emulator.properties)
+            result = run.go_in_series()
+            raise_if_framework_fault(result.failures)
+            raise_first_mistake(result.emulator.properties)
             return _sample_of(result, gauge, wanted)
 
 
-def _sample_of(result: Result, gauge: Gauge, wanted: int) -> Sample:
+def _sample_of(result: Result, gauge: MeasureReader, wanted: int) -> Sample:
     """Return the sample of a finished run, with the votes of its first `wanted` properties."""
     emulator, has_failed = result.emulator, result.ended == "failed"
-    sample = Sample(gauge.read(result), todos=[*result.todos], unknown=gauge.unknown)
-    sample.flaws = gauge.flaws
-    sample.offers = gauge.names() if gauge.unknown else []
+    sample = Sample(gauge.read(result), todos=[*result.todos], unknown=gauge.unknown_measures)
+    sample.flaws = gauge.warnings
+    sample.offers = gauge.available_measures() if gauge.unknown_measures else []
     sample.limit = emulator.stopped_by if result.ended.startswith("limit") else ""
-    sample.has_load = emulator.critical_section.has_load
+    sample.has_load = emulator.critical_section.has_drawn_work
     if has_failed or wanted:
         verdict = verdict_of(result)
         sample.failure = verdict.headline if has_failed else ""
         guarded = zip(verdict.judgements, emulator.properties[:wanted], strict=False)
-        sample.votes = [Vote.of(said, guard.fault is not None) for said, guard in guarded]
+        sample.votes = [
+            TallyEntry.from_verdict(said, guard.error is not None) for said, guard in guarded
+        ]
     return sample

@@ -33,7 +33,7 @@ class Summary(NamedTuple):
         return 0.0 if self.low is None or self.high is None else (self.high - self.low) / 2
 
 
-def summary(values: Sequence[float]) -> Summary:
+def summarize_values(values: Sequence[float]) -> Summary:
     """Return the summary of some numbers, with Student's interval."""
     count, least, most = len(values), min(values), max(values)
     if count == 1:
@@ -43,9 +43,9 @@ def summary(values: Sequence[float]) -> Summary:
     return Summary(mean, deviation, least, most, mean - margin, mean + margin, count)
 
 
-def summary_of_share(values: Sequence[float]) -> Summary:
+def summarize_proportion(values: Sequence[float]) -> Summary:
     """Return the summary of zeros and ones, with Wilson's interval: ten of ten prove little."""
-    plain, weight = summary(values), _NORMAL**2 / len(values)
+    plain, weight = summarize_values(values), _NORMAL**2 / len(values)
     middle = (plain.mean + weight / 2) / (1 + weight)
     margin = math.sqrt(weight * (plain.mean * (1 - plain.mean) + weight / 4)) / (1 + weight)
     low, high = max(0.0, middle - margin), min(1.0, middle + margin)

@@ -15,27 +15,27 @@ from typing import Any, NamedTuple
 from emulators.base.usage_error import UsageError
 from emulators.check.describe_violations import devices as in_words
 from emulators.explore import budget
-from emulators.explore.transition import FAULTS
+from emulators.explore.transition import FAULT_STEP_KINDS
 from emulators.kernel.decisions import Seeded
 from emulators.network.byzantine import ANYTHING, Byzantine
 from emulators.network.faults import Partition
 from emulators.network.scenario import (
     Network,
     is_fifo_channel,
-    with_random_parts_drawn,
+    resolve_random_parts,
     without_timing,
 )
-from emulators.network.topology import Graph
+from emulators.network.topology import TopologyGraph
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.simulation.timing.untimed import (
     ANYWHERE,
     Bounds,
-    Channel,
+    ChannelEnds,
     FaultScope,
     ScheduleOptions,
 )
-from emulators.stdlib.output_capture import without_output
+from emulators.stdlib.output_capture import suppress_output
 from emulators.trace.events import Observer, RawEvent
 
 _UNDECIDED = 0.5
@@ -59,7 +59,9 @@ class Faults(NamedTuple):
 
     def after(self, fault: str) -> Faults:
         """Return the faults that are left after one of a kind."""
-        return Faults(*(left - (kind == fault) for left, kind in zip(self, FAULTS, strict=True)))
+        return Faults(
+            *(left - (kind == fault) for left, kind in zip(self, FAULT_STEP_KINDS, strict=True))
+        )
 
 
 @dataclass(frozen=True)
@@ -71,21 +73,21 @@ class FaultModel:
     """
 
     faults: Faults
-    where: FaultScope = ANYWHERE
+    scope: FaultScope = ANYWHERE
     network: Network | None = None
     left_out: tuple[str, ...] = ()
 
-    def plan(self, bounds: Bounds) -> ScheduleOptions:
+    def schedule_options(self, bounds: Bounds) -> ScheduleOptions:
         """Return the options of an untimed run in which these faults may happen."""
         faults = self.faults._asdict()
-        return ScheduleOptions(bounds, where=self.where, thread_switches=True, **faults)
+        return ScheduleOptions(bounds, where=self.scope, thread_switches=True, **faults)
 
     def with_victims(self, victims: Collection[int]) -> FaultModel:
         """Return the fault model in which only these devices crash or restart, if any are named."""
-        where = self.where._replace(crashes=tuple(sorted(victims)))
-        return replace(self, where=where) if victims else self
+        where = self.scope._replace(crashes=tuple(sorted(victims)))
+        return replace(self, scope=where) if victims else self
 
-    def ordered(self, config: RunConfig) -> tuple[frozenset[int], ...]:
+    def fifo_senders(self, config: RunConfig) -> tuple[frozenset[int], ...]:
         """Return for each device the senders whose messages to it keep their order (FIFO)."""
         network, devices = self.network, range(config.devices)
         if config.fifo or network is None or not network.links:
@@ -96,17 +98,17 @@ class FaultModel:
             for device in _in_time(devices)
         )
 
-    def graph(self, devices: int) -> Graph | None:
+    def topology_graph(self, devices: int) -> TopologyGraph | None:
         """Return the topology; None for a complete one."""
         topology = self.network.topology if self.network is not None else None
-        return None if topology is None else topology.graph(devices, Seeded(0))
+        return None if topology is None else topology.build_graph(devices, Seeded(0))
 
-    def in_rounds(self) -> FaultModel:
+    def for_rounds(self) -> FaultModel:
         """Return the fault model for a synchronous network: without faults."""
         if not self.faults:
             return self
         left = "the scenario's losses, duplicates and crashes are not explored in rounds"
-        return replace(self, faults=Faults(), where=ANYWHERE, left_out=(*self.left_out, left))
+        return replace(self, faults=Faults(), scope=ANYWHERE, left_out=(*self.left_out, left))
 
     def recorded_network(self, config: RunConfig) -> Network | None:
         """Return the network as a recording keeps it, with byzantine classes by their names."""
@@ -133,7 +135,10 @@ class FaultModel:
 
         Other byzantine devices have a class of their own, which the function constructs.
         """
-        made = {index: one.liar(index, devices, Seeded(0)) for index, one in self.byzantine.items()}
+        made = {
+            index: one.create_liar(index, devices, Seeded(0))
+            for index, one in self.byzantine.items()
+        }
         places = {index: self.byzantine[index].kind for index, liar in made.items() if liar is None}
         lying = {index: self.byzantine[index] for index, liar in made.items() if liar is not None}
         if not places:
@@ -149,7 +154,7 @@ def fault_model_of(network: Network | None, faults: Faults, devices: int, seed: 
     """
     if network is None:
         return FaultModel(faults)
-    fixed = with_random_parts_drawn(network, devices, Seeded(seed))
+    fixed = resolve_random_parts(network, devices, Seeded(seed))
     losing, doubling = (_channels_with(fixed, name, devices) for name in ("loss", "duplicate"))
     crashing = _crashing(fixed, devices)
     where = FaultScope(
@@ -174,12 +179,12 @@ def _has_fault(network: Network, name: str, source: int, destination: int) -> bo
     """Return whether messages on a channel may have a fault."""
     value = getattr(network, name)
     for rule in network.links:
-        if rule.concerns(source, destination) and getattr(rule, name) is not None:
+        if rule.applies_to(source, destination) and getattr(rule, name) is not None:
             value = getattr(rule, name)
     return bool(value)
 
 
-def _channels_with(network: Network, fault: str, devices: int) -> tuple[Channel, ...]:
+def _channels_with(network: Network, fault: str, devices: int) -> tuple[ChannelEnds, ...]:
     """Return the channels on which a fault may happen, sorted; partitions lose messages, too."""
     cuts = [_cut_by(one, devices) for one in network.partitions if fault == "loss" and not one.hold]
     if not (cuts or network.links or getattr(network, fault)):
@@ -198,7 +203,7 @@ def _cut_by(partition: Partition, devices: int) -> Callable[[int, int], bool]:
     """Return a function that says whether a partition may separate two devices."""
     if partition.groups == "random":
         return lambda source, destination: True
-    sides = partition.sides(devices, Seeded(0))
+    sides = partition.resolve_sides(devices, Seeded(0))
     home = {device: at for at, side in enumerate(sides) for device in side}
     return lambda source, destination: len({home.get(source), home.get(destination)} - {None}) == 2
 
@@ -206,7 +211,7 @@ def _cut_by(partition: Partition, devices: int) -> Callable[[int, int], bool]:
 def _in_time(numbers: range) -> Iterator[int]:
     """Return numbers as long as the budget of the search lasts; then raise `SearchStopped`."""
     for number in numbers:
-        budget.check()
+        budget.raise_if_exhausted()
         yield number
 
 
@@ -248,14 +253,14 @@ _MOST_VALUES = 3
 """Runs in which values are looked for, messages of each, and values of a field that are kept."""
 _ADDRESSES = ("_source", "_destination")
 
-Values = dict[str, dict[object, object]]
+SampledValues = dict[str, dict[object, object]]
 
 
 class _Collector(Observer):
     """Observer of a run that collects the first values of each message field."""
 
     def __init__(self) -> None:
-        self.values: Values = {}
+        self.values: SampledValues = {}
 
     def on_send(self, event: RawEvent) -> None:
         """Collect the field values of a message that was sent."""
@@ -292,9 +297,9 @@ def _values_seen(config: RunConfig) -> tuple[tuple[str, tuple[object, ...]], ...
     """Return the values that each message field has in a few runs without byzantine devices."""
     seen = _Collector()
     for seed in range(_SAMPLE_RUNS):
-        if seed and budget.is_over():
+        if seed and budget.is_exhausted():
             break
         honest = replace(config, seed=seed, checks=(), max_messages=_MOST_MESSAGES)
-        with without_output(), prepared(honest, quiet=True, observers=[seen]) as run:
-            run.go_as_part()
+        with suppress_output(), prepared(honest, quiet=True, observers=[seen]) as run:
+            run.go_in_series()
     return tuple((name, tuple(known.values())) for name, known in sorted(seen.values.items()))

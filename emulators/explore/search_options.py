@@ -14,7 +14,12 @@ from emulators.check.factories import PropertyFactory, make_properties
 from emulators.check.properties.deadlock_and_termination import Deadlock, Termination
 from emulators.check.property import Property
 from emulators.explore.fault_model import Faults
-from emulators.explore.monitors.property_monitors import Condition, Predicate, is_condition, is_name
+from emulators.explore.monitors.property_monitors import (
+    Predicate,
+    StateCondition,
+    is_condition,
+    is_property_name,
+)
 from emulators.runs.config import RunConfig
 from emulators.simulation.timing.untimed import Bounds
 
@@ -31,7 +36,7 @@ GRAPH_CHECKS = {
     LIVELOCK: "The devices never keep running forever without making progress.",
 }
 """Properties of the graph of all states, which has to be complete."""
-MOST_SYMMETRIC = 5
+MAX_SYMMETRIC_DEVICES = 5
 """All their orders are tried for every new state."""
 
 
@@ -39,7 +44,7 @@ class RunChecks(NamedTuple):
     """What to check during a run: names of properties, and conditions over the devices."""
 
     checks: tuple[str, ...] = ()
-    conditions: tuple[Condition, ...] = ()
+    conditions: tuple[StateCondition, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -87,7 +92,7 @@ class SearchOptions:
             self._refuse_symmetric()
         if self.victims:
             self._refuse_victims()
-        if self.guides():
+        if self.guiding_conditions():
             self._refuse_guides()
         if self.jobs > 1:
             self._refuse_jobs()
@@ -121,7 +126,7 @@ class SearchOptions:
             raise UsageError(f"--check {lasting} needs all states: leave out --prune and --stage")
 
     def _refuse_symmetric(self) -> None:
-        most, last = MOST_SYMMETRIC, self.config.devices - 1
+        most, last = MAX_SYMMETRIC_DEVICES, self.config.devices - 1
         if not 2 <= len(set(self.symmetric)) == len(self.symmetric) <= most:
             raise UsageError(f"--symmetric takes 2 to {most} different devices, as in 1,2,3")
         if not all(0 <= one <= last for one in self.symmetric):
@@ -137,7 +142,7 @@ class SearchOptions:
                 "--symmetric cannot be combined with --crashes or --restarts: a device that "
                 "crashes while sending has reached only some of the symmetric devices"
             )
-        if self.conditions() or self.guides():
+        if self.conditions() or self.guiding_conditions():
             raise UsageError(
                 "--symmetric cannot be combined with conditions on devices, because they name "
                 "individual devices"
@@ -172,27 +177,31 @@ class SearchOptions:
         return [name for name in self.checks if name in GRAPH_CHECKS]
 
     @property
-    def names(self) -> list[str]:
+    def property_names(self) -> list[str]:
         """Names of all properties to check; raises `UsageError` for an unknown one."""
         names = [offer.kind.name for offer, _ in self._offers()]
         conditions = [one.name for one in self.conditions()]
         return [
-            *(name for name in names if name not in self.skipped),
+            *(name for name in names if name not in self.skipped_properties),
             *self.graph_checks,
             *conditions,
         ]
 
-    def names_at_end(self, made: Iterable[Property]) -> list[str]:
+    def end_property_names(self, made: Iterable[Property]) -> list[str]:
         """Return the chosen properties that only the end of a run can violate, by their names.
 
         Of those from files only the ones that were `made` can say it.
         """
         kinds = {offer.kind.name: offer.kind for offer, _ in self._offers()}
         kinds |= {judge.name: type(judge) for judge in made if judge.sealed}
-        return [name for name in self.names if name in kinds and kinds[name].is_of_the_end()]
+        return [
+            name
+            for name in self.property_names
+            if name in kinds and kinds[name].is_checked_only_at_end()
+        ]
 
     @property
-    def skipped(self) -> list[str]:
+    def skipped_properties(self) -> list[str]:
         """Names of the chosen properties that a search cannot check, only a run."""
         return [offer.kind.name for offer, _ in self._offers() if offer.kind.needs_clock]
 
@@ -206,31 +215,37 @@ class SearchOptions:
         return [one for one in self.checks if one not in GRAPH_CHECKS and not is_condition(one)]
 
     @property
-    def run_checks(self) -> RunChecks:
+    def replay_checks(self) -> RunChecks:
         """Checks for a run that repeats a counterexample."""
-        untimed = (one for one in self.run_properties if one.partition("=")[0] not in self.skipped)
+        untimed = (
+            one
+            for one in self.run_properties
+            if one.partition("=")[0] not in self.skipped_properties
+        )
         return RunChecks(tuple(untimed), tuple(self.conditions()))
 
     @property
     def random_run_checks(self) -> RunChecks:
         """Checks for random runs: those of a run, and the ones for quiescent states."""
-        known = self.run_checks
+        known = self.replay_checks
         checks = dict.fromkeys([*known.checks, *self.quiescent_checks])
         return known._replace(checks=tuple(checks))
 
-    def conditions(self) -> list[Condition]:
+    def conditions(self) -> list[StateCondition]:
         """Return new objects for the conditions to check in every state. Raises `UsageError`."""
         texts = [one for one in self.checks if is_condition(one)]
         given: list[str | Predicate] = [*texts, *self.invariants]
         devices = self.config.devices
-        goals = [Condition(one, devices, "goal") for one in self.goals]
-        return [*(Condition(one, devices) for one in given), *goals]
+        goals = [StateCondition(one, devices, "goal") for one in self.goals]
+        return [*(StateCondition(one, devices) for one in given), *goals]
 
-    def guides(self) -> list[Condition]:
+    def guiding_conditions(self) -> list[StateCondition]:
         """Return new objects for the conditions of prunes and stages. Raises `UsageError`."""
         roles = {"prune": self.prunes, "stage": self.stages}
         devices = self.config.devices
-        return [Condition(one, devices, role) for role, given in roles.items() for one in given]
+        return [
+            StateCondition(one, devices, role) for role, given in roles.items() for one in given
+        ]
 
     @property
     def quiescent_checks(self) -> list[str]:
@@ -239,10 +254,10 @@ class SearchOptions:
         asked = [offer.kind.name for offer, _ in found if _is_quiescent_check(offer)]
         return asked if self.checks or self.invariants or self.goals else ["deadlock"]
 
-    def properties(self, modules: Iterable[ModuleType] = ()) -> list[Property]:
+    def create_properties(self, modules: Iterable[ModuleType] = ()) -> list[Property]:
         """Return new monitors for all chosen properties of events."""
         found = self._offers()
-        names = self.names
+        names = self.property_names
         wanted = [
             one for one in found if one[0].kind.name in names and not _is_quiescent_check(one[0])
         ]
@@ -269,4 +284,6 @@ def _is_open(text: str) -> bool:
     """Return whether a text begins a condition that goes on after a comma."""
     outside_quotes = re.sub(r"'[^']*'|\"[^\"]*\"", "", text)
     depth = sum(map(outside_quotes.count, "([{")) - sum(map(outside_quotes.count, ")]}"))
-    return (depth > 0 or "'" in outside_quotes or '"' in outside_quotes) and not is_name(text)
+    return (depth > 0 or "'" in outside_quotes or '"' in outside_quotes) and not is_property_name(
+        text
+    )

@@ -15,27 +15,27 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable
 from typing import Any, NamedTuple, TypeVar
 
-from emulators.network.fault_kinds import MOVES
-from emulators.simulation.timing.untimed import STOPS
+from emulators.network.fault_kinds import FAULT_MOVES
+from emulators.simulation.timing.untimed import FAULTS_AT_SEND
 
-FAULTS = MOVES
-SENDS = ("send", "undeliverable")
+FAULT_STEP_KINDS = FAULT_MOVES
+SEND_OUTPUT_KINDS = ("send", "undeliverable")
 """Kinds of steps that are faults, and kinds of outputs of a call of ``send``."""
 
-State = tuple[int, ...]
+GlobalState = tuple[int, ...]
 """Global state: a local state for each device, and further fields (see `TransitionSystem`)."""
 Observations = tuple[tuple[str, int, Any], ...]
 """Events that monitors see: kind, device, and subject (a number, if it is a message)."""
 
 
-class Step(NamedTuple):
+class ScheduleStep(NamedTuple):
     """One decision: the response to a request of a device, and a word of a printed schedule.
 
-    `kind` is ``go``, ``message``, ``nothing``, ``alarm``, ``draw`` or one of the `FAULTS`; only in
+    `kind` is ``go``, ``message``, ``nothing``, ``alarm``, ``draw`` or one of the `FAULT_STEP_KINDS`; only in
     a search also ``batch`` (several messages at once) and ``round`` (the next one begins).
-    `message` is a number of the `MessageTable` in a search, and a `Position` in a schedule. `draws`
+    `message` is a number of the `MessageTable` in a search, and a `MessagePosition` in a schedule. `draws`
     are alternatives of random draws. The device `sends` so many messages, and at the next one it
-    `stops` in one of the `STOPS`, if at all. Where it is constructed, `task` numbers its life.
+    `stop_kind` in one of the `FAULTS_AT_SEND`, if at all. Where it is constructed, `task` numbers its life.
     """
 
     kind: str
@@ -44,10 +44,10 @@ class Step(NamedTuple):
     message: Any = None
     draws: tuple[int, ...] = ()
     sends: int = 0
-    stops: str = ""
+    stop_kind: str = ""
 
 
-class Output(NamedTuple):
+class DeviceOutput(NamedTuple):
     """One event that a device causes, such as a send: its kind and its subject."""
 
     kind: str
@@ -61,17 +61,17 @@ class Transition(NamedTuple):
     """
 
     target: int
-    """The local state afterwards: `state` with an inbox; -1 until the inbox is known."""
+    """The local state afterwards: `device_state` with an inbox; -1 until the inbox is known."""
     messages: tuple[tuple[int, int], ...] = ()
     """The messages that are sent and in no inbox yet: destination and number of each."""
     observed: Observations = ()
-    shared: int = 0
+    shared_state: int = 0
     """The number for the values of shared variables afterwards."""
     device: int = -1
-    state: int = -1
+    device_state: int = -1
     """The state of the device's automaton afterwards."""
-    steps: tuple[Step, ...] = ()
-    outputs: tuple[Output, ...] = ()
+    steps: tuple[ScheduleStep, ...] = ()
+    outputs: tuple[DeviceOutput, ...] = ()
 
     def then(self, other: Transition) -> Transition:
         """Return one transition that joins this one and the next of the same device."""
@@ -79,14 +79,14 @@ class Transition(NamedTuple):
             other.target,
             self.messages + other.messages,
             self.observed + other.observed,
-            other.shared,
+            other.shared_state,
             other.device,
-            other.state,
+            other.device_state,
             self.steps + other.steps,
             self.outputs + other.outputs,
         )
 
-    def changes(self, local: int, shared: int) -> bool:
+    def has_effect(self, local: int, shared: int) -> bool:
         """Return whether the transition has any effect where it starts."""
         return self[:4] != (local, (), (), shared)
 
@@ -95,7 +95,9 @@ class Transition(NamedTuple):
         """The kind of fault with which the transition ends, or an empty text."""
         for step in reversed(self.steps):
             if step.stops or step.kind != "draw":  # a constructor may draw after a restart
-                return STOPS.get(step.stops) or (step.kind if step.kind in FAULTS else "")
+                return FAULTS_AT_SEND.get(step.stops) or (
+                    step.kind if step.kind in FAULT_STEP_KINDS else ""
+                )
         return ""
 
 
@@ -103,15 +105,15 @@ Key = TypeVar("Key", bound=Hashable)
 
 
 class Numbering(dict[Key, int]):
-    """Dictionary that gives each new key the next number; `at` has the key of each number."""
+    """Dictionary that gives each new key the next number; `by_number` has the key of each number."""
 
     def __init__(self, *first: Key) -> None:
         super().__init__({key: number for number, key in enumerate(first)})
-        self.at = list(first)
+        self.by_number = list(first)
 
     def __missing__(self, key: Key) -> int:
-        number = self[key] = len(self.at)
-        self.at.append(key)
+        number = self[key] = len(self.by_number)
+        self.by_number.append(key)
         return number
 
 
@@ -119,18 +121,18 @@ class Abstraction(NamedTuple):
     """Assumptions about a program that make its search smaller, until a device refutes them.
 
     With `lazy_loops`, a loop over all messages gets each one when it comes to it. A device that
-    `counts` has too many internal steps to follow them all; where a verdict depends on the end of
-    its count, the search `follows_counts` along one path. No property `looks` at the devices.
+    `has_counting_loops` has too many internal steps to follow them all; where a verdict depends on the end of
+    its count, the search `follows_counting_loops` along one path. No property `inspects_devices` at the devices.
     """
 
     shares_variables: bool = False
     reads_clock: bool = False
     has_threads: bool = False
     lazy_loops: bool = True
-    counts: bool = False
-    follows_counts: bool = False
+    has_counting_loops: bool = False
+    follows_counting_loops: bool = False
     symmetric: bool = True
-    looks: bool = False
+    inspects_devices: bool = False
 
     def require(self, **facts: bool) -> None:
         """Raise `RestartSearch` unless the fields have these values already."""
@@ -150,18 +152,18 @@ class SearchStopped(Exception):
     """Raised when a search reaches one of its limits; the text says which."""
 
 
-class CannotTell(Exception):
+class SearchInconclusive(Exception):
     """Raised for a program that a search cannot judge; the text is the reason in the answer."""
 
 
-class Unsupported(CannotTell):
+class Unsupported(SearchInconclusive):
     """Raised when a device does something that the search has no model of."""
 
     def __str__(self) -> str:
         return f"{self.args[0]}: that is not explored"
 
 
-class Nondeterministic(CannotTell):
+class Nondeterministic(SearchInconclusive):
     """Raised when the same steps have another result the second time."""
 
     def __str__(self) -> str:

@@ -16,7 +16,7 @@ from functools import partial
 from importlib import import_module
 from pathlib import Path
 
-from emulators.base.blame import fault
+from emulators.base.blame import framework_failure
 from emulators.base.errors import SourceLocation, UsageError
 from emulators.check.judgement import BAD, OPEN
 from emulators.feedback.case_results import OF_COURSE
@@ -31,7 +31,7 @@ from emulators.grading.grader import prepare_data
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
-from emulators.runs.stuck_code import ENDLESS, does_not_end, last_words
+from emulators.runs.stuck_code import ENDLESS_LOOP_HINT, describe_stuck_code, on_stuck_code
 from emulators.simulation.memory import load_psutil
 from emulators.start.bootstrap import ensure
 
@@ -70,18 +70,22 @@ def check(job: Job, lecture: int, program: str, cases: list[str], others: list[s
 
     def give_up(place: SourceLocation) -> None:
         job.tell(
-            Concluded(verdict_from(Ending(sentence(does_not_end(place)), BAD, ENDLESS, place)))
+            Concluded(
+                verdict_from(
+                    Ending(sentence(describe_stuck_code(place)), BAD, ENDLESS_LOOP_HINT, place)
+                )
+            )
         )
 
     try:
-        with last_words(give_up):
+        with on_stuck_code(give_up):
             _Checklist(job, lecture, Path(program)).work(cases, others)
     except UsageError as error:
         job.tell(Concluded(Verdict(sentence(str(error)), OPEN, OF_COURSE)))
     except KeyboardInterrupt:
         job.tell(Concluded(Verdict("The program raised KeyboardInterrupt.", BAD)))
     except Exception as error:
-        failure = fault(error)
+        failure = framework_failure(error)
         job.tell(Concluded(Verdict(failure.headline, BAD, failure.hint)))
 
 

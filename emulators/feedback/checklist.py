@@ -18,7 +18,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Verdict as CaseVerdict
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import active
+from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
 from emulators.runs.program import UnknownAlgorithm, load
 from emulators.stdlib.output_capture import capture_output
@@ -31,7 +31,7 @@ def _load_error(lecture: int, folder: Path) -> Verdict | None:
     """Load the program of a lecture, and return the verdict if that fails."""
     config = RunConfig(lecture, "", exercises=folder)
     try:
-        with capture_output(), active(config.scheduler(Seeded(0))):
+        with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
             load(config)
     except UnknownAlgorithm:  # it has loaded, and no class was asked for
         pass

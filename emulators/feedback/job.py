@@ -20,7 +20,7 @@ from msgspec import Struct
 from emulators.feedback.results import CaseNews, ProgressNews, Verdict
 from emulators.simulation.memory import load_psutil
 from emulators.start.file_locations import JOB_VARIABLE
-from emulators.start.progress import present_work
+from emulators.start.progress import current_progress
 from emulators.why.answer import Why
 
 _LOOK = 0.2
@@ -124,8 +124,12 @@ class Job:
     def _report(self, owner: int, shows_progress: bool) -> None:
         psutil, last = load_psutil(), None
         while psutil is None or psutil.pid_exists(owner):
-            if shows_progress and (work := present_work()) and (text := work.in_words()) != last:
-                self.tell(ProgressNews(last := text, work.share))
+            if (
+                shows_progress
+                and (work := current_progress())
+                and (text := work.describe()) != last
+            ):
+                self.tell(ProgressNews(last := text, work.fraction_done))
             time.sleep(_LOOK)
         if sys.platform != "win32" and os.getpgrp() == os.getpid():
             os.killpg(0, signal.SIGKILL)

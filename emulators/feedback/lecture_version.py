@@ -18,7 +18,12 @@ from emulators.course.catalog import Course, current_course
 from emulators.course.declaration import Lecture
 from emulators.grading.suites import files_beside_suites
 from emulators.inspection.imported_files import imports_of
-from emulators.start.course_folders import DECLARATIONS, SETTINGS, names_in, number_of_declaration
+from emulators.start.course_folders import (
+    COURSE_SETTINGS_FILE,
+    LECTURES_FOLDER,
+    declaration_lecture_number,
+    list_folder,
+)
 from emulators.start.version import __version__
 
 _CHUNK_SIZE = 1 << 20
@@ -29,12 +34,12 @@ def lecture_digest(lecture: Lecture, program: Path) -> str:
 
     The file of the `program` does not count, but the modules of lectures that it imports do.
     """
-    course = Course(*current_course().homes)  # a new one also finds files that have been added
+    course = Course(*current_course().roots)  # a new one also finds files that have been added
     files = set(_files_of(lecture, course))
-    roots = [course.suite(lecture.number), *_declaration_files(lecture, course)]
-    lectures = tuple(os.path.join(home, DECLARATIONS, "") for home in course.homes)
-    roots += [file for file in _imports(program, course.homes) if str(file).startswith(lectures)]
-    files.update(_with_imports(roots, course.homes))
+    roots = [course.suite_path(lecture.number), *_declaration_files(lecture, course)]
+    lectures = tuple(os.path.join(home, LECTURES_FOLDER, "") for home in course.roots)
+    roots += [file for file in _imports(program, course.roots) if str(file).startswith(lectures)]
+    files.update(_with_imports(roots, course.roots))
     files.discard(program)
     digests = [(str(file), _file_digest(file)) for file in sorted(files)]
     return hashlib.sha256(ascii([__version__, digests]).encode()).hexdigest()[:16]
@@ -42,23 +47,23 @@ def lecture_digest(lecture: Lecture, program: Path) -> str:
 
 def _files_of(lecture: Lecture, course: Course) -> Iterator[Path]:
     """Yield the files that a check may read without importing them."""
-    yield Path(course.folder, SETTINGS)
+    yield Path(course.folder, COURSE_SETTINGS_FILE)
     yield Path(course.locate(lecture.number, "exercises", f"{lecture.file}.py"))
     yield from files_beside_suites()
     yield from _files_in(Path(course.folder, "networks"))
-    for home in course.homes_of(lecture.number):
-        for name in names_in(os.path.join(home, DECLARATIONS)):
-            if number_of_declaration(name) is None:  # any lecture may use it
-                yield from _files_in(Path(home, DECLARATIONS, name))
+    for home in course.roots_of(lecture.number):
+        for name in list_folder(os.path.join(home, LECTURES_FOLDER)):
+            if declaration_lecture_number(name) is None:  # any lecture may use it
+                yield from _files_in(Path(home, LECTURES_FOLDER, name))
         for pattern in lecture.data:
             yield from filter(_is_content, Path(home).glob(pattern))
 
 
 def _declaration_files(lecture: Lecture, course: Course) -> Iterator[Path]:
-    for home in course.homes_of(lecture.number):
-        for name in names_in(os.path.join(home, DECLARATIONS)):
-            if number_of_declaration(name) == lecture.number:
-                yield from _files_in(Path(home, DECLARATIONS, name))
+    for home in course.roots_of(lecture.number):
+        for name in list_folder(os.path.join(home, LECTURES_FOLDER)):
+            if declaration_lecture_number(name) == lecture.number:
+                yield from _files_in(Path(home, LECTURES_FOLDER, name))
 
 
 def _files_in(path: Path) -> Iterator[Path]:

@@ -10,12 +10,12 @@ from typing import NamedTuple
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.course.roles import algorithms_and_parts, usual_algorithm
+from emulators.course.roles import algorithms_and_parts, default_algorithm
 from emulators.feedback.program_version import ProgramVersion
 from emulators.feedback.wording import sentence
 from emulators.grading.suites import Case, left_out_of, suite
 from emulators.handout.site_tasks import SiteCase, SiteTask, tasks_of, whole_text
-from emulators.inspection.source import syntax_tree
+from emulators.inspection.source import cached_syntax_tree
 
 _RUN = re.compile(r"(?:exercise_runner\.py|exercise-runner)(?: run)? (--[^\n`<#]*)")
 _OPTION = re.compile(r"--([\w-]+)[ =](\w+)")
@@ -68,18 +68,18 @@ def outline_of(lecture: Lecture, program: ProgramVersion) -> Outline:
     """Return the outline of a lecture, with the cases of `grade`. The program does not run."""
     text, tree, algorithms = "", ast.Module([], []), []
     with contextlib.suppress(OSError):
-        text = current_course().text(lecture.number).read_text("utf-8-sig", "replace")
+        text = current_course().text_path(lecture.number).read_text("utf-8-sig", "replace")
     with contextlib.suppress(OSError, SyntaxError, ValueError, UsageError):
-        tree = syntax_tree(program.source)
+        tree = cached_syntax_tree(program.source)
         algorithms = algorithms_and_parts(lecture, program.file)[0]
     cases, remark = _cases(lecture.number)
-    first_and_all = [*filter(None, [usual_algorithm(lecture, algorithms)]), *algorithms]
+    first_and_all = [*filter(None, [default_algorithm(lecture, algorithms)]), *algorithms]
     tasks = tasks_of(lecture, text, cases, tree, first_and_all)
     return Outline(whole_text(lecture, text, tree), tasks, remark)
 
 
 def _cases(number: int) -> tuple[list[Case], str]:
-    if not current_course().suite(number).is_file():
+    if not current_course().suite_path(number).is_file():
         return [], ""
     try:
         cases, hidden = suite(number), left_out_of(number)

@@ -13,7 +13,7 @@ from emulators.base.input_limits import read_bytes
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.inspection.imported_files import import_statements
-from emulators.inspection.source import decoded
+from emulators.inspection.source import decode_source_leniently
 
 _GIVEN = ("emulators", "lectures")
 _PACKAGE = "exercises"
@@ -51,7 +51,7 @@ class ProgramVersion:
     def line(self, file: Path, number: int) -> str:
         """Return a line of one of the files, or an empty text."""
         with contextlib.suppress(SyntaxError, ValueError, LookupError):
-            return decoded(self.contents[file]).split("\n")[number - 1].rstrip()
+            return decode_source_leniently(self.contents[file]).split("\n")[number - 1].rstrip()
         return ""
 
     def write(self, folder: Path) -> Path:
@@ -74,7 +74,7 @@ def _imported(source: bytes, importer: Path, exercises: Path) -> Iterator[Path]:
             if level:
                 folders = [*importer.parents][level - 1 : level]
             elif parts[0] == _PACKAGE:
-                parts, folders = parts[1:], [exercises, course.exercises]
+                parts, folders = parts[1:], [exercises, course.exercises_folder]
             else:
                 folders = [importer.parent, exercises, Path(course.folder)] * (
                     parts[0] not in _GIVEN

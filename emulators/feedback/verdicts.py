@@ -48,14 +48,14 @@ def verdict_from(ending: Ending, score: Score | None = None) -> Verdict:
 
 def refusal(error: UsageError) -> Verdict:
     """Return the verdict on what could not begin."""
-    place = error.place if isinstance(error, UnloadableFile) else None
+    place = error.location if isinstance(error, UnloadableFile) else None
     return verdict_from(Ending(" ".join(str(error).split()), BAD, "", place))
 
 
 def not_written(config: RunConfig) -> Verdict:
     """Return the verdict on a run of a class that the program does not have."""
     near = closest_match(config.algorithm, find_algorithms(exercise_file(config)), _NEAR)
-    are_two = {near, config.algorithm} <= config.declaration.algorithms.keys()
+    are_two = {near, config.algorithm} <= config.declared_lecture.algorithms.keys()
     question = f"Did you mean {near}? " if near and not are_two else ""
     hint = f"{question}Write {config.algorithm}, or choose another class under Options."
     return Verdict(f"Your program has no class {config.algorithm} yet.", OPEN, hint)

@@ -10,7 +10,7 @@ from functools import lru_cache
 from types import FrameType, ModuleType
 from typing import Any, Protocol
 
-from emulators.inspection.source import parse
+from emulators.inspection.source import parse_source
 
 _DEFINED = "__grading_cases__"
 _TOP = "put it at the top level of the file, or leave it out with @pytest.mark.skip"
@@ -77,7 +77,7 @@ def uncollected(
 @lru_cache(maxsize=64)  # also since Python 3.11 cannot parse in two threads at once
 def _calls(source: str | bytes) -> list[tuple[str, ast.Call]]:
     """Return the calls that decorate a function, with its name, or are top-level statements."""
-    tree = parse(source)
+    tree = parse_source(source)
     functions = (node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef))
     found = [(function.name, call) for function in functions for call in function.decorator_list]
     found += [("", node.value) for node in tree.body if isinstance(node, ast.Expr)]

@@ -14,20 +14,20 @@ from functools import partial
 from emulators.base.errors import Unresponsive
 from emulators.check.property import Property
 from emulators.check.violation import Violation
-from emulators.simulation.memory import MOST_GROWTH
+from emulators.simulation.memory import MAX_MEMORY_GROWTH
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.suite_time import program_time
-from emulators.start.file_locations import LENIENCY
-from emulators.trace.events import Observer, RawEvent, named
+from emulators.start.file_locations import TIME_LIMIT_FACTOR
+from emulators.trace.events import Observer, RawEvent, as_event
 from emulators.trace.statistics import Statistics
 
 MOST_BYTES = 10_000_000
 """Bytes of all messages of a run, as its statistics count them."""
-MOST_CPU = 10.0 * LENIENCY
+MOST_CPU = 10.0 * TIME_LIMIT_FACTOR
 """Seconds of processor time of one run."""
-MOST_CPU_OF_ALL = 60.0 * LENIENCY
+MOST_CPU_OF_ALL = 60.0 * TIME_LIMIT_FACTOR
 """Seconds of processor time of all runs of a case, at least …"""
-CPU_OF_EACH = 3.0 * LENIENCY
+CPU_OF_EACH = 3.0 * TIME_LIMIT_FACTOR
 """… and so many for each of its runs."""
 REASONABLE_EFFORT = "A run reaches its end or its limit within reasonable time and memory."
 LONG_RUN = 2_000
@@ -58,7 +58,7 @@ class Effort(Observer):
         self._growth = growth
         self._statistics = emulator.statistics
         self._stop = partial(_stop, emulator)
-        self._judges = [guard.judge for guard in emulator.properties]
+        self._judges = [guard.checker for guard in emulator.properties]
 
     def on_fail(self, event: RawEvent) -> None:
         """Stop the run after an endless loop, since each further one would cost as much time."""
@@ -101,9 +101,9 @@ class Effort(Observer):
 
     def look_at_memory(self, *events: RawEvent) -> None:
         """Stop the run if it is too large. The watchdog asks, too: a run may have no events."""
-        if self._growth() > MOST_GROWTH:
+        if self._growth() > MAX_MEMORY_GROWTH:
             self._give_up(
-                f"a run takes more than {MOST_GROWTH // 1_000_000} MB of memory",
+                f"a run takes more than {MAX_MEMORY_GROWTH // 1_000_000} MB of memory",
                 "does a device store something that keeps growing?",
                 *events,
             )
@@ -113,7 +113,7 @@ class Effort(Observer):
     def _give_up(self, reason: str, hint: str, *events: RawEvent) -> None:
         if not self.reached:
             self.reached = True
-            shown = tuple(map(named, events))
+            shown = tuple(map(as_event, events))
             self.violation = Violation("effort", REASONABLE_EFFORT, reason, shown, hint)
             self._stop("interrupted")  # what is not over is not judged
 
@@ -121,7 +121,7 @@ class Effort(Observer):
 def _stop(emulator: Simulation, reason: str) -> None:
     """Stop a run, also where a device sends and sends without ever waiting."""
     emulator.scheduler.stop(reason)
-    emulator.most_messages = min(emulator.most_messages, emulator.sent)
+    emulator.max_messages = min(emulator.max_messages, emulator.sent)
 
 
 def _is_final(judge: Property) -> bool:

@@ -22,25 +22,25 @@ from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.base.errors import (
     SourceLocation,
     describe,
+    display_path,
     is_engine_file,
     is_library_file,
     location_of_error,
-    shown_path,
 )
 from emulators.base.usage_error import UsageError
 from emulators.check.mistakes import PropertyMistake
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.course.mistakes import located, mistake_in_course, part_of_course
+from emulators.course.mistakes import course_file_kind, describe_course_error, format_course_error
 from emulators.Device import Device
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
-from emulators.inspection.readers import missing_in
+from emulators.inspection.readers import missing_attribute_error
 from emulators.MessageStub import MessageStub
 from emulators.simulation.suite_time import SuiteTooSlow
-from emulators.start.course_folders import SUITES, homes
+from emulators.start.course_folders import SUITES_FOLDER, course_roots
 
 REPORT = "this is a bug in the framework, not in the submission: please report it"
 _GRADING = Path(__file__).parent
@@ -82,7 +82,7 @@ def verdict_of_pytest_call(case: Case, submission: Submission, error: BaseExcept
     if is_theirs(submission, error):
         return Verdict(case, Outcome.FAILED, describe(error), case.sentence)
     advice = "raise Failed to fail a case, or leave it out with @pytest.mark.skip"
-    words = mistake_in_course(error) or describe(error)
+    words = describe_course_error(error) or describe(error)
     return Verdict(case, Outcome.SUITE_ERROR, f"{words}; pytest cannot end a case: {advice}")
 
 
@@ -95,14 +95,15 @@ def is_theirs(submission: Submission, error: BaseException) -> bool:
     """Return whether an exception passed through a file of the submission."""
     folder = submission.folder.resolve()
     return any(
-        file.is_relative_to(folder) and not (part_of_course(str(file)) or is_engine_file(str(file)))
+        file.is_relative_to(folder)
+        and not (course_file_kind(str(file)) or is_engine_file(str(file)))
         for file in _files_of(error)
     )
 
 
 def suite_paths(case: Case) -> list[str]:
     """Return the folders of the course's suites, and the file of a case that may lie elsewhere."""
-    paths = [os.path.join(home, SUITES, "") for home in homes()]
+    paths = [os.path.join(home, SUITES_FOLDER, "") for home in course_roots()]
     if file := _file_of(case):
         paths.append(os.path.abspath(file))
     return paths
@@ -124,14 +125,16 @@ def _verdict_of_slow_suite(
             "device store or send something that keeps growing?"
         )
         return Verdict(case, Outcome.COULD_NOT_RUN, problem)
-    place = error.place
-    part = part_of_course(place.file) or "suite"
-    return Verdict(case, Outcome.SUITE_ERROR, located(part, place.file, place.line, str(error)))
+    place = error.location
+    part = course_file_kind(place.file) or "suite"
+    return Verdict(
+        case, Outcome.SUITE_ERROR, format_course_error(part, place.file, place.line, str(error))
+    )
 
 
 def _cause_of(error: Exception) -> BaseException:
     """Return the exception that a property or an observer has raised, or else the error itself."""
-    if isinstance(error, FrameworkFault) and error.is_of_observer:
+    if isinstance(error, FrameworkFault) and error.is_in_observer:
         return error.failure.error or error
     return error.__cause__ if isinstance(error, PropertyMistake) and error.__cause__ else error
 
@@ -139,13 +142,15 @@ def _cause_of(error: Exception) -> BaseException:
 def _verdict_of_others(case: Case, error: Exception) -> Verdict:
     """Return the verdict that blames the suite or the framework, by where an exception arose."""
     if isinstance(error, PropertyMistake):
-        part = part_of_course(error.file)
-        words = located(part, error.file, error.line, error.problem) if part else str(error)
+        part = course_file_kind(error.file)
+        words = (
+            format_course_error(part, error.file, error.line, error.problem) if part else str(error)
+        )
         return Verdict(case, Outcome.SUITE_ERROR, words)
-    if isinstance(error, FrameworkFault) and error.is_of_observer:  # as the suite's adversary
+    if isinstance(error, FrameworkFault) and error.is_in_observer:  # as the suite's adversary
         return Verdict(case, Outcome.SUITE_ERROR, f"{error.failure.place}: {error.failure.problem}")
     is_suites = not _is_ours(error)
-    if is_suites and (mistake := mistake_in_course(error, _file_of(case))):
+    if is_suites and (mistake := describe_course_error(error, _file_of(case))):
         return Verdict(case, Outcome.SUITE_ERROR, mistake)
     details = tuple(traceback.format_exception(error))
     return Verdict(case, Outcome.FRAMEWORK_ERROR, describe(error), hint=REPORT, details=details)
@@ -154,10 +159,10 @@ def _verdict_of_others(case: Case, error: Exception) -> Verdict:
 def _unreadable(case: Case, submission: Submission, error: BaseException) -> Verdict:
     """Return the verdict on a program with a value that the suite cannot compute with."""
     if isinstance(error, AttributeError) and error.name and _is_of_program(error.obj):
-        return could_not_tell(case, missing_in(error.obj, error.name.lstrip("_")))
+        return could_not_tell(case, missing_attribute_error(error.obj, error.name.lstrip("_")))
     steps = reversed(traceback.extract_tb(error.__traceback__))
     step = next(step for step in steps if not is_library_file(step.filename))
-    place = SourceLocation(Path(shown_path(step.filename)).name, step.lineno or 0, step.name)
+    place = SourceLocation(Path(display_path(step.filename)).name, step.lineno or 0, step.name)
     return Verdict(
         case,
         Outcome.COULD_NOT_RUN,
@@ -177,7 +182,9 @@ def _missing_attribute(submission: Submission, error: BaseException) -> Missing 
     if not isinstance(error, AttributeError) or error.obj is None or not error.name:
         return None
     return (
-        missing_in(error.obj, error.name) if error.name.lstrip("_") in _reads(submission) else None
+        missing_attribute_error(error.obj, error.name)
+        if error.name.lstrip("_") in _reads(submission)
+        else None
     )
 
 

@@ -11,18 +11,18 @@ from typing import Any
 
 from msgspec import structs
 
-from emulators.base.errors import UsageError, shown_path
+from emulators.base.errors import UsageError, display_path
 from emulators.check import subjects
 from emulators.check.property import Property
 from emulators.check.violation import Violation
-from emulators.course.catalog import default_exercises
+from emulators.course.catalog import default_exercises_folder
 from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement, Repair, graded_run
 from emulators.grading.outcome import Evidence
 from emulators.network.attack import Attack
-from emulators.network.corners import mix_in_words
-from emulators.runs.config import digest, exercise_file, options_for
-from emulators.runs.recorded_violation import finding_of
+from emulators.network.corners import format_mix
+from emulators.runs.config import exercise_arguments, exercise_file, program_digest
+from emulators.runs.recorded_violation import serialize_violation
 from emulators.runs.run import RunConfig
 from emulators.start.file_locations import command
 from emulators.trace.recording import Recorded
@@ -69,7 +69,9 @@ def _with_finding(run: GradedRun) -> RunConfig:
     """Return the configuration of a run whose recording keeps what the case has found."""
     if not run.violations or run.violations[0].property == FAILS:
         return run.config
-    return replace(run.config, finding=finding_of(run.violations[0], digest(run.config)))
+    return replace(
+        run.config, finding=serialize_violation(run.violations[0], program_digest(run.config))
+    )
 
 
 def is_costly(run: GradedRun) -> bool:
@@ -86,7 +88,9 @@ def _recorded(
         from emulators.page.run_data import RunRecorder  # a right solution needs no page
 
         recorder = RunRecorder(max(0, length - MOST_PLAYED), min(length, MOST_PLAYED))
-        recorder.show_only(exercise_file(run.config).parent, default_exercises())  # not the suite
+        recorder.show_only(
+            exercise_file(run.config).parent, default_exercises_folder()
+        )  # not the suite
     try:
         if file is not None:
             file.parent.mkdir(parents=True, exist_ok=True)
@@ -94,7 +98,7 @@ def _recorded(
         graded_run(config, record=file, recorder=recorder)
         if file is not None:
             with contextlib.closing(Recorded(file)) as recorded:
-                file = None if recorded.is_cut else file
+                file = None if recorded.is_truncated else file
     except (OSError, UsageError):  # the disk is full, or may not be written
         if file is None:
             raise
@@ -110,14 +114,17 @@ def described(config: RunConfig) -> str:
         if config.attack is None or (is_cut and not config.decisions)
         else ""
     )
-    mix = f" ({words})" if (words := mix_in_words(config.mix)) else ""
+    mix = f" ({words})" if (words := format_mix(config.mix)) else ""
     return f"{config.algorithm}, {config.type}, {config.devices} devices{seed}{mix}"
 
 
 def replay_of(recording: Path, config: RunConfig) -> str:
     """Return the command line that replays a recording."""
     return command(
-        "--replay", shown_path(str(recording)), *options_for(config.exercises), *_checks(config)
+        "--replay",
+        display_path(str(recording)),
+        *exercise_arguments(config.exercises),
+        *_checks(config),
     )
 
 
@@ -131,7 +138,7 @@ def _same_run(config: RunConfig) -> str:
     what = ("lecture", "algorithm", "type", "devices", "seed", *filter(limits.get, limits))
     options = {f"--{name.replace('_', '-')}": str(getattr(config, name)) for name in what}
     parts = [part for option in options.items() for part in option]
-    return command(*parts, *options_for(config.exercises), *_checks(config))
+    return command(*parts, *exercise_arguments(config.exercises), *_checks(config))
 
 
 def _checks(config: RunConfig) -> list[str]:

@@ -10,10 +10,10 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.blame import raise_if_ours
+from emulators.base.blame import raise_if_framework_fault
 from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.base.errors import Failure
-from emulators.check.mistakes import mistakes_of
+from emulators.check.mistakes import errors_as_mistakes
 from emulators.check.property import Property
 from emulators.check.subjects import Subjects, as_subjects
 from emulators.check.violation import Violation
@@ -27,14 +27,14 @@ from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.runs.config import exercise_file
-from emulators.runs.recorded_violation import identity
+from emulators.runs.recorded_violation import event_key
 from emulators.runs.run import Result, Run, RunConfig, prepared
-from emulators.runs.shared_memory.detection import unwatched
+from emulators.runs.shared_memory.detection import suspend_variable_watch
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.suite_time import calls_suite
-from emulators.simulation.watchdog import strictly
+from emulators.simulation.watchdog import strict_watchdog
 from emulators.stdlib.output_capture import TextCapture, capture_output
-from emulators.trace.events import Event, Trace, named
+from emulators.trace.events import Event, Trace, as_event
 from emulators.trace.statistics import Statistics
 
 if TYPE_CHECKING:
@@ -162,7 +162,7 @@ class GradedRun:
         `of` selects a message class and its subclasses. Raises `Missing` if that class is listed in
         the lecture's `reads` and the program does not define it.
         """
-        if of in self.config.declaration.reads and not _has_class(self.module, of):
+        if of in self.config.declared_lecture.reads and not _has_class(self.module, of):
             raise Missing(exercise_file(self.config).name, of, f"class {of}")
         fits: dict[type, bool] = {}  # to ask each class once
         for event in self.trace.of(kind):
@@ -194,7 +194,7 @@ class GradedRun:
         `about.missing`. Add a `hint` only if the run provides evidence for it.
         """
         return Violation(
-            "", "", reason, tuple(map(named, events)), hint, at_end, about=as_subjects(about)
+            "", "", reason, tuple(map(as_event, events)), hint, at_end, about=as_subjects(about)
         )
 
     def exempt(self, device: int, reason: str) -> None:
@@ -210,10 +210,10 @@ class GradedRun:
     @property
     def length(self) -> int:
         """Number of events up to the violation, to find the shortest failed run."""
-        guilty = {identity(event) for one in self.violations[:1] for event in one.events}
+        guilty = {event_key(event) for one in self.violations[:1] for event in one.events}
         called = max((time for kind, time, *_ in guilty if kind == "call"), default=-1)  # no event
         events = enumerate(self.trace if guilty else (), start=1)
-        places = (n for n, event in events if identity(event) in guilty or event[1] <= called)
+        places = (n for n, event in events if event_key(event) in guilty or event[1] <= called)
         return max(places, default=len(self.trace))
 
     @property
@@ -269,9 +269,11 @@ def graded_run(
     properties = [one for one in asked if isinstance(one, Property)]
     output, effort = BoundedText(), Effort()
     with (
-        strictly(effort.look_at_memory) as growth,
+        strict_watchdog(effort.look_at_memory) as growth,
         capture_output(output),
-        unwatched() if repair else contextlib.nullcontext(),  # a repair may set class variables
+        suspend_variable_watch()
+        if repair
+        else contextlib.nullcontext(),  # a repair may set class variables
         prepared(
             config,
             observers=[effort, *observers, *filter(None, [recorder, tracer])],
@@ -286,17 +288,17 @@ def graded_run(
     ):
         effort.watch(made.emulator, growth)
         if recorder is not None:
-            recorder.watch(made.emulator, config.declaration.picture)
+            recorder.watch(made.emulator, config.declared_lecture.picture)
         if repair is not None:
             repair(made.emulator.devices)
         if tracer is not None:
             tracer.watch(made.emulator)
-        result = made.go_as_part()
+        result = made.go_in_series()
         if recorder is not None:
             recorder.end(result)
-        undecided = [fault for _, fault in result.faults]
+        undecided = [fault for _, fault in result.property_errors]
         printed = _printed(result)
-        raise_if_ours(result.failures)
+        raise_if_framework_fault(result.failures)
         run = _as_graded(made, result, output.getvalue(), printed)
         run.judgements = judgements
         is_cut = effort.is_decided and result.ended == "interrupted"
@@ -347,7 +349,7 @@ def _note(run: GradedRun, name: str, nothing_to_judge: str) -> None:
 def _new(judgement: Judgement) -> Any:
     if isinstance(judgement, Property):
         return judgement.fork()
-    with mistakes_of(judgement):
+    with errors_as_mistakes(judgement):
         return judgement() if isinstance(judgement, type) else judgement
 
 

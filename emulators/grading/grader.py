@@ -15,8 +15,8 @@ from emulators.base.errors import SourceLocation, Unresponsive, location_of_erro
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
-from emulators.course.template_choice import has_original
-from emulators.course.unfinished import has_given_mistake, is_given
+from emulators.course.template_choice import has_original_template
+from emulators.course.unfinished import has_provided_mistake, is_unchanged_class
 from emulators.grading.classes.given_classes import BriefTest, unchanged_classes
 from emulators.grading.classes.stand_ins import with_stand_ins
 from emulators.grading.error_verdicts import (
@@ -34,8 +34,8 @@ from emulators.grading.runs import SENTENCES_OF_ANY_RUN
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits, suite
 from emulators.grading.verdict import Verdict
-from emulators.runs.many_runs import many_runs
-from emulators.runs.shared_memory.detection import changed_variables
+from emulators.runs.many_runs import optimized_for_many_runs
+from emulators.runs.shared_memory.detection import watch_shared_variables
 from emulators.simulation.watchdog import SuiteWatchdog
 from emulators.stdlib.debuggers import skipping_debuggers
 
@@ -122,7 +122,11 @@ class Judging:
     def template(self) -> str:
         """The name of the template that the file rests on; empty if the lecture has only ours."""
         try:
-            return self.submission.template_name if has_original(self.submission.lecture) else ""
+            return (
+                self.submission.template_name
+                if has_original_template(self.submission.lecture)
+                else ""
+            )
         except NotPassed:
             return ""
 
@@ -203,7 +207,9 @@ class Judging:
         """Return whether the submission has changed a given class, and may be blamed for it."""
         try:
             file, there = self.submission.file, self.submission.has(algorithm)
-            return there and not (is_given(file, algorithm) or has_given_mistake(file, algorithm))
+            return there and not (
+                is_unchanged_class(file, algorithm) or has_provided_mistake(file, algorithm)
+            )
         except NotPassed:
             return True  # the verdict says why it is not known
 
@@ -321,7 +327,7 @@ def judged(case: Case, submission: Submission) -> Verdict:
 
 def _test_without_sharing(case: Case, submission: Submission) -> Verdict:
     test = partial(_test_once, case)
-    with changed_variables(submission.lecture) as shared:
+    with watch_shared_variables(submission.lecture) as shared:
         verdict = test(submission)
     return with_separate_memory(verdict, shared, submission, test)
 
@@ -350,7 +356,7 @@ def _as_asked(case: Case, submission: Submission) -> Case:
 def _verdict(case: Case, submission: Submission) -> Verdict:
     try:
         case = _as_asked(case, submission)
-        with many_runs(), SuiteWatchdog(suite_paths(case)):
+        with optimized_for_many_runs(), SuiteWatchdog(suite_paths(case)):
             case.judge(submission)
     except NotPassed as ending:
         broken_rule = submission.coverage.rules.broken
@@ -423,11 +429,11 @@ def _is_sound(case: Case, submission: Submission) -> bool:
     if submission.sound_cases is not None:
         return case.name in submission.sound_cases
     course, lecture = current_course(), submission.lecture
-    if lecture not in course or not course.suite(lecture).is_file():
+    if lecture not in course or not course.suite_path(lecture).is_file():
         return False
     same = [known for known in suite(lecture) if known.name == case.name]
-    if not same or not (solution := course.solution(lecture)).is_file():
-        return bool(same) and course.has_given_suite(lecture)
+    if not same or not (solution := course.solution_path(lecture)).is_file():
+        return bool(same) and course.has_provided_suite(lecture)
     runs = {name: getattr(submission, name) for name in ("seeds", "first", "in_turns")}
     reference = Submission(lecture, solution.parent, evidence=False, sound_cases=(), **runs)
     return judged(same[0], reference).outcome is Outcome.PASSED

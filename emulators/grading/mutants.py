@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from emulators.base.errors import UsageError
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course
 from emulators.grading.grader import judged
@@ -20,10 +20,10 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
-from emulators.start.file_locations import ORIGINALS
+from emulators.start.file_locations import PROVIDED_COURSE_DIR
 
-MUTANTS = Path(ORIGINALS, "tests", "mutants")
-SOLUTIONS = Path(ORIGINALS, "tests", "solutions")
+MUTANTS = Path(PROVIDED_COURSE_DIR, "tests", "mutants")
+SOLUTIONS = Path(PROVIDED_COURSE_DIR, "tests", "solutions")
 """Those of the lectures that come with the framework."""
 _KEYS = {"mistake", "edits", "old", "new", "caught_by", "reason"}
 _SEED = re.compile(r"\nseed = \d+\s*\Z")
@@ -56,7 +56,9 @@ class Mutant:
         Raises `UsageError` unless each old text is found exactly once.
         """
         course = current_course()
-        source = (course.solution if self.edited == "solution" else course.template)(self.lecture)
+        source = (course.solution_path if self.edited == "solution" else course.template_path)(
+            self.lecture
+        )
         file = source.name
         text = read_text(source, self.edited)
         for old, new in self.replaced:
@@ -94,7 +96,7 @@ def mutants(lecture: int | None = None, folder: Path | None = None) -> Iterator[
 
 
 def _folder(lecture: int, above: Path | None) -> Path:
-    return above / f"lecture{lecture}" if above else current_course().mutants(lecture)
+    return above / f"lecture{lecture}" if above else current_course().mutants_folder(lecture)
 
 
 def _read(lecture: int, path: Path) -> Mutant:
@@ -120,7 +122,7 @@ def write_seed(mutant: Mutant, seed: int, folder: Path | None = None) -> None:
     """Write the seed that shows the mistake to the end of a mutant's file."""
     path = _folder(mutant.lecture, folder) / f"{mutant.name}.toml"
     text = _SEED.sub("", path.read_text(encoding="utf-8")).rstrip("\n")
-    write_whole(path, f"{text}\nseed = {seed}\n".encode())
+    write_atomically(path, f"{text}\nseed = {seed}\n".encode())
 
 
 def _several(value: str | list[str]) -> list[str]:

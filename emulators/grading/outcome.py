@@ -11,7 +11,7 @@ from enum import Enum
 from pathlib import Path
 from typing import Any
 
-from emulators.base.errors import SourceLocation, legible
+from emulators.base.errors import SourceLocation, replace_unprintable
 from emulators.why.answer import Why
 
 _MOST = 1_500
@@ -21,7 +21,9 @@ _MOST = 1_500
 def shown_text(text: str) -> str:
     """Return a text as a report can show it: legible, and not too long."""
     more = len(text) - _MOST
-    return legible(text if more <= 0 else f"{text[:_MOST]} … and {more:,} characters more")
+    return replace_unprintable(
+        text if more <= 0 else f"{text[:_MOST]} … and {more:,} characters more"
+    )
 
 
 class Outcome(Enum):

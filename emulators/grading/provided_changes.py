@@ -6,13 +6,13 @@ from collections.abc import Collection, Iterable, Sequence
 
 from emulators.course.catalog import Course, current_course
 from emulators.course.earlier_templates import ORIGINAL, earlier_templates
-from emulators.course.provided_code import ProvidedCode, provided_code
-from emulators.course.template_choice import shortened_classes
+from emulators.course.provided_code import ProvidedCode, load_provided_code
+from emulators.course.template_choice import classes_with_removed_code
 from emulators.grading.outcome import NotPassed
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
-from emulators.inspection.source import source_of_file
+from emulators.inspection.source import read_source
 
 _MAX_NAMES = 8
 
@@ -41,9 +41,9 @@ def with_misfits(note: str, verdicts: Iterable[Verdict]) -> str:
 def edits_of_solution(course: Course, lecture: int) -> list[str]:
     """Return the provided parts that the reference solution changes, if the course has one."""
     try:
-        solution = source_of_file(course.solution(lecture))
-        provided = ProvidedCode(course, lecture, course.template(lecture))
-        return provided.changes(provided.split(solution))
+        solution = read_source(course.solution_path(lecture))
+        provided = ProvidedCode(course, lecture, course.template_path(lecture))
+        return provided.changed_parts(provided.parse_parts(solution))
     except (OSError, SyntaxError):
         return []
 
@@ -53,21 +53,21 @@ def _changed_parts(
 ) -> list[str]:
     lecture = submission.lecture
     file = submission.file
-    provided = provided_code(lecture, file)
+    provided = load_provided_code(lecture, file)
     if provided is None:
         return []
     if submission.template_name == ORIGINAL:
         editable = earlier_templates(lecture).editable
         harness = [name for name in current_course()[lecture].harness if name not in editable]
-        return shortened_classes(lecture, file, harness)
-    parts = provided.split(source_of_file(file))
+        return classes_with_removed_code(lecture, file, harness)
+    parts = provided.parse_parts(read_source(file))
     graded = {case.algorithm for case in cases if case.points and not case.given}
-    changes = provided.protected(parts, graded, ())
+    changes = provided.forbidden_changes(parts, graded, ())
     if not changes:  # the usual case, in which the solution need not be read
         return []
     if solution_edits is None:
         solution_edits = edits_of_solution(current_course(), lecture)
-    return provided.protected(parts, graded, solution_edits)
+    return provided.forbidden_changes(parts, graded, solution_edits)
 
 
 def _listed(parts: Sequence[str]) -> str:

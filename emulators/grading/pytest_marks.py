@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from types import ModuleType
 from typing import Any
 
-from emulators.base.errors import UsageError, describe, shown_path
+from emulators.base.errors import UsageError, describe, display_path
 
 _LEAVING_OUT = ("skip", "skipif", "xfail")
 
@@ -38,7 +38,7 @@ def _applies(mark: Any, suite: ModuleType) -> bool:
     try:
         return any(eval(holds, names) if isinstance(holds, str) else holds for holds in conditions)
     except Exception as error:  # such as pytest's name `config`, which `grade` does not have
-        where = f"your suite, {shown_path(str(suite.__file__))}"
+        where = f"your suite, {display_path(str(suite.__file__))}"
         raise UsageError(
             f"{where}: a condition of pytest.mark.{mark.name} cannot be evaluated "
             f"({describe(error)}); write it as an expression, not as a string"
@@ -48,4 +48,8 @@ def _applies(mark: Any, suite: ModuleType) -> bool:
 def pytest_outcomes() -> tuple[type[BaseException], ...]:
     """Return what ``pytest.skip`` and ``pytest.fail`` raise, which is no `Exception`."""
     pytest: Any = sys.modules.get("pytest")
-    return (pytest.skip.Exception, pytest.fail.Exception) if hasattr(pytest, "skip") else ()
+    return (
+        (pytest.skip.Exception, pytest.fail.Exception)
+        if hasattr(pytest, "skip")
+        else ()
+    )

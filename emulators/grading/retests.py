@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 
 from emulators.base.errors import listed
-from emulators.course.harness import changed_harness, harness_fits
+from emulators.course.harness import can_restore_harness, changed_harness_parts
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.runs import NO_FAILURE
 from emulators.grading.submission import Submission
@@ -73,12 +73,12 @@ def with_provided_harness(verdict: Verdict, submission: Submission, test: Test) 
     if not (verdict.outcome is Outcome.PASSED or verdict.only_rule):
         return verdict
     try:
-        parts = changed_harness(submission.lecture, submission.file, submission.rests_on)
+        parts = changed_harness_parts(submission.lecture, submission.file, submission.rests_on)
     except (CouldNotRun, OSError, SyntaxError):  # the case has passed without loading the file
         return verdict
     if not parts:
         return verdict
-    if not harness_fits(submission.lecture, submission.file):
+    if not can_restore_harness(submission.lecture, submission.file):
         return replace(verdict, harness_misfits=True)
     retest = test(
         replace(submission, run_options={**submission.run_options, "provided_harness": True})

@@ -16,7 +16,7 @@ from emulators.check.property import Property
 from emulators.grading.graded_run import FAILS, Judgement
 from emulators.grading.outcome import CouldNotRun, Failed
 from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.stress.model import named_checks
+from emulators.stress.model import resolve_check_names
 
 Check = TypeVar("Check", bound=Judgement)
 _CHECKS_OF_EVERY_RUN = (FAILS, "effort", "messages")
@@ -85,6 +85,6 @@ def _without(rule_names: set[str], checks: Sequence[Check], config: RunConfig) -
         if not isinstance(check, str):
             remaining.append(check)
             continue
-        names = named_checks(replace(config, checks=(check,)))
+        names = resolve_check_names(replace(config, checks=(check,)))
         remaining += [name for name in names if not rule_names.issuperset(_names_of(name, config))]
     return remaining

@@ -13,12 +13,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.base.errors import Failure, SourceLocation, UsageError, shown_path
+from emulators.base.errors import Failure, SourceLocation, UsageError, display_path
 from emulators.check.mistakes import PropertyMistake
 from emulators.check.violation import Violation
 from emulators.course.catalog import current_course
-from emulators.course.given_templates import given_template
-from emulators.course.unfinished import UNTOUCHED, open_lines, with_line
+from emulators.course.given_templates import provided_template_path
+from emulators.course.unfinished import UNTOUCHED, format_with_location, unfinished_parts_with_lines
 from emulators.grading.classes.reached_code import reached_lines
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
@@ -37,7 +37,7 @@ from emulators.grading.short_runs import Shrink, prospect, shortened
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner
 from emulators.runs.config import exercise_file
-from emulators.runs.many_runs import collect_earlier_runs
+from emulators.runs.many_runs import collect_garbage_between_runs
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.run import RunConfig
 from emulators.simulation.faults.adversary import Adversary
@@ -297,7 +297,7 @@ def _run(
     repair: Repair | None = None,
     adversary: Adversary | None = None,
 ) -> GradedRun:
-    collect_earlier_runs()
+    collect_garbage_between_runs()
     try:
         run = graded_run(config, judgements, repair=repair, adversary=adversary)
     except UnknownAlgorithm:  # a star import could have brought it
@@ -347,7 +347,11 @@ def _silence(run: GradedRun) -> Violation:
 def template_of(lecture: int, file: Path) -> Path:
     """Return the path of the template from which a student's file was made."""
     course = current_course()
-    return given_template(lecture, file) if lecture in course else course.exercises / file.name
+    return (
+        provided_template_path(lecture, file)
+        if lecture in course
+        else course.exercises_folder / file.name
+    )
 
 
 def missing_class(file: Path, name: str, others: Sequence[str] = ()) -> NotYetImplemented:
@@ -378,8 +382,8 @@ class _OpenPart(NamedTuple):
     @classmethod
     def at(cls, gist: str, file: str | Path, line: int) -> _OpenPart:
         """Return the part in a line of a file."""
-        place = SourceLocation(shown_path(str(file)), line, "the file")
-        return cls(with_line(gist, Path(file), line), gist, place)
+        place = SourceLocation(display_path(str(file)), line, "the file")
+        return cls(format_with_location(gist, Path(file), line), gist, place)
 
 
 def _not_yet(parts: Sequence[_OpenPart]) -> NotYetImplemented:
@@ -415,7 +419,9 @@ def _missing(
     def needed(reached: set[int] | None = None) -> list[_OpenPart]:
         return [
             _OpenPart.at(text, path, line)
-            for text, line in open_lines(path, run.config.algorithm, template, reached)
+            for text, line in unfinished_parts_with_lines(
+                path, run.config.algorithm, template, reached
+            )
             if not parts or UNTOUCHED in text or any(part in text.split()[0] for part in parts)
         ]
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from emulators.base.errors import UsageError
 from emulators.check.mistakes import PropertyMistake
-from emulators.explore.answer import HOLDS, Answer, Counterexample, states_in_words
+from emulators.explore.answer import HOLDS, Counterexample, ExploreAnswer, format_state_count
 from emulators.explore.search_options import SearchOptions
 from emulators.explore.whole_answer import explore
 from emulators.grading.coverage import Coverage
@@ -20,7 +20,7 @@ from emulators.grading.graded_run import FAILS, graded_run
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed
 from emulators.grading.runs import NO_FAILURE, Runs
 from emulators.runs.run import RunConfig
-from emulators.simulation.watchdog import strictly
+from emulators.simulation.watchdog import strict_watchdog
 
 _ORDINARY_RUNS = 10
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 200}
@@ -59,7 +59,7 @@ class Schedules:
                 self.recording.parent.mkdir(parents=True, exist_ok=True)
         recording = None if self.coverage.rules.broken else self.recording  # keeps the rule's
         try:
-            with strictly():
+            with strict_watchdog():
                 answer = explore(self.config, checks=checks, save=recording, **self.asked)
         except PropertyMistake:
             raise
@@ -88,7 +88,7 @@ class Schedules:
             Runs(configs, self.recording, self.case, coverage=self.coverage).satisfy(*checks)
 
 
-def _how_far(answer: Answer, config: RunConfig) -> str:
+def _how_far(answer: ExploreAnswer, config: RunConfig) -> str:
     """Return what a search that has found nothing wrong has seen."""
     schedules = f"schedules of {config.devices} devices"
     if not answer.holds:
@@ -96,7 +96,7 @@ def _how_far(answer: Answer, config: RunConfig) -> str:
     return (
         f"all {schedules}"
         if answer.verdict == HOLDS
-        else f"some {schedules} ({states_in_words(answer.states)})"
+        else f"some {schedules} ({format_state_count(answer.states)})"
     )
 
 
@@ -109,5 +109,5 @@ def _evidence(example: Counterexample) -> Evidence:
         replay=replay,
         window=f"{replay} --gui" if replay else "",
         checks=config.checks,
-        trace=example.trace,
+        trace=example.trace_causes,
     )

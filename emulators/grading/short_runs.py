@@ -20,10 +20,15 @@ from emulators.grading.evidence import is_costly
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement
 from emulators.grading.stories.story_runner import STORY
 from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.stdlib.loader import Program
-from emulators.stress.finds import Find, cut_off, model_of_run, shrink_run
-from emulators.stress.repetition import READABLE, REPEATS, repetitions, shows_already
-from emulators.stress.shrink import causal_past
+from emulators.stdlib.loader import ProgramCode
+from emulators.stress.finds import StressCounterexample, model_of_run, shrink_run, truncate_config
+from emulators.stress.repetition import (
+    MAX_READABLE_MESSAGES,
+    REPETITION_NOTE,
+    find_repetitions,
+    is_same_violation,
+)
+from emulators.stress.shrink import restrict_to_causal_past
 from emulators.stress.trial import Trial
 
 _SHORT = 12
@@ -39,7 +44,7 @@ _SPARE = 100
 _OF_SMALLER = 6_000
 """Work of the smaller runs of a case, after which no further one is tried."""
 
-Shrink = Callable[[int], Find | None]
+Shrink = Callable[[int], StressCounterexample | None]
 """Returns the short variant of a run that it finds with some effort."""
 
 
@@ -60,14 +65,16 @@ def shortened(
     run: GradedRun, runs: Repeater, shrink: Shrink | None = None
 ) -> tuple[GradedRun, str]:
     """Return a short run that fails as one of some `runs` does, and in words what was done."""
-    if is_costly(run) or run.statistics.received <= (READABLE if run.story else _SHORT):
+    if is_costly(run) or run.statistics.received <= (
+        MAX_READABLE_MESSAGES if run.story else _SHORT
+    ):
         return run, ""
     parts = _Parts(runs)
     best = own = parts.beginning(run)
-    if best.messages > READABLE:
+    if best.messages > MAX_READABLE_MESSAGES:
         with contextlib.suppress(Exception):  # no verdict depends on it
             best = _shortest([best, *_from_smaller(run, runs, best.messages)])
-    if best is own or best.messages > READABLE:
+    if best is own or best.messages > MAX_READABLE_MESSAGES:
         best = _shortest([_reduced(run, own, parts, shrink), best])
     if best.run is run:
         return run, ""
@@ -84,11 +91,13 @@ def _shortest(runs: Iterable[_Shown]) -> _Shown:
 def _reduced(run: GradedRun, best: _Shown, parts: _Parts, shrink: Shrink | None) -> _Shown:
     """Return the shortest variant or part of a run; `best` is its beginning."""
     # Variants of a run that repeats itself are long, and gain little. Those of a story lose it.
-    if best.messages > (2 * READABLE if best.remark else READABLE if run.story else _SHORT):
+    if best.messages > (
+        2 * MAX_READABLE_MESSAGES if best.remark else MAX_READABLE_MESSAGES if run.story else _SHORT
+    ):
         with contextlib.suppress(Exception):  # no verdict depends on it
             if other := _shrunk(run, best.run, parts, shrink):
                 best = _shortest([parts.beginning(other), best])
-    return parts.causal_past(best) if best.messages > READABLE else best
+    return parts.causal_past(best) if best.messages > MAX_READABLE_MESSAGES else best
 
 
 def _from_smaller(run: GradedRun, runs: Repeater, messages: int) -> Iterator[_Shown]:
@@ -101,10 +110,10 @@ def _from_smaller(run: GradedRun, runs: Repeater, messages: int) -> Iterator[_Sh
             parts = _Parts(repeater)
             if (shown := parts.beginning(small)).messages < messages:
                 best, messages = (small, shown, parts), shown.messages
-        if messages <= READABLE or work > _OF_SMALLER or small.hangs:
+        if messages <= MAX_READABLE_MESSAGES or work > _OF_SMALLER or small.hangs:
             break
     if best is not None:
-        yield _reduced(*best, None) if messages > READABLE else best[1]
+        yield _reduced(*best, None) if messages > MAX_READABLE_MESSAGES else best[1]
 
 
 def prospect(run: GradedRun) -> int:
@@ -112,7 +121,7 @@ def prospect(run: GradedRun) -> int:
 
     No message can be left out of a run in rounds, so another one may be longer at first.
     """
-    stays_long = run.config.type == "sync" and run.statistics.received > READABLE
+    stays_long = run.config.type == "sync" and run.statistics.received > MAX_READABLE_MESSAGES
     return run.length * (3 if stays_long and _is_complete(run) else 1)
 
 
@@ -140,18 +149,22 @@ class _Parts:
             return _Shown(run)
         if _is_complete(run):
             return _Shown(self._up_to_violation(run) or run)
-        part = self._up_to_repetition(run) if run.statistics.received > READABLE else None
-        return _Shown(part, REPEATS) if part else _Shown(run)
+        part = (
+            self._up_to_repetition(run) if run.statistics.received > MAX_READABLE_MESSAGES else None
+        )
+        return _Shown(part, REPETITION_NOTE) if part else _Shown(run)
 
     def _up_to_repetition(self, run: GradedRun) -> GradedRun | None:
         """Return a run in which something is missing, as far as it has news."""
         final = run.violations[0]
-        for time, to_the_end in repetitions([*run.trace], run.statistics.time, run.expects_since):
+        for time, to_the_end in find_repetitions(
+            [*run.trace], run.statistics.time, run.expects_since
+        ):
             is_endless = to_the_end and bool(run.stopped_by)
             if final.property == STORY:
                 if is_endless:
                     return self._told_until(run, time)
-            elif (part := self.alike(run, cut_off(run.config, time))) and shows_already(
+            elif (part := self.alike(run, truncate_config(run.config, time))) and is_same_violation(
                 part.violations[0], final, is_endless
             ):
                 return part
@@ -165,7 +178,7 @@ class _Parts:
         if has_place and _is_complete(run) and run.statistics.sent <= LONGEST:
             with contextlib.suppress(Exception):
                 unjudged = replace(run.config, checks=(NO_CHECKS,))
-                if config := causal_past(model_of_run(run.config), unjudged, violation):
+                if config := restrict_to_causal_past(model_of_run(run.config), unjudged, violation):
                     part = self._in_same_words(run, replace(config, checks=run.config.checks))
         is_better = part is not None and 4 * part.statistics.received <= 3 * shown.messages
         return _Shown(part, ", those that lead to the violation") if part and is_better else shown
@@ -175,7 +188,9 @@ class _Parts:
         shown = max((event[1] for event in run.violations[0].events), default=0)
         later = [event.time for event in run.trace.of("receive") if event.time > shown]
         ends = [shown, *(later[2**power] for power in range(2, 10) if 2**power < len(later) / 2)]
-        parts = (self._in_same_words(run, cut_off(run.config, end)) for end in ends if later)
+        parts = (
+            self._in_same_words(run, truncate_config(run.config, end)) for end in ends if later
+        )
         return next(filter(None, parts), None)
 
     def _told_until(self, run: GradedRun, end: int) -> GradedRun | None:
@@ -229,20 +244,20 @@ def _shrunk(
         else:
             return None
     find = shrink(_effort(part))
-    return judged(find.run.config) if find is not None and find.shortening else None
+    return judged(find.run.config) if find is not None and find.shrink_summary else None
 
 
 def _effort(run: GradedRun) -> int:
     """Return what it may cost to shrink a run. Where something is missing, little can go."""
-    if run.statistics.received <= READABLE:
+    if run.statistics.received <= MAX_READABLE_MESSAGES:
         return EFFORT // 4
     return min(_MOST_EFFORT, EFFORT + _VARIANTS * run.work * _is_complete(run))
 
 
 def _broken_promise(config: RunConfig) -> tuple[str, ...]:
     """Return the promise of safety that a run breaks first, if there is one."""
-    flaw = Trial(replace(config, checks=config.promises), Program()).build().run()
-    broken = flaw.kind[0] if flaw is not None and flaw.is_safety else ""
+    flaw = Trial(replace(config, checks=config.promises), ProgramCode()).build().run()
+    broken = flaw.signature[0] if flaw is not None and flaw.is_safety else ""
     return tuple(text for text in config.promises if text.partition("=")[0] == broken)
 
 

@@ -13,13 +13,13 @@ from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
 from emulators.grading.runs import Runs
 from emulators.grading.short_runs import LONGEST
-from emulators.runs.failure_model import Model
-from emulators.simulation.watchdog import strictly
-from emulators.stress.finds import shrink_find
-from emulators.stress.model import named_checks
-from emulators.stress.series import Attacker, Found, Series, Tally
-from emulators.stress.shrink import Shrinker, only
-from emulators.stress.trial import Flaw
+from emulators.runs.failure_model import FailureModel
+from emulators.simulation.watchdog import strict_watchdog
+from emulators.stress.finds import shrink_failure
+from emulators.stress.model import resolve_check_names
+from emulators.stress.series import FoundFailure, Series, SeriesRunner, StressTally
+from emulators.stress.shrink import Shrinker, checks_that_detect
+from emulators.stress.trial import Defect
 
 SEED = 0
 """That of every case: the same submission gets the same verdict."""
@@ -32,7 +32,7 @@ class Stress:
     `plain` has no run yet; it reports a failure as the runs of any case do.
     """
 
-    models: Sequence[Model]
+    models: Sequence[FailureModel]
     first: int
     runs: int
     plain: Runs
@@ -53,9 +53,9 @@ class Stress:
 
     def _satisfy(self, judgements: Sequence[Judgement], each: bool) -> None:
         names = tuple(name for name in judgements if isinstance(name, str))
-        checks = named_checks(replace(self.models[0].config, checks=names))
+        checks = resolve_check_names(replace(self.models[0].config, checks=names))
         try:
-            with strictly():
+            with strict_watchdog():
                 if len(names) < len(judgements) or not self._search(checks, each):
                     self._timed_runs(judgements or checks, each)
         except PropertyMistake:
@@ -63,14 +63,14 @@ class Stress:
         except UsageError as error:
             raise CouldNotRun(str(error)) from None
 
-    def _judged_by(self, checks: tuple[str, ...]) -> list[Model]:
+    def _judged_by(self, checks: tuple[str, ...]) -> list[FailureModel]:
         return [
             replace(model, config=replace(model.config, checks=checks)) for model in self.models
         ]
 
     def _timed_runs(self, judgements: Sequence[Judgement], each: bool) -> None:
         models = self._judged_by(())
-        makers = Attacker(models).timed_adversaries(Series(models, SEED, self.first, self.runs))
+        makers = SeriesRunner(models).timed_adversaries(Series(models, SEED, self.first, self.runs))
         made = [(make().config, make) for make in makers]
         by_seed = {config.seed: make for config, make in made}
         configs = sorted((config for config, _ in made), key=lambda run: run.devices)
@@ -81,8 +81,8 @@ class Stress:
     def _search(self, checks: tuple[str, ...], each: bool) -> bool:
         """Do the runs; return False if they stop at an open part that the case may not need."""
         models = self._judged_by(checks)
-        attacker = Attacker(models, full_length=True)
-        tally, long_runs = Tally(), LongRuns(self.runs)
+        attacker = SeriesRunner(models, full_length=True)
+        tally, long_runs = StressTally(), LongRuns(self.runs)
         self._attack(attacker, tally, long_runs)
         if long_runs.cuts:
             self._attack_briefly(attacker, tally, long_runs)
@@ -98,35 +98,41 @@ class Stress:
         self._note(tally)
         return True
 
-    def _rest(self, models: Sequence[Model], tally: Tally) -> Series:
+    def _rest(self, models: Sequence[FailureModel], tally: StressTally) -> Series:
         return Series(models, SEED, self.first + tally.runs, self.runs - tally.runs)
 
-    def _attack(self, attacker: Attacker, tally: Tally, long_runs: LongRuns | None = None) -> None:
+    def _attack(
+        self, attacker: SeriesRunner, tally: StressTally, long_runs: LongRuns | None = None
+    ) -> None:
         """Do the runs that are left, until `long_runs` wants them cut short. Raises `Failed`."""
         rest = self._rest(attacker.models, tally)
-        for number, model, trial, flaw in attacker.runs(rest, tally, lambda: not tally.todos):
+        for number, model, trial, flaw in attacker.iter_trials(
+            rest, tally, lambda: not tally.todos
+        ):
             run = trial.emulator
             if flaw is not None:
-                found = Found(number, model, trial.config, flaw.kind)
+                found = FoundFailure(number, model, trial.config, flaw.signature)
                 raise self._blame(found, flaw, run.sent, attacker)
             if long_runs is not None and not run.timing.has_own_clocks:
-                has_to_end = model.faults <= {*(model.config.declared.survives or ())}
+                has_to_end = model.faults <= {*(model.config.declared_algorithm.survives or ())}
                 stopped_by = run.stopped_by if has_to_end else ""
                 long_runs.note(model.config, stopped_by, run.sent, run.scheduler.now)
                 if long_runs.cuts:
                     return
 
-    def _attack_briefly(self, attacker: Attacker, tally: Tally, long_runs: LongRuns) -> None:
+    def _attack_briefly(
+        self, attacker: SeriesRunner, tally: StressTally, long_runs: LongRuns
+    ) -> None:
         """Do the beginnings of the runs that are left; count those before one that has a flaw."""
         models = [replace(model, config=long_runs.cut(model.config)) for model in attacker.models]
         while tally.runs < self.runs and not tally.todos:
-            _, brief, found = attacker.do(self._rest(models, tally)._replace(runs=1))
+            _, brief, found = attacker.run_series(self._rest(models, tally)._replace(runs=1))
             if found is not None:
                 return
             tally.add(brief)
             self.plain.coverage.note(CUT_SHORT)
 
-    def _note(self, tally: Tally) -> None:
+    def _note(self, tally: StressTally) -> None:
         sizes = " to ".join(map(str, sorted({min(tally.sizes), max(tally.sizes)})))
         coverage = self.plain.coverage
         coverage.note(
@@ -142,20 +148,22 @@ class Stress:
         faults = sorted(self.models[0].faults)
         return f"against an adversary ({listed(faults) if faults else 'no faults'})"
 
-    def _blame(self, found: Found, flaw: Flaw, messages: int, attacker: Attacker) -> Failed:
+    def _blame(
+        self, found: FoundFailure, flaw: Defect, messages: int, attacker: SeriesRunner
+    ) -> Failed:
         config = found.config
         if messages <= LONGEST and not flaw.is_costly:
-            failing = Shrinker(found.model, attacker.program).measured(config)
+            failing = Shrinker(found.model, attacker.program).reproduce(config)
             if failing is None:
                 raise CouldNotRun(
                     "a run fails, but not when it is repeated: is the program deterministic?"
                 )
-            config, flaw = failing.config, failing.flaw
-        run = self.plain.one(replace(config, checks=()), only(config.checks, flaw))
+            config, flaw = failing.config, failing.defect
+        run = self.plain.one(replace(config, checks=()), checks_that_detect(config.checks, flaw))
         return self.plain.blame(
             run,
-            f"run {found.number} against an adversary fails",
+            f"run {found.run_number} against an adversary fails",
             None if run.violations else flaw.violation,
-            share=(1, found.number),
-            shrink=partial(shrink_find, found, attacker),
+            share=(1, found.run_number),
+            shrink=partial(shrink_failure, found, attacker),
         )

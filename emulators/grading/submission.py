@@ -12,11 +12,17 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
-from emulators.course.catalog import current_course, default_exercises
+from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import promised
-from emulators.course.template_choice import template_of_file
-from emulators.course.unfinished import UNTOUCHED, adds_nothing_to, is_given, is_open, open_parts
+from emulators.course.template_choice import detect_template
+from emulators.course.unfinished import (
+    UNTOUCHED,
+    find_duplicated_class,
+    has_unfinished_parts,
+    is_unchanged_class,
+    open_parts,
+)
 from emulators.grading.classes.stand_ins import with_stand_ins
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
@@ -26,14 +32,14 @@ from emulators.grading.runs import Runs, missing_class, template_of
 from emulators.grading.stories.stage import Stage
 from emulators.grading.stories.story_runner import LONGEST_STORY, StoryRunner
 from emulators.grading.stress_case import Stress
-from emulators.inspection.class_source import defines, source_of
+from emulators.inspection.class_source import defines_class, source_with_dependencies
 from emulators.inspection.device_classes import find_algorithms
-from emulators.network.corners import drawn_mix
+from emulators.network.corners import draw_mix
 from emulators.network.scenario import Network
-from emulators.runs.config import check_options, exercise_file
-from emulators.runs.mixed_runs import open_corners, with_mix, with_named_mix
+from emulators.runs.config import exercise_file, validate_options
+from emulators.runs.mixed_runs import eligible_edge_cases, resolve_mix, with_mix
 from emulators.runs.program import UnknownAlgorithm, constant_of
-from emulators.runs.run import RunConfig, check
+from emulators.runs.run import RunConfig, validate_config
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stress.model import models_of
 
@@ -56,7 +62,7 @@ class Submission:
     """
 
     lecture: int
-    folder: Path = field(default_factory=default_exercises)
+    folder: Path = field(default_factory=default_exercises_folder)
     """The folder with the student's exercise files, or the file itself."""
     names: tuple[tuple[str, str], ...] = ()
     """The student's own names for published classes, as the user has given them."""
@@ -103,7 +109,7 @@ class Submission:
     @property
     def template_name(self) -> str:
         """What the file is judged as resting on: ``ours`` or ``original``."""
-        return self.rests_on or template_of_file(self.lecture, self.file)
+        return self.rests_on or detect_template(self.lecture, self.file)
 
     def named(self, names: dict[str, str]) -> Submission:
         """Return the submission with other class names for the published algorithms."""
@@ -137,7 +143,7 @@ class Submission:
         missing = [name for name in published if self._is_missing(name, there)]
         if not missing or self.names:
             return self
-        marks = {one: tried(one) for one in there if not is_open(self.file, one)}
+        marks = {one: tried(one) for one in there if not has_unfinished_parts(self.file, one)}
         found = dict(self.found)
         for name in missing:
             ranks = {one: (marks[one].get(name, 0), one == found.get(name)) for one in marks}
@@ -240,12 +246,14 @@ class Submission:
 
     def _is_work(self, name: str) -> bool:
         """Return whether the student has written a class: it is not imported, nor a given one."""
-        return defines(self.file, name) and not adds_nothing_to(self.file, name, self.template)
+        return defines_class(self.file, name) and not find_duplicated_class(
+            self.file, name, self.template
+        )
 
     def _is_missing(self, name: str, there: list[str]) -> bool:
         if name in dict(self.names):
             return False
-        return name not in there or is_open(self.file, name)
+        return name not in there or has_unfinished_parts(self.file, name)
 
     def judged_by(self, case: CurrentCase) -> Submission:
         """Return a copy of the submission for one case."""
@@ -326,10 +334,10 @@ class Submission:
         if not configs:
             raise ValueError("there is no run: devices, seeds or types is empty")
         for config in {(config.type, config.devices): config for config in configs}.values():
-            check_options(config)
+            validate_options(config)
         self._check(configs[0])
         if mix:
-            configs = [with_named_mix(replace(config, mix=tuple(mix))) for config in configs]
+            configs = [resolve_mix(replace(config, mix=tuple(mix))) for config in configs]
         elif mix is None and story is None and decisions is None:
             configs = self._mixed(configs)
         runs = Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
@@ -346,8 +354,8 @@ class Submission:
 
     def _mixed(self, configs: Sequence[RunConfig]) -> list[RunConfig]:
         """Return runs of which each has drawn its mix, but for the first, which stays plain."""
-        corners, case = open_corners(configs[0]), self.case.name if self.case else ""
-        mixes = (drawn_mix(corners, (case, run.type, run.devices, run.seed)) for run in configs)
+        corners, case = eligible_edge_cases(configs[0]), self.case.name if self.case else ""
+        mixes = (draw_mix(corners, (case, run.type, run.devices, run.seed)) for run in configs)
         return [
             with_mix(config, mix, corners) if config is not configs[0] else config
             for config, mix in zip(configs, mixes, strict=True)
@@ -426,7 +434,7 @@ class Submission:
             template=self.template_name,
             **self.run_options,
         )
-        check_options(config)
+        validate_options(config)
         self._check(config)
         asked |= {"states": states, "moves": moves, "strategy": "auto" if moves else "bfs"}
         return Schedules(config, self._recording(), self.case, asked, self.coverage)
@@ -454,19 +462,21 @@ class Submission:
 
     def is_as_given(self, algorithm: str) -> bool:
         """Return whether the class for an algorithm is unchanged from the template."""
-        return is_given(self.file, self.name_of(algorithm), self.template)
+        return is_unchanged_class(self.file, self.name_of(algorithm), self.template)
 
     def is_own_solution(self) -> bool:
         """Return whether the author of a lecture checks its solution, and so its template."""
         course = current_course()
-        solution = course.solution(self.lecture).resolve()
+        solution = course.solution_path(self.lecture).resolve()
         is_solution = self.folder.resolve() in (solution, solution.parent)
-        return is_solution and course.is_own(self.lecture)
+        return is_solution and course.is_user_defined(self.lecture)
 
     def is_unfinished(self) -> bool:
         """Return whether the class of the case has a method that is empty or calls `todo`."""
         name = self.name_of(self.algorithm)
-        return is_open(self.file, name) or bool(open_parts(self.file, name, self.template))
+        return has_unfinished_parts(self.file, name) or bool(
+            open_parts(self.file, name, self.template)
+        )
 
     def require_work(self, untouched: int = 0) -> None:
         """End the case as *not yet implemented* if more than `untouched` of the methods that the
@@ -506,12 +516,12 @@ class Submission:
         name = config.algorithm
         known = self.algorithms()
         try:
-            check(config)
+            validate_config(config)
         except UsageError as error:
             if name in known:
                 raise CouldNotRun(str(error)) from None
             raise missing_class(self.file, name, self.others) from None
-        if base := adds_nothing_to(self.file, name, self.template):
+        if base := find_duplicated_class(self.file, name, self.template):
             raise NotYetImplemented(f"{name} adds nothing to {base}, which is given")
 
     def _own(self, known: list[str]) -> list[str]:
@@ -535,7 +545,9 @@ class Submission:
 
     def source(self, algorithm: str = "", only_bases: bool = False) -> str:
         """Return the text of the judged class, or of another, with all that it uses or extends."""
-        return source_of(self.file, self.name_of(algorithm or self.algorithm), only_bases)
+        return source_with_dependencies(
+            self.file, self.name_of(algorithm or self.algorithm), only_bases
+        )
 
     def with_own_names(self, cases: Iterable[CurrentCase]) -> Submission:
         """Return the submission with the only class that is left in the place of the first task."""

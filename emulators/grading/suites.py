@@ -13,16 +13,21 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from emulators.base.errors import UsageError, shown_path
+from emulators.base.errors import UsageError, display_path
 from emulators.base.usage_error import closest_match, warn
 from emulators.course.catalog import current_course
-from emulators.course.mistakes import NO_SOLUTIONS, SOLUTIONS, located, mistake_in_course
+from emulators.course.mistakes import (
+    SOLUTION_FOLDERS,
+    SOLUTION_IMPORT_MESSAGE,
+    describe_course_error,
+    format_course_error,
+)
 from emulators.grading.defined_cases import begin_definition, uncollected
 from emulators.grading.pytest_marks import mark_that_leaves_out
 from emulators.grading.submission import Submission
-from emulators.inspection.imported_files import all_imports_of
+from emulators.inspection.imported_files import transitive_imports_of
 from emulators.start import course_folders
-from emulators.start.file_locations import ORIGINALS
+from emulators.start.file_locations import PROVIDED_COURSE_DIR
 
 Judge = Callable[[Submission], Any]
 Fits = Callable[[Submission], dict[str, int]]
@@ -97,7 +102,7 @@ def left_out_of(lecture: int) -> HiddenCases:
     """Return the hidden cases that were taken out of the suite of a lecture for a handout."""
     course = current_course()
     try:
-        source = course.suite(lecture).read_text("utf-8") if lecture in course else ""
+        source = course.suite_path(lecture).read_text("utf-8") if lecture in course else ""
         line = re.search(rf"^{HIDDEN_CASES} = (\{{.*\}})$", source, re.MULTILINE)
         return HiddenCases(**ast.literal_eval(line[1])) if line else HiddenCases()
     except (OSError, SyntaxError, TypeError, ValueError):  # a constant of the suite's author
@@ -265,7 +270,7 @@ def _functions_in(suite: ModuleType) -> list[Any]:
     return [*{id(value): value for value in tests if cases_of(value)}.values()]
 
 
-SUITES = Path(ORIGINALS, "tests", "lectures")
+SUITES = Path(PROVIDED_COURSE_DIR, "tests", "lectures")
 """The folder of the suites that come with the framework."""
 _FILE = re.compile(r"test_lecture(\d+)\.py")
 
@@ -274,7 +279,7 @@ def lectures(folder: Path | None = None) -> list[int]:
     """Return the numbers of the lectures that have a suite, in the course or in a folder."""
     if folder is None:
         course = current_course()
-        return [number for number in course if course.suite(number).is_file()]
+        return [number for number in course if course.suite_path(number).is_file()]
     numbers = map(lecture_of, folder.glob("test_lecture*.py"))
     return sorted(number for number in numbers if number is not None)
 
@@ -296,7 +301,7 @@ def suite(lecture: int, folder: Path | None = None, *, warns: bool = False) -> l
     Raises `UsageError` where there is no suite, and for a mistake that keeps it from loading.
     """
     course = current_course()
-    path = folder / f"test_lecture{lecture}.py" if folder else course.suite(lecture)
+    path = folder / f"test_lecture{lecture}.py" if folder else course.suite_path(lecture)
     if not path.is_file():
         known = known_suites(folder)
         raise UsageError(f"there is no suite for lecture {lecture}; there are suites for {known}")
@@ -311,7 +316,7 @@ def suite(lecture: int, folder: Path | None = None, *, warns: bool = False) -> l
         raise UsageError(f"only your instructor can grade lecture {lecture}: {hidden}")
     if not cases:
         what = "it has no cases: a case is a function test_… with @case above it, and not skipped"
-        raise UsageError(located("suite", str(path), 1, what))
+        raise UsageError(format_course_error("suite", str(path), 1, what))
     return cases
 
 
@@ -322,13 +327,13 @@ def load_suite(path: Path, source: str | bytes | None = None) -> ModuleType:
     except KeyboardInterrupt:
         raise
     except BaseException as error:  # as of sys.exit and pytest.skip
-        if not (mistake := mistake_in_course(error)):
+        if not (mistake := describe_course_error(error)):
             raise
         raise UsageError(mistake) from None
     collected = [made for function in _functions_in(module) for made in cases_of(function)]
     text = path.read_bytes() if source is None else source
     for line, what in sorted(uncollected(module, text, collected, case)):
-        raise UsageError(located("suite", str(path), line, what))
+        raise UsageError(format_course_error("suite", str(path), line, what))
     return module
 
 
@@ -353,7 +358,7 @@ def _executed(path: Path, source: str | bytes | None) -> ModuleType:
 
 def files_beside_suites() -> list[Path]:
     """Return the files in the course's folders of suites, at any depth, that are no suites."""
-    folders = [Path(home, course_folders.SUITES) for home in current_course().homes]
+    folders = [Path(home, course_folders.SUITES_FOLDER) for home in current_course().roots]
     return [
         file
         for folder in folders
@@ -367,13 +372,19 @@ def files_beside_suites() -> list[Path]:
 def check_imports(lecture: int) -> None:
     """Raise `UsageError` if a suite imports a solution, which a submission could then use."""
     course = current_course()
-    path, homes = course.suite(lecture), [Path(home) for home in course.homes]
-    beside = [file for known in course.usable() for file in course.solutions_beside(known.number)]
-    for imported in all_imports_of(f"tests/lectures/{path.name}", path, homes):
+    path, homes = course.suite_path(lecture), [Path(home) for home in course.roots]
+    beside = [
+        file for known in course.valid_lectures() for file in course.spoiler_paths(known.number)
+    ]
+    for imported in transitive_imports_of(f"tests/lectures/{path.name}", path, homes):
         is_beside = any(map(imported.file.is_relative_to, beside))
-        if (imported.name.startswith(SOLUTIONS) or is_beside) and not imported.in_passing:
-            where = shown_path(str(path))
-            raise UsageError(f"your suite, {where}, imports {imported.name}: {NO_SOLUTIONS}")
+        if (
+            imported.name.startswith(SOLUTION_FOLDERS) or is_beside
+        ) and not imported.is_parent_package:
+            where = display_path(str(path))
+            raise UsageError(
+                f"your suite, {where}, imports {imported.name}: {SOLUTION_IMPORT_MESSAGE}"
+            )
 
 
 def lecture_of(path: Path) -> int | None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from emulators.base.errors import SourceLocation, legible
+from emulators.base.errors import SourceLocation, replace_unprintable
 from emulators.grading.outcome import Evidence, Outcome, shown_text
 from emulators.grading.suites import Case
 from emulators.why.answer import Why
@@ -49,8 +49,8 @@ class Verdict:
     def __post_init__(self) -> None:
         for name in ("happened", "expected", "hint", "looked_at", "gist"):
             object.__setattr__(self, name, shown_text(getattr(self, name)))
-        object.__setattr__(self, "details", tuple(map(legible, self.details)))
-        object.__setattr__(self, "notes", tuple(map(legible, self.notes)))
+        object.__setattr__(self, "details", tuple(map(replace_unprintable, self.details)))
+        object.__setattr__(self, "notes", tuple(map(replace_unprintable, self.notes)))
 
     @property
     def why(self) -> Why | None:

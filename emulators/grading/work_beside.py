@@ -34,25 +34,25 @@ class WorkBeside(Observer):
     def on_enter(self, event: RawEvent) -> None:
         """Begin to watch `run` of a device that enters."""
         _, time, device, _ = event
-        main = self._run.ports[device].main
+        main = self._run.ports[device].main_task
         self._entered[main] = time
-        self.in_thread |= self._run.scheduler.task() is not main
+        self.in_thread |= self._run.scheduler.current_task() is not main
 
     def on_leave(self, event: RawEvent) -> None:
         """Note whether `run` listens while the work ends."""
         _, _, device, _ = event
-        main = self._run.ports[device].main
-        self.goes_on |= main is not None and main.waiting == "a message"
+        main = self._run.ports[device].main_task
+        self.goes_on |= main is not None and main.wait_reason == "a message"
         entered_at = self._entered.pop(main, None)
         if entered_at is not None and not self._run.in_rounds:
             self.listens |= self._run.ports[device].polled_at > entered_at
-        if not self._run.scheduler.stopped:
-            self.in_thread |= self._run.scheduler.task() is not main
+        if not self._run.scheduler.stop_reason:
+            self.in_thread |= self._run.scheduler.current_task() is not main
 
     def on_receive(self, event: RawEvent) -> None:
         """Note a message that a device receives while it is inside."""
         _, _, device, _ = event
-        self.listens |= self._run.ports[device].main in self._entered
+        self.listens |= self._run.ports[device].main_task in self._entered
 
     def _after_step(self, task: Any) -> None:
         if task in self._entered and self._run.time > self._entered[task]:

@@ -10,11 +10,16 @@ from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 from emulators.base import input_limits
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
-from emulators.course.given_files import RECORD, decode, digest, remember_given
-from emulators.start.file_locations import PACKAGE
+from emulators.course.given_files import (
+    MANIFEST_NAME,
+    content_digest,
+    decode_manifest,
+    write_manifest,
+)
+from emulators.start.file_locations import PACKAGE_DIR
 
 
 class Changes(NamedTuple):
@@ -32,7 +37,7 @@ def changes_in(folder: Path, files: Mapping[str, bytes]) -> Changes:
     """
     _check_place(folder)
     earlier = _earlier(folder)
-    new = {name: digest(content) for name, content in files.items()}
+    new = {name: content_digest(content) for name, content in files.items()}
     now = {name: _digest_of(folder, name) for name in sorted({*earlier, *new})}
     if not earlier and folder.is_dir():
         ours = {name.partition("/")[0] for name in files}
@@ -66,34 +71,36 @@ def write_handout(folder: Path, files: Mapping[str, bytes], changes: Changes) ->
     missing = [name for name in files if not os.path.lexists(folder / name)]
     for name in dict.fromkeys([*changes.written, *missing]):  # also one whose name changed in case
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        write_whole(folder / name, files[name])
+        write_atomically(folder / name, files[name])
         _remove_compiled(folder / name)
     if changes.written or changes.withdrawn or not _is_recorded(folder, files):
-        remember_given(folder, files)
+        write_manifest(folder, files)
 
 
 def _check_place(folder: Path) -> None:
     if os.path.lexists(folder) and not folder.is_dir():
         raise UsageError(f"{folder} is a file; a handout needs a folder")
     real = folder.resolve()
-    is_home = any(Path(home).resolve().is_relative_to(real) for home in current_course().homes)
-    if is_home or real.is_relative_to(Path(PACKAGE).resolve()):
+    is_home = any(Path(home).resolve().is_relative_to(real) for home in current_course().roots)
+    if is_home or real.is_relative_to(Path(PACKAGE_DIR).resolve()):
         raise UsageError(f"{folder} contains the course or the framework itself; name a new folder")
 
 
 def _earlier(folder: Path) -> dict[str, str]:
     """Return the hashes of the files of the earlier handout in a folder, by their paths."""
-    if not (folder / RECORD).is_file():
+    if not (folder / MANIFEST_NAME).is_file():
         return {}
-    content = input_limits.read_bytes(folder / RECORD, "record", input_limits.HANDOUT_BYTES)
-    given = decode(content, folder / RECORD, "restore it, or name a new folder")
+    content = input_limits.read_bytes(
+        folder / MANIFEST_NAME, "record", input_limits.MAX_HANDOUT_BYTES
+    )
+    given = decode_manifest(content, folder / MANIFEST_NAME, "restore it, or name a new folder")
     if not given.handed_out:
         raise UsageError(f"{folder} is a working folder, not a handout; name a new folder")
     return {name: file.digest for name, file in given.files.items()}
 
 
 def _is_recorded(folder: Path, files: Mapping[str, bytes]) -> bool:
-    return _earlier(folder) == {name: digest(content) for name, content in files.items()}
+    return _earlier(folder) == {name: content_digest(content) for name, content in files.items()}
 
 
 def _digest_of(folder: Path, name: str) -> str | None:
@@ -101,7 +108,7 @@ def _digest_of(folder: Path, name: str) -> str | None:
     file = folder / name
     is_inside = file.resolve().parts == (*folder.resolve().parts, *name.split("/"))
     if is_inside and file.is_file():
-        return digest(file.read_bytes())
+        return content_digest(file.read_bytes())
     return None if is_inside and not file.exists() else ""
 
 

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from emulators.course import manual, roles
 from emulators.course.catalog import Course
-from emulators.start.course_folders import SETTINGS
-from emulators.start.file_locations import SCRIPT
+from emulators.start.course_folders import COURSE_SETTINGS_FILE
+from emulators.start.file_locations import RUNNER_SCRIPT
 
 INDEX = "docs/lectures/README.md"
 USUAL_TITLE = "Distributed systems"
@@ -45,13 +45,13 @@ def front_pages(
         title=title,
         index=INDEX,
         commands="\n".join(f"{typed:{width}}  # {what}" for typed, what in commands.items()),
-        manual=manual.CONTENTS,
+        manual=manual.CONTENTS_PAGE,
     )
     named = f"title = {json.dumps(course.title, ensure_ascii=False)}\n" if course.title else ""
     return {
         "README.md": _FOR_A_GRADER * with_hidden + readme,
         INDEX: "\n".join(_index(course, numbers, files)) + "\n",
-        SETTINGS: f"{named}lectures = {list(numbers)}\n",
+        COURSE_SETTINGS_FILE: f"{named}lectures = {list(numbers)}\n",
         "pytest.ini": _PYTEST,
         ".gitignore": _IGNORED,
     }
@@ -64,20 +64,22 @@ def is_for_a_grader(readme: bytes) -> bool:
 
 def first_algorithm(course: Course, number: int) -> str:
     """Return the algorithm with which a lecture begins, or an empty text."""
-    return roles.usual_algorithm(course[number], algorithms_and_parts(course, number)[0])
+    return roles.default_algorithm(course[number], algorithms_and_parts(course, number)[0])
 
 
 def algorithms_and_parts(course: Course, number: int) -> tuple[list[str], list[str]]:
     """Return the device classes of a template that can be run, and those that are only parts."""
-    template = course.template(number)
+    template = course.template_path(number)
     return roles.algorithms_and_parts(course[number], template) if template.is_file() else ([], [])
 
 
 def _commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str]]:
-    program = f"python3 {SCRIPT}"
+    program = f"python3 {RUNNER_SCRIPT}"
     for number in numbers:
         name = first_algorithm(course, number)
-        if name and name not in course[number].networks:  # those need a number of devices
+        if (
+            name and name not in course[number].fixed_size_algorithms
+        ):  # those need a number of devices
             yield f"{program} --lecture {number} --algorithm {name}", "run an algorithm"
             break
     for number in numbers:
@@ -86,7 +88,7 @@ def _commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str
             break
     yield f"{program} --list", "list the lectures and algorithms"
     for number in numbers:
-        if course.suite(number).is_file():
+        if course.suite_path(number).is_file():
             yield f"{program} grade --lecture {number}", "check your work"
             yield f"pytest --lecture {number}", "the same with pytest: see the manual"
             break
@@ -99,7 +101,7 @@ def _index(course: Course, numbers: Sequence[int], files: Mapping[str, bytes]) -
     for number in numbers:
         lecture = course[number]
         title, file = lecture.title.replace("|", r"\|"), f"exercises/{lecture.file}.py"
-        about = f"[{title}]({number:02}.md)" if course.text(number).is_file() else title
+        about = f"[{title}]({number:02}.md)" if course.text_path(number).is_file() else title
         yield f"| {number} | {about} | {f'[`{file}`](../../{file})' if file in files else 'none'} |"
     _, heading, sections = files.get(INDEX, b"").decode().partition("\n## ")
     if heading:

@@ -12,9 +12,9 @@ from types import ModuleType
 
 from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
-from emulators.course.mistakes import located
+from emulators.course.mistakes import format_course_error
 from emulators.grading.suites import HIDDEN_CASES, HiddenCases, cases_in, cases_of, load_suite
-from emulators.inspection.source import decoded, parse, symbols_of
+from emulators.inspection.source import decode_source_leniently, parse_source, symbol_table_of
 from emulators.inspection.syntax import first_line
 
 _NOTICE = '''{name} = {values}
@@ -44,8 +44,8 @@ def without_hidden_cases(file: Path) -> bytes:
     names = {name for name, value in vars(suite).items() if _is_hidden(value)}
     if not names:
         return file.read_bytes()
-    source = decoded(file.read_bytes())
-    tree = parse(source)
+    source = decode_source_leniently(file.read_bytes())
+    tree = parse_source(source)
     texts = _texts(source, tree.body, _kept(list(_parts(tree.body)), names, file))
     hidden = HiddenCases.among(cases_in(suite))
     notice = _NOTICE.format(name=HIDDEN_CASES, values=hidden._asdict(), words=str(hidden))
@@ -69,7 +69,7 @@ def _kept(parts: list[_Part], names: set[str], file: Path) -> set[_Part]:
     for part in parts:
         if part in needed and (used := part.uses & names):
             what = f"students get this code, and it uses the hidden case {min(used)}"
-            raise UsageError(located("suite", str(file), part.statement.lineno, what))
+            raise UsageError(format_course_error("suite", str(file), part.statement.lineno, what))
     theirs = _with_all_they_use(hidden, parts) - needed
     secret = hidden | {part for part in theirs if part.alias is None}
     others = (part for part in parts if part not in theirs)
@@ -97,7 +97,7 @@ def _parts(statements: list[ast.stmt]) -> Iterator[_Part]:
                 imported.add(name)
                 yield _Part(statement, frozenset({name}), alias=alias)
             continue
-        table = symbols_of(ast.unparse(statement))
+        table = symbol_table_of(ast.unparse(statement))
         symbols = table.get_symbols()
         bound = {name.get_name() for name in symbols if name.is_assigned() or name.is_imported()}
         changed = set(_changed(statement)) - imported

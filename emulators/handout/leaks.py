@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from emulators.base.errors import shown_path
+from emulators.base.errors import display_path
 from emulators.base.usage_error import UsageError
 from emulators.grading.defined_cases import definitions_in
 from emulators.grading.suites import cases_of, lecture_of, load_suite
@@ -36,9 +36,9 @@ def leaks(
         _check_functions(file, {source.resolve() for source in sources.values()})
         left = set(imports_of(name, contents[name], file, homes))
         for imported in imports_of(name, whole, file, homes):
-            if imported.name in sources and not (imported.in_passing or imported in left):
+            if imported.name in sources and not (imported.is_parent_package or imported in left):
                 yield (
-                    f"students get all of {imported.name}, including {imported.wanted}, which a "
+                    f"students get all of {imported.name}, including {imported.imported_name}, which a "
                     "hidden case imports"
                 )
 
@@ -64,5 +64,5 @@ def _check_functions(suite: Path, given: set[Path]) -> None:
 
 
 def _refusal(case: str, file: str) -> UsageError:
-    where = f"{shown_path(file)}, which students get"
+    where = f"{display_path(file)}, which students get"
     return UsageError(f"the hidden case {case} is in {where}; move it to its suite")

@@ -12,19 +12,19 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.base.errors import shown_path
+from emulators.base.errors import display_path
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
-from emulators.course.given_files import RECORD
-from emulators.course.given_templates import LIST
+from emulators.course.given_files import MANIFEST_NAME
+from emulators.course.given_templates import TEMPLATE_MANIFEST
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_in, files_beside_suites, load_suite
-from emulators.start.course_folders import DECLARATIONS, SETTINGS
-from emulators.start.progress import counted
+from emulators.start.course_folders import COURSE_SETTINGS_FILE, LECTURES_FOLDER
+from emulators.start.progress import with_progress
 from emulators.stdlib.output_capture import capture_output
 from emulators.workers.local import LocalPool
-from emulators.workers.worker import this_worker
+from emulators.workers.worker import current_worker
 
 
 class _Trial(NamedTuple):
@@ -38,14 +38,16 @@ class _Trial(NamedTuple):
 def missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterator[str]:
     """Return a warning for each file that some lectures use, and that is not among the `given`."""
     course = current_course()
-    known = {Path(home, name).resolve() for home in course.homes for name in given}
-    of_lectures = {file for lecture in course.usable() for file in _files_of(lecture.number)}
+    known = {Path(home, name).resolve() for home in course.roots for name in given}
+    of_lectures = {
+        file for lecture in course.valid_lectures() for file in _files_of(lecture.number)
+    }
     beside = {file.resolve() for file in files_beside_suites() if file.suffix != ".py"}
     has_unknown = bool(beside - known - of_lectures)
     with LocalPool(1) as pool:
-        for number in counted("Looking for missing files", numbers, "lectures"):
+        for number in with_progress("Looking for missing files", numbers, "lectures"):
             source = given.get(f"tests/lectures/test_lecture{number}.py", b"")
-            trial = _Trial(number, source, has_unknown or not course.has_given_suite(number))
+            trial = _Trial(number, source, has_unknown or not course.has_provided_suite(number))
             future = pool.submit(_used_paths, trial)
             if error := future.exception():
                 yield f"lecture {number} was not checked for missing files: {error}"
@@ -55,13 +57,13 @@ def missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterato
                 known.add(file)
                 if is_lacking and not _is_of_the_course(file):
                     yield (
-                        f"{course[number]} uses {shown_path(str(file))}, which is not handed out; "
+                        f"{course[number]} uses {display_path(str(file))}, which is not handed out; "
                         "name it in `data` of the lecture's declaration"
                     )
 
 
 def _files_of(number: int) -> list[Path]:
-    return [file.resolve() for file in current_course().data(number).values()]
+    return [file.resolve() for file in current_course().data_files(number).values()]
 
 
 def _is_left_behind(folder: Path, known: set[Path]) -> bool:
@@ -71,26 +73,30 @@ def _is_left_behind(folder: Path, known: set[Path]) -> bool:
 
 def _is_of_the_course(file: Path) -> bool:
     """Return whether the framework reads a file to know the course, or to try its solution."""
-    folders = (DECLARATIONS, "exercises", os.path.join("tests", "solutions"))
-    homes = [Path(home).resolve() for home in current_course().homes]
+    folders = (LECTURES_FOLDER, "exercises", os.path.join("tests", "solutions"))
+    homes = [Path(home).resolve() for home in current_course().roots]
     if file.suffix == ".py" or file.is_dir():
         return any(file.is_relative_to(home / folder) for home in homes for folder in folders)
-    return any(file == home / name for home in homes for name in (SETTINGS, LIST, RECORD))
+    return any(
+        file == home / name
+        for home in homes
+        for name in (COURSE_SETTINGS_FILE, TEMPLATE_MANIFEST, MANIFEST_NAME)
+    )
 
 
 def _used_paths(trial: _Trial) -> list[str]:
     """Do a trial in a worker, and return the paths that the worker has used so far."""
-    this_worker().watch_files()
+    current_worker().watch_files()
     with capture_output(), contextlib.suppress(UsageError):  # the handout says it
         _try(trial)
-    return [path for path, _ in this_worker().uses()]
+    return [path for path, _ in current_worker().used_files()]
 
 
 def _try(trial: _Trial) -> None:
     course, number = current_course(), trial.lecture
     course.lecture(number)
-    cases = cases_in(load_suite(course.suite(number), trial.source))
-    programs = (course.template(number), course.solution(number)) if trial.grades else ()
+    cases = cases_in(load_suite(course.suite_path(number), trial.source))
+    programs = (course.template_path(number), course.solution_path(number)) if trial.grades else ()
     for file in filter(Path.is_file, programs):
         prepare_data(number)
         [*Judging(cases, Submission(number, file, seeds=1, evidence=False)).verdicts()]

@@ -11,19 +11,19 @@ from typing import Any
 
 import msgspec
 
-from emulators.base.errors import shown_path
+from emulators.base.errors import display_path
 from emulators.base.input_limits import read_toml
 from emulators.base.usage_error import UsageError
 from emulators.course import manual
 from emulators.course.catalog import current_course
-from emulators.course.declaration import USUAL_DEVICES
+from emulators.course.declaration import DEFAULT_DEVICES
 from emulators.Device import Device
 from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
 from emulators.handout.site_tasks import SiteTask, tasks_of, whole_text
 from emulators.inspection.imported_files import imports_of
-from emulators.inspection.source import decoded, parse
+from emulators.inspection.source import decode_source_leniently, parse_source
 from emulators.Medium import Medium
 from emulators.page.captioned_run import captioned_run
 from emulators.page.html_page import page
@@ -31,7 +31,7 @@ from emulators.page.repeated_run import run_again
 from emulators.page.run_data import data_of
 from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
-from emulators.stdlib.output_capture import without_output
+from emulators.stdlib.output_capture import suppress_output
 
 _MOST_DEVICES = 12
 """Of an example."""
@@ -115,8 +115,8 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
     course = current_course()
     lecture = course[number]
     template = f"exercises/{lecture.file}.py"
-    source = decoded(files.get(template, b""))
-    tree = parse(source)
+    source = decode_source_leniently(files.get(template, b""))
+    tree = parse_source(source)
     text = _decoded(files.get(_text(number), b""))
     cases, hidden = _cases(number)
     algorithms, parts = algorithms_and_parts(course, number)
@@ -127,8 +127,8 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
         text=whole_text(lecture, text, tree),
         file=f"{lecture.file}.py" if template in files else "",
         source=source,
-        algorithm=next(iter(lecture.networks), ""),
-        controls=_controls(course.declaration(number)),
+        algorithm=next(iter(lecture.fixed_size_algorithms), ""),
+        controls=_controls(course.declaration_path(number)),
         algorithms=algorithms,
         parts=parts,
         in_rounds=[name for name, declared in lecture.algorithms.items() if declared.in_rounds],
@@ -149,7 +149,7 @@ def _decoded(content: bytes) -> str:
 
 def _cases(number: int) -> tuple[list[Case], HiddenCases]:
     """Return the cases that students get, and what they are told of the others."""
-    suite = current_course().suite(number)
+    suite = current_course().suite_path(number)
     cases = cases_in(load_suite(suite)) if suite.is_file() else []
     hidden = HiddenCases.among(cases)
     shown = [case for case in cases if not case.hidden]
@@ -162,17 +162,17 @@ def _controls(declaration: Path | None) -> _Controls:
     try:
         return msgspec.convert(read_toml(file, "controls of a site"), _Controls)
     except msgspec.ValidationError as error:
-        raise UsageError(f"{shown_path(str(file))}: {error}") from None
+        raise UsageError(f"{display_path(str(file))}: {error}") from None
 
 
 def _given_code(template: str, text: str, files: Mapping[str, bytes]) -> dict[str, str]:
     """Return the files of the course that a template imports or a text links to, by their paths."""
-    homes = [Path(home) for home in current_course().homes]
+    homes = [Path(home) for home in current_course().roots]
     names = [template] if template in files else []
     for name in names:
         for imported in imports_of(name, files[name], Path(name), homes):
             is_of_course = not imported.name.startswith("emulators/") and imported.name in files
-            if is_of_course and not imported.in_passing and imported.name not in names:
+            if is_of_course and not imported.is_parent_package and imported.name not in names:
                 names.append(imported.name)
     for path, is_shown in links.targets(text, files.get(text, b"")):
         if path in files and not is_shown and not path.endswith(".md"):
@@ -188,7 +188,7 @@ def _given_code(template: str, text: str, files: Mapping[str, bytes]) -> dict[st
 def _pages_and_pictures(numbers: Sequence[int], files: Mapping[str, bytes]) -> dict[str, bytes]:
     """Return the help, every page that links lead to, and the pictures that all these show."""
     texts = [name for name in map(_text, numbers) if name in files]
-    reached = [*texts, manual.BROWSER_HELP]
+    reached = [*texts, manual.BROWSER_HELP_PAGE]
     for name in reached:
         for path, _ in links.targets(name, files[name]):
             is_page = path.endswith(".md") and not _TEXT_OF_A_LECTURE.fullmatch(path)
@@ -214,7 +214,7 @@ def _run_to_watch(number: int) -> dict[str, Any] | None:
         return data_of(story)
     for config in _first_runs(number):
         with contextlib.suppress(UsageError):  # it needs more devices, or does not load
-            with without_output(), prepared(config, quiet=True) as run:
+            with suppress_output(), prepared(config, quiet=True) as run:
                 failures = run.go().failures
             if not failures:
                 return run_again(config)[0]
@@ -225,8 +225,8 @@ def _first_runs(number: int) -> Iterator[RunConfig]:
     course = current_course()
     if name := first_algorithm(course, number):
         declared = course[number].algorithm([name])
-        least, most = declared.devices or (USUAL_DEVICES, _MOST_DEVICES)
-        fewest = min(max(least, USUAL_DEVICES), most)
+        least, most = declared.devices or (DEFAULT_DEVICES, _MOST_DEVICES)
+        fewest = min(max(least, DEFAULT_DEVICES), most)
         kind = "sync" if declared.in_rounds else "async"
         for devices in range(fewest, _MOST_DEVICES + 1) if declared.requires else [fewest]:
             yield RunConfig(number, name, kind, devices, seed=7)

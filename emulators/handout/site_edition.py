@@ -16,7 +16,7 @@ from pathlib import Path, PurePosixPath
 
 import msgspec
 
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 
 PAGE = "emulators/page/site/"
@@ -96,7 +96,7 @@ def write_edition(folder: Path, files: Mapping[str, bytes]) -> None:
         file = folder / name
         file.parent.mkdir(parents=True, exist_ok=True)
         if not file.is_file() or file.read_bytes() != content:  # an upload can skip the others
-            write_whole(file, content)
+            write_atomically(file, content)
 
 
 def _earlier_files(folder: Path) -> set[str]:

@@ -11,26 +11,31 @@ from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 from emulators.base import input_limits
-from emulators.base.errors import shown_path
+from emulators.base.errors import display_path
 from emulators.base.usage_error import UsageError
 from emulators.course import manual
-from emulators.course.catalog import LECTURES, Course, current_course
-from emulators.course.provided_code import EARLIER_PARTS
-from emulators.course.template_choice import TRAITS
-from emulators.course.update.student_folder import records_of_releases
+from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
+from emulators.course.provided_code import EARLIER_PARTS_FILE
+from emulators.course.template_choice import TRAITS_FILE
+from emulators.course.update.student_folder import release_manifests
 from emulators.grading.suites import files_beside_suites, lecture_of
 from emulators.handout import links
 from emulators.handout.front_pages import INDEX, front_pages
 from emulators.handout.hidden_cases import without_hidden_cases
 from emulators.handout.leaks import leaks
-from emulators.inspection.imported_files import Import, imports_of
+from emulators.inspection.imported_files import ImportedFile, imports_of
 from emulators.page.captioned_run import captioned_run
-from emulators.start.course_folders import DECLARATIONS, number_of_declaration
-from emulators.start.file_locations import INSTALLED, ORIGINALS, PACKAGE, SCRIPT
+from emulators.start.course_folders import LECTURES_FOLDER, declaration_lecture_number
+from emulators.start.file_locations import (
+    IS_INSTALLED,
+    PACKAGE_DIR,
+    PROVIDED_COURSE_DIR,
+    RUNNER_SCRIPT,
+)
 
 _SUITES = "tests/lectures"
 _OF_THE_PROJECT = (
-    *(SCRIPT, "exercise_runner_overlay.py", "requirements.txt", "conftest.py"),
+    *(RUNNER_SCRIPT, "exercise_runner_overlay.py", "requirements.txt", "conftest.py"),
     *("exercises/__init__.py", "exercises/emulators.py"),
 )
 _OF_THE_FRAMEWORK = (".py", ".toml", ".css", ".html", ".js", ".txt")
@@ -66,7 +71,7 @@ def student_files(numbers: Sequence[int], with_hidden: bool = False) -> StudentF
     contents = chosen.contents
     for name, text in front_pages(course, numbers, contents, with_hidden).items():
         contents[name] = text.encode()
-    contents |= records_of_releases(set(contents))
+    contents |= release_manifests(set(contents))
     chosen.check_links()
     texts = [name for name in contents if name.endswith(".md")]
     contents |= {
@@ -80,23 +85,23 @@ class _Selection:
 
     def __init__(self, course: Course, numbers: Sequence[int], with_hidden: bool) -> None:
         self.course, self.numbers, self.with_hidden = course, numbers, with_hidden
-        self.homes = [Path(home) for home in course.homes]
+        self.homes = [Path(home) for home in course.roots]
         self.contents: dict[str, bytes] = {}
         self.warnings: list[str] = []
         self.sources: dict[str, Path] = {}
         self._bytes = 0
         self._secrets = [
             path.resolve()
-            for known in (course, LECTURES)
-            for lecture in known.usable()
-            for path in known.solutions_beside(lecture.number)
+            for known in (course, BUILTIN_COURSE)
+            for lecture in known.valid_lectures()
+            for path in known.spoiler_paths(lecture.number)
         ] + [(home / name).resolve() for home in self.homes for name in _NEVER]
 
     def add_framework(self) -> None:
         for name, file in _framework():
             self.contents[name] = file.read_bytes()
-        ours = Path(ORIGINALS)
-        for file in (ours / "LICENSE", Path(PACKAGE, "LICENSE")):
+        ours = Path(PROVIDED_COURSE_DIR)
+        for file in (ours / "LICENSE", Path(PACKAGE_DIR, "LICENSE")):
             if file.is_file():
                 self.contents["emulators/LICENSE"] = file.read_bytes()
         for name in _OF_THE_PROJECT:
@@ -104,26 +109,26 @@ class _Selection:
                 self._add(name, ours / name)
         for name, file in manual.files_for_students(ours):
             self._add(name, file)
-        self.contents[manual.CONTENTS] = manual.contents_for_students(ours).encode()
-        if not all(map(self.course.is_own, self.numbers)) and (ours / INDEX).is_file():
+        self.contents[manual.CONTENTS_PAGE] = manual.contents_for_students(ours).encode()
+        if not all(map(self.course.is_user_defined, self.numbers)) and (ours / INDEX).is_file():
             self.contents[INDEX] = (ours / INDEX).read_bytes()  # for the books that texts cite
 
     def add_lecture(self, number: int) -> None:
         course, lecture = self.course, self.course[number]
         named = {
-            f"exercises/{lecture.file}.py": course.template(number),
-            f"docs/lectures/{number:02}.md": course.text(number),
-            f"{_SUITES}/test_lecture{number}.py": course.suite(number),
+            f"exercises/{lecture.file}.py": course.template_path(number),
+            f"docs/lectures/{number:02}.md": course.text_path(number),
+            f"{_SUITES}/test_lecture{number}.py": course.suite_path(number),
             **dict(self._declaration(number)),
         }
-        if course.suite(number).is_file():
+        if course.suite_path(number).is_file():
             named[f"{_SUITES}/conftest.py"] = self._find(f"{_SUITES}/conftest.py")
         for name, file in named.items():
             if file.is_file() and self._is_secret(file):
-                raise UsageError(f"{shown_path(str(file))} leads to a solution; make it a file")
+                raise UsageError(f"{display_path(str(file))} leads to a solution; make it a file")
             if file.is_file():
                 self._add(name, file)
-        for name, file in course.data(number).items():
+        for name, file in course.data_files(number).items():
             if self._is_secret(file):
                 self.warnings.append(f"{name} is data of {lecture}, but is never handed out")
             else:
@@ -148,7 +153,7 @@ class _Selection:
 
     def _declaration(self, number: int) -> Iterator[tuple[str, Path]]:
         """Return the declaration of a lecture, with the files beside it that students need."""
-        path = self.course.declaration(number)
+        path = self.course.declaration_path(number)
         if path is None:
             return
         files = [path]
@@ -156,11 +161,11 @@ class _Selection:
             commands = self.course[number].commands.values()
             modules = [command.home.partition(":")[0].replace(".", "/") for command in commands]
             files = [path / "__init__.py", path / "site.toml", *path.glob("networks/*.toml")]
-            files += [path / "original.py", path / TRAITS, path / EARLIER_PARTS]
+            files += [path / "original.py", path / TRAITS_FILE, path / EARLIER_PARTS_FILE]
             files += [path / f"{name}{end}" for name in modules for end in (".py", "/__init__.py")]
-        for file in (*files, *(self.course.captioned_run(number) or ())):
+        for file in (*files, *(self.course.captioned_run_paths(number) or ())):
             if file.name == "__init__.py" or not self._is_secret(file):
-                yield f"{DECLARATIONS}/{file.relative_to(path.parent).as_posix()}", file
+                yield f"{LECTURES_FOLDER}/{file.relative_to(path.parent).as_posix()}", file
 
     def _find(self, name: str) -> Path:
         files = [home / name for home in self.homes]
@@ -171,8 +176,8 @@ class _Selection:
 
         The installed package lacks some files to which its own pages refer.
         """
-        source = self.sources.get(name, Path(ORIGINALS))
-        is_packaged = INSTALLED and source.is_relative_to(ORIGINALS)
+        source = self.sources.get(name, Path(PROVIDED_COURSE_DIR))
+        is_packaged = IS_INSTALLED and source.is_relative_to(PROVIDED_COURSE_DIR)
         return not is_packaged and not os.path.exists(self._find(path))
 
     def _is_secret(self, file: Path) -> bool:
@@ -183,7 +188,7 @@ class _Selection:
         if name in self.contents:
             return
         self._bytes += file.stat().st_size
-        input_limits.at_most(self._bytes, input_limits.HANDOUT_BYTES, f"bytes with {name}")
+        input_limits.check_limit(self._bytes, input_limits.MAX_HANDOUT_BYTES, f"bytes with {name}")
         self._check_lecture(name)
         is_cut = _is_suite(name) and not self.with_hidden
         content = without_hidden_cases(file) if is_cut else file.read_bytes()
@@ -195,12 +200,14 @@ class _Selection:
             self._add_pictures(name, file)
             self._add_forwarding_pages(name)
 
-    def _add_imported(self, imported: Import, importer: str) -> None:
-        if imported.in_passing and _declared_by(imported.name) is not None:
+    def _add_imported(self, imported: ImportedFile, importer: str) -> None:
+        if imported.is_parent_package and _declared_by(imported.name) is not None:
             return  # a module beside a declaration does without it
         if not self._is_secret(imported.file) or (self.with_hidden and _is_suite(importer)):
             self._add(imported.name, imported.file)
-        elif not (importer.startswith(DECLARATIONS) and imported.name.startswith(DECLARATIONS)):
+        elif not (
+            importer.startswith(LECTURES_FOLDER) and imported.name.startswith(LECTURES_FOLDER)
+        ):
             raise UsageError(
                 f"{importer} imports {imported.name}, which students do not get; "
                 "put what it needs into a module of its own"
@@ -228,7 +235,7 @@ class _Selection:
 
     def _check_lecture(self, name: str) -> None:
         """Say so if a file is the template or the suite of a lecture that is not handed out."""
-        for lecture in self.course.usable():
+        for lecture in self.course.valid_lectures():
             own = (f"exercises/{lecture.file}.py", f"{_SUITES}/test_lecture{lecture.number}.py")
             if name in own and lecture.number not in self.numbers:
                 self.warnings.append(
@@ -245,13 +252,15 @@ class _Selection:
     def check_links(self) -> None:
         """Say so if an instructor's text refers to a file that stays behind, except a lecture's."""
         for name, file in self.sources.items():
-            if name.endswith(".md") and not file.is_relative_to(ORIGINALS + os.sep + "docs"):
+            if name.endswith(".md") and not file.is_relative_to(
+                PROVIDED_COURSE_DIR + os.sep + "docs"
+            ):
                 for path, is_shown in links.targets(name, self.contents[name]):
                     is_picture = is_shown and _PICTURES.fullmatch(path)
                     is_behind = path not in self.contents and os.path.isfile(self._find(path))
                     is_expected = path.endswith(".md") and (
                         re.fullmatch(r"docs/lectures/\d+\.md", path)
-                        or Path(ORIGINALS, path).exists()
+                        or Path(PROVIDED_COURSE_DIR, path).exists()
                     )
                     if is_behind and not (is_expected or is_picture):
                         self.warnings.append(
@@ -262,11 +271,11 @@ class _Selection:
 
 def _framework() -> Iterator[tuple[str, Path]]:
     """Return the files of the framework, that every handout has."""
-    left_out = {Path(PACKAGE, name) for name in _WITH_SOLUTIONS}
-    for above, folders, names in os.walk(PACKAGE, followlinks=True):
+    left_out = {Path(PACKAGE_DIR, name) for name in _WITH_SOLUTIONS}
+    for above, folders, names in os.walk(PACKAGE_DIR, followlinks=True):
         folders[:] = [name for name in folders if Path(above, name) not in left_out]
         for file in (Path(above, name) for name in names if name.endswith(_OF_THE_FRAMEWORK)):
-            yield f"emulators/{file.relative_to(PACKAGE).as_posix()}", file
+            yield f"emulators/{file.relative_to(PACKAGE_DIR).as_posix()}", file
 
 
 def _is_suite(name: str) -> bool:
@@ -276,4 +285,4 @@ def _is_suite(name: str) -> bool:
 def _declared_by(name: str) -> int | None:
     """Return the lecture of which a file is the declaration, or None."""
     folder, _, module = name.removesuffix("/__init__.py").partition("/")
-    return number_of_declaration(module) if folder == DECLARATIONS else None
+    return declaration_lecture_number(module) if folder == LECTURES_FOLDER else None

@@ -6,7 +6,7 @@ import ast
 from collections.abc import Iterator, Sequence
 
 from emulators.grading.suites import Case
-from emulators.inspection.class_source import Function, methods_of
+from emulators.inspection.class_source import FunctionNode, methods_of
 
 
 class TemplateLines:
@@ -64,7 +64,7 @@ class TemplateLines:
         return lines
 
 
-def _lines_of_todos(method: Function) -> Iterator[int]:
+def _lines_of_todos(method: FunctionNode) -> Iterator[int]:
     for node in ast.walk(method):
         match node:
             case ast.Call(func=ast.Name(id="todo")):
@@ -75,4 +75,4 @@ def _defined(statement: ast.stmt) -> list[str]:
     match statement:
         case ast.Assign(targets=[ast.Name(id=name)]) | ast.AnnAssign(target=ast.Name(id=name)):
             return [name]
-    return [statement.name] if isinstance(statement, Function) else []
+    return [statement.name] if isinstance(statement, FunctionNode) else []

@@ -6,14 +6,14 @@ import contextlib
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from emulators.base.errors import shown_path
+from emulators.base.errors import display_path
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, lectures, suite
 from emulators.inspection.device_classes import find_algorithms
-from emulators.start.progress import counted
+from emulators.start.progress import with_progress
 
 
 def solved_templates(numbers: Iterable[int]) -> Iterator[str]:
@@ -23,14 +23,14 @@ def solved_templates(numbers: Iterable[int]) -> Iterator[str]:
     """
     course = current_course()
     suites = dict(_suites())
-    for number in counted("Looking for solved templates", [*numbers], "lectures"):
-        template = course.template(number)
+    for number in with_progress("Looking for solved templates", [*numbers], "lectures"):
+        template = course.template_path(number)
         classes = find_algorithms(template) if template.is_file() else []
         for lecture, cases in suites.items() if classes else ():
             if lecture == number or any(case.algorithm in classes for case in cases if case.points):
                 prepare_data(lecture)
                 if points := points_of(template, lecture, cases):
-                    name, most = shown_path(str(template)), sum(case.points for case in cases)
+                    name, most = display_path(str(template)), sum(case.points for case in cases)
                     earned = f"{points:g} of the {most:g} points of lecture {lecture}"
                     yield f"students get {name}, which already earns {earned}"
 

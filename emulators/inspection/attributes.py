@@ -18,10 +18,10 @@ from emulators.base.errors import is_engine_file, is_framework_file, is_library_
 
 UNKNOWN = object()
 """Stands for a value that is missing, or that only the program's own code could compute."""
-PROGRAM, LECTURE, ENGINE, LIBRARY = "program", "lecture", "engine", "library"
+PROGRAM, LECTURE_AUTHOR, ENGINE_AUTHOR, LIBRARY_AUTHOR = "program", "lecture", "engine", "library"
 Slots = Mapping[str, MemberDescriptorType]
 """Descriptors of slots, by the names of their attributes."""
-IMMUTABLE: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
+IMMUTABLE_TYPES: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
 """Types whose values cannot change: they are shared instead of copied."""
 _HEAP_TYPE, _IMMUTABLE_TYPE = 1 << 9, 1 << 8
 _read = object.__getattribute__
@@ -35,10 +35,10 @@ def author_of(kind: type) -> str:
     module = sys.modules.get(kind.__module__)
     file = getattr(module, "__file__", None)
     if not isinstance(file, str):
-        return LIBRARY if kind.__module__ in sys.stdlib_module_names else PROGRAM
+        return LIBRARY_AUTHOR if kind.__module__ in sys.stdlib_module_names else PROGRAM
     if is_framework_file(file):
-        return ENGINE if is_engine_file(file) else LECTURE
-    return LIBRARY if is_library_file(file) else PROGRAM
+        return ENGINE_AUTHOR if is_engine_file(file) else LECTURE_AUTHOR
+    return LIBRARY_AUTHOR if is_library_file(file) else PROGRAM
 
 
 def is_written_in_python(kind: type) -> bool:
@@ -47,7 +47,7 @@ def is_written_in_python(kind: type) -> bool:
     return flags <= {_HEAP_TYPE}
 
 
-def hides_state(kind: type) -> bool:
+def has_hidden_c_state(kind: type) -> bool:
     """Return whether a class in C may add state to that of its base, which no attribute shows."""
     if not kind.__flags__ & _HEAP_TYPE:
         return True
@@ -70,20 +70,24 @@ def declared_slots(kind: type) -> dict[str, str] | None:
     if declared is None:
         return None
     names = (declared,) if isinstance(declared, str) else declared
-    return {name: mangled(name, kind.__name__) for name in names if name not in _NO_ATTRIBUTES}
+    return {
+        name: mangle_private_name(name, kind.__name__)
+        for name in names
+        if name not in _NO_ATTRIBUTES
+    }
 
 
 _NO_ATTRIBUTES = ("__dict__", "__weakref__")
 
 
-def mangled(name: str, class_name: str) -> str:
+def mangle_private_name(name: str, class_name: str) -> str:
     """Return the attribute that a name means in the body of a class."""
     owner = class_name.lstrip("_")
     return f"_{owner}{name}" if owner and name[:2] == "__" and name[-2:] != "__" else name
 
 
 @lru_cache(maxsize=256)
-def slots(cls: type) -> Slots:
+def slots_of(cls: type) -> Slots:
     """Return the slots of a class and its bases, in the order of their declarations."""
     found: dict[str, MemberDescriptorType] = {}
     for base in cls.__mro__:
@@ -98,21 +102,21 @@ def slots(cls: type) -> Slots:
 @lru_cache(maxsize=256)
 def _slots_of_program(kind: type) -> Slots:
     theirs = (base for base in kind.__mro__ if declared_slots(base))
-    bases = [base for base in theirs if author_of(base) in (PROGRAM, LECTURE)]
-    every = slots(kind).items()
+    bases = [base for base in theirs if author_of(base) in (PROGRAM, LECTURE_AUTHOR)]
+    every = slots_of(kind).items()
     return {name: slot for name, slot in every if any(name in vars(base) for base in bases)}
 
 
-def has_slots(cls: Any) -> bool:
+def has_slots_or_is_frozen(cls: Any) -> bool:
     """Return whether some attributes of objects cannot be written into their dictionaries: they
     are in ``__slots__``, or frozen.
     """
     return hasattr(cls, "__slots__") or cls.__setattr__ is not object.__setattr__
 
 
-def forget_slots() -> None:
+def clear_slot_cache() -> None:
     """Look for the slots of classes anew, because one has been replaced."""
-    slots.cache_clear()
+    slots_of.cache_clear()
     _slots_of_program.cache_clear()
 
 
@@ -122,7 +126,7 @@ def forget_slots() -> None:
 def attributes_of(value: Any) -> dict[str, Any]:
     """Return all attributes of an object by name, including all slots. Do not change the result."""
     kind: Any = type(value)
-    return _attributes(value, slots(kind))
+    return _attributes(value, slots_of(kind))
 
 
 def variables_of(value: Any) -> dict[str, Any]:
@@ -154,7 +158,7 @@ def _attributes(value: Any, wanted: Slots) -> dict[str, Any]:
 def set_attributes(value: Any, fields: Mapping[str, Any]) -> None:
     """Give an object attributes. Raises `AttributeError` for one that it has no place for."""
     kind: Any = type(value)
-    places = slots(kind)
+    places = slots_of(kind)
     if not places and fields:
         _read(value, "__dict__").update(fields)
         return
@@ -168,7 +172,7 @@ def set_attributes(value: Any, fields: Mapping[str, Any]) -> None:
 # -- one attribute
 
 
-def attribute_of(owner: object, name: str) -> object:
+def get_static_attribute(owner: object, name: str) -> object:
     """Return an attribute of an object; `UNKNOWN` if it is missing or has to be computed.
 
     That of a class is as the class defines it, such as a property or a function.
@@ -188,6 +192,6 @@ def attribute_of(owner: object, name: str) -> object:
     return UNKNOWN if hasattr(type(value), "__get__") else value
 
 
-def has(owner: object, name: str) -> bool:
+def has_static_attribute(owner: object, name: str) -> bool:
     """Return whether an object has an attribute, without computing it."""
     return getattr_static(owner, name, UNKNOWN) is not UNKNOWN

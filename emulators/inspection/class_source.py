@@ -8,18 +8,23 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
-from emulators.inspection.source import decoded, parse, source_of_file, syntax_tree
+from emulators.inspection.source import (
+    cached_syntax_tree,
+    decode_source_leniently,
+    parse_source,
+    read_source,
+)
 
-Function = ast.FunctionDef | ast.AsyncFunctionDef
+FunctionNode = ast.FunctionDef | ast.AsyncFunctionDef
 
 
 def classes_in(file: Path) -> dict[str, ast.ClassDef]:
     """Return the classes of a file by their names. Raises SyntaxError and OSError."""
-    body = syntax_tree(source_of_file(file)).body
+    body = cached_syntax_tree(read_source(file)).body
     return {node.name: node for node in body if isinstance(node, ast.ClassDef)}
 
 
-def classes_without_unused(source: bytes, known: frozenset[str]) -> dict[str, ast.ClassDef]:
+def classes_without_unused_members(source: bytes, known: frozenset[str]) -> dict[str, ast.ClassDef]:
     """Return the classes of a file without the methods and attributes that nothing reads.
 
     The `known` names may be read from outside.
@@ -31,7 +36,7 @@ def classes_without_unused(source: bytes, known: frozenset[str]) -> dict[str, as
 def _unread_names(source: bytes) -> frozenset[str]:
     """Return the names of the functions and attributes that a file has, and never reads."""
     defined, read = set(), set()
-    for node in ast.walk(syntax_tree(source)):
+    for node in ast.walk(cached_syntax_tree(source)):
         match node:
             case ast.Name(id=name) | ast.Attribute(attr=name, ctx=ast.Load()):
                 read.add(name)
@@ -54,7 +59,7 @@ def _classes_without(source: bytes, names: frozenset[str]) -> dict[str, ast.Clas
                 return all(isinstance(to, ast.Attribute) and to.attr in names for to in targets)
         return False
 
-    tree = parse(source) if names else syntax_tree(source)
+    tree = parse_source(source) if names else cached_syntax_tree(source)
     classes = {node.name: node for node in tree.body if isinstance(node, ast.ClassDef)}
     for part in [part for made in classes.values() for part in ast.walk(made)] if names else ():
         if isinstance(part, (ast.ClassDef, ast.FunctionDef, ast.If, ast.For, ast.While)):
@@ -62,19 +67,21 @@ def _classes_without(source: bytes, names: frozenset[str]) -> dict[str, ast.Clas
     return classes
 
 
-def functions_in(classes: dict[str, ast.ClassDef]) -> dict[str, Function]:
+def methods_by_qualified_name(classes: dict[str, ast.ClassDef]) -> dict[str, FunctionNode]:
     """Return the methods of some classes, each by ``Class.method``."""
     return {
         f"{name}.{part.name}": part for name, made in classes.items() for part in methods_of(made)
     }
 
 
-def methods_of(made: ast.ClassDef) -> list[Function]:
+def methods_of(made: ast.ClassDef) -> list[FunctionNode]:
     """Return the methods of a class."""
     return [part for part in made.body if isinstance(part, (ast.FunctionDef, ast.AsyncFunctionDef))]
 
 
-def used_parts(classes: dict[str, ast.ClassDef], algorithm: str) -> Iterator[tuple[str, Any]]:
+def reachable_definitions(
+    classes: dict[str, ast.ClassDef], algorithm: str
+) -> Iterator[tuple[str, Any]]:
     """Return a class, those that it extends or names, and the functions of all of them."""
     waiting: list[tuple[str, frozenset[str]]] = [(algorithm, frozenset())]
     seen = set()
@@ -97,7 +104,7 @@ def _names_in(code: ast.AST) -> tuple[str, ...]:
     return tuple(node.id for node in ast.walk(code) if isinstance(node, ast.Name))
 
 
-def defines(file: Path, name: str) -> bool:
+def defines_class(file: Path, name: str) -> bool:
     """Return whether a file itself defines this class, and does not import it."""
     try:
         return name in classes_in(file)
@@ -117,7 +124,9 @@ def used_classes(file: Path, name: str) -> set[str]:
     used: set[str] = set()
     waiting = [name]
     while waiting:
-        new = {part for part, _ in used_parts(classes, waiting.pop()) if part in classes} - used
+        new = {
+            part for part, _ in reachable_definitions(classes, waiting.pop()) if part in classes
+        } - used
         used |= new
         lines = (line for part in new for line in classes[part].body)
         values = (line.value for line in lines if isinstance(line, (ast.Assign, ast.AnnAssign)))
@@ -125,26 +134,26 @@ def used_classes(file: Path, name: str) -> set[str]:
     return used - {name}
 
 
-def can_run(file: Path, name: str) -> bool:
+def is_runnable_class(file: Path, name: str) -> bool:
     """Return whether a file defines this class, and it has a method `run` or extends one that may.
 
     What only collects methods for others has none.
     """
     try:
         classes = classes_in(file)
-        used = dict(used_parts(classes, name))
+        used = dict(reachable_definitions(classes, name))
     except (OSError, SyntaxError):
         return False
-    given = set(full_name(file, name).split()) - {*classes, "Device", "WorkerDevice"}
+    given = set(name_with_bases(file, name).split()) - {*classes, "Device", "WorkerDevice"}
     return name in classes and (bool(given) or any(part.endswith(".run") for part in used))
 
 
-def source_of(file: Path, name: str, only_bases: bool = False) -> str:
+def source_with_dependencies(file: Path, name: str, only_bases: bool = False) -> str:
     """Return the code of a class, without comments, with all that it uses or what it extends."""
-    text = decoded(file.read_bytes())
+    text = decode_source_leniently(file.read_bytes())
     defined: dict[str, ast.stmt] = {}
     try:
-        for statement in syntax_tree(text).body:
+        for statement in cached_syntax_tree(text).body:
             if isinstance(statement, (ast.ClassDef, ast.FunctionDef)):
                 defined[statement.name] = statement
             elif isinstance(statement, ast.Assign):
@@ -163,7 +172,7 @@ def source_of(file: Path, name: str, only_bases: bool = False) -> str:
     return "\n".join(parts)
 
 
-def full_name(file: Path, name: str) -> str:
+def name_with_bases(file: Path, name: str) -> str:
     """Return the name of a class with those that it extends, directly or not: "Mine Given"."""
     names = [name]
     try:

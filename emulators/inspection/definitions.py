@@ -16,9 +16,9 @@ from types import FunctionType
 from typing import Any, NamedTuple
 
 from emulators.base.errors import is_framework_file, is_library_file
-from emulators.inspection.references import enclosed
-from emulators.inspection.source import symbols_of, text_of, tree_or_empty
-from emulators.start.file_locations import FOLDERS
+from emulators.inspection.references import closure_variables
+from emulators.inspection.source import current_source_text, symbol_table_of, syntax_tree_or_empty
+from emulators.start.file_locations import IMPORT_PATHS_GLOBAL
 
 _Definition = ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef
 _Assignment = ast.Assign | ast.AnnAssign
@@ -32,30 +32,30 @@ _UNKNOWN = object()
 _shared: dict[int, object] = {}
 
 
-class NoDefinition(Exception):
+class DefinitionNotFound(Exception):
     """Raised for a class whose definition is not in the source."""
 
 
-class Definitions(NamedTuple):
-    """The `source` that defines some classes anew, among them the `copied` ones.
+class ExtractedSource(NamedTuple):
+    """The `source` that defines some classes anew, among them the `copied_classes` ones.
 
-    If it `shares` objects with the script, only this process can execute it.
+    If it `shares_objects` objects with the script, only this process can execute it.
     """
 
     source: str
-    copied: list[type]
-    shares: bool
+    copied_classes: list[type]
+    shares_objects: bool
 
 
-def definitions_for(
+def extract_definitions(
     classes: Sequence[type], may_share: bool = False, in_full: bool = False
-) -> Definitions:
+) -> ExtractedSource:
     """Return the definitions of some classes of one module, each on the lines that it has there.
 
     A constant has the value that it has now. Classes without a state of their own, such as enums
     and messages, stay those of the script if it `may_share` them, or must. `in_full`, it also has
     earlier definitions of a name, and statements that fill a table or change a class.
-    Raises `NoDefinition`.
+    Raises `DefinitionNotFound`.
     """
     needed = _Needed(classes, may_share, in_full)
     if needed.shares and not may_share:
@@ -74,14 +74,16 @@ class _Needed:
     def __init__(self, classes: Sequence[type], may_share: bool, in_full: bool) -> None:
         self._in_full = in_full
         module = vars(sys.modules[classes[0].__module__])
-        cells = (cell for cell in module.get("_ih", ()) if tree_or_empty(cell).body)  # of IPython
-        source = "\n".join(cells) or text_of(module.get("__file__") or "")
+        cells = (
+            cell for cell in module.get("_ih", ()) if syntax_tree_or_empty(cell).body
+        )  # of IPython
+        source = "\n".join(cells) or current_source_text(module.get("__file__") or "")
         around = {name for kind in classes for name in kind.__qualname__.split(".")[:-1]}
         self._lines, self._may_share, self.shares = source.splitlines(), may_share, False
-        self._statements = [*_statements(tree_or_empty(source).body, around)]
+        self._statements = [*_statements(syntax_tree_or_empty(source).body, around)]
         self._values = {**_locals_of(around, module), **{kind.__name__: kind for kind in classes}}
         self._values |= (
-            pair for kind in classes for own in _functions(kind) for pair in enclosed(own)
+            pair for kind in classes for own in _functions(kind) for pair in closure_variables(own)
         )
         self._seen: set[str] = set()
         self._kept: list[ast.stmt] = []
@@ -92,7 +94,7 @@ class _Needed:
         self._imported = {node.module for node in always if _is_always_kept(node)}
         for kind in classes:
             if not isinstance(self._statement_for(kind.__name__), ast.ClassDef):
-                raise NoDefinition(kind.__name__)
+                raise DefinitionNotFound(kind.__name__)
             self._add(kind.__name__)
         while in_full and (more := [*filter(self._takes_part, self._statements)]):
             self._keep_all(more)
@@ -174,10 +176,10 @@ class _Needed:
                 for used in _names_from_outside(node):
                     self._add(used)
 
-    def result(self) -> Definitions:
+    def result(self) -> ExtractedSource:
         """Return the source: constants on the first line, all else where it was."""
         future = [line for line in self._first if "__future__" in line]
-        folders = f"{FOLDERS} = {_folders_of(self._imported)!r}"
+        folders = f"{IMPORT_PATHS_GLOBAL} = {_folders_of(self._imported)!r}"
         lines = ["; ".join(dict.fromkeys([*future, folders, *self._first]))]
         for node in sorted(self._kept, key=lambda node: (node.lineno, node.col_offset)):
             span, indent = _span(node), self._lines[node.lineno - 1][: node.col_offset]
@@ -188,7 +190,7 @@ class _Needed:
                 lines += own if is_alone else ast.unparse(node).splitlines()
             else:  # it shares its line with the one before
                 lines[-1] += f"; {ast.unparse(node)}"
-        return Definitions("\n".join([*lines, *self._last, ""]), self._copied, self.shares)
+        return ExtractedSource("\n".join([*lines, *self._last, ""]), self._copied, self.shares)
 
 
 def _locals_of(functions: set[str], module: dict[str, Any]) -> dict[str, Any]:
@@ -267,7 +269,7 @@ def _bound_by(node: ast.stmt) -> set[str]:
 
 def _names_from_outside(node: ast.stmt) -> list[str]:
     """Return the names that a statement uses, without the local variables of its functions."""
-    tables = [symbols_of(ast.unparse(node))]
+    tables = [symbol_table_of(ast.unparse(node))]
     names: list[str] = []
     for table in tables:
         tables += table.get_children()

@@ -16,8 +16,8 @@ from functools import lru_cache
 from io import BytesIO
 from typing import TYPE_CHECKING
 
-from emulators.inspection.source import parse, source_of_file, symbols_of
-from emulators.start.course_folders import homes
+from emulators.inspection.source import parse_source, read_source, symbol_table_of
+from emulators.start.course_folders import course_roots
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -62,12 +62,12 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
 
 
 def _read_file(path: Path | str) -> tuple[symtable.SymbolTable, ast.Module]:
-    return _read(source_of_file(path), str(path))
+    return _read(read_source(path), str(path))
 
 
 @lru_cache(maxsize=64)  # a grader asks again and again
 def _read(source: bytes, name: str) -> tuple[symtable.SymbolTable, ast.Module]:
-    symbols = symbols_of(source, name)
+    symbols = symbol_table_of(source, name)
     return symbols, _outline(source, name, symbols)
 
 
@@ -86,9 +86,9 @@ def _outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> ast.Mod
         elif _IMPORT.match(line):
             parts.append(_statement(lines, number))
     try:
-        return parse(b"\n".join(parts))
+        return parse_source(b"\n".join(parts))
     except SyntaxError:
-        return parse(source, name)
+        return parse_source(source, name)
 
 
 def _statement(lines: list[bytes], number: int) -> bytes:
@@ -155,7 +155,7 @@ def _devices_of(module: str, files: tuple[str, ...]) -> Iterable[str]:
     package, _, inner = module.partition(".")
     if package == "emulators" and inner in _OF_THE_FRAMEWORK:
         return _OF_THE_FRAMEWORK[inner]
-    for path in (*files_of_module(module, files[0]), *_files_of_lecture(module)):
+    for path in (*candidate_files_of_module(module, files[0]), *_files_of_lecture(module)):
         if os.path.abspath(path) not in files:
             try:
                 return find_algorithms(path, files)
@@ -164,11 +164,11 @@ def _devices_of(module: str, files: tuple[str, ...]) -> Iterable[str]:
     return ()
 
 
-def files_of_module(module: str, importer: str) -> Iterator[str]:
+def candidate_files_of_module(module: str, importer: str) -> Iterator[str]:
     """Return the exercise files that an import in another one can mean, the first choice first."""
     package, _, name = module.rpartition(".")
     if package in ("", "exercises"):
-        others = [os.path.join(home, package) for home in homes()] if package else []
+        others = [os.path.join(home, package) for home in course_roots()] if package else []
         paths = (
             os.path.join(folder, f"{name}.py") for folder in (os.path.dirname(importer), *others)
         )
@@ -177,7 +177,7 @@ def files_of_module(module: str, importer: str) -> Iterator[str]:
 
 def _files_of_lecture(module: str) -> Iterator[str]:
     """Return the files in the folder of a lecture that an import can mean."""
-    for home in homes() if module.startswith(_LECTURES) else ():
+    for home in course_roots() if module.startswith(_LECTURES) else ():
         if os.path.isfile(path := f"{os.path.join(home, *module.split('.'))}.py"):
             yield path
 
@@ -195,11 +195,11 @@ def find_bases(path: Path | str) -> dict[str, list[str]]:
     return {node.name: [ast.unparse(base) for base in node.bases] for node in classes}
 
 
-def title_of(path: Path | str) -> str:
+def docstring_title(path: Path | str) -> str:
     """Return the first line of a file's docstring as a title, or an empty text."""
     skipped = (tokenize.ENCODING, tokenize.COMMENT, tokenize.NL)
     try:  # the rest of the file may have a syntax error
-        tokens = tokenize.tokenize(BytesIO(source_of_file(path)).readline)
+        tokens = tokenize.tokenize(BytesIO(read_source(path)).readline)
         first = next(token for token in tokens if token.type not in skipped)
         text = ast.literal_eval(first.string) if first.type == tokenize.STRING else ""
     except (OSError, SyntaxError, ValueError, tokenize.TokenError):

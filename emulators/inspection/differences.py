@@ -16,14 +16,14 @@ from typing import Any, NamedTuple
 
 from emulators.base.errors import is_framework_file, is_library_file
 from emulators.inspection.attributes import attributes_of, variables_of
-from emulators.inspection.references import enclosed, is_of_user
+from emulators.inspection.references import closure_variables, is_user_function
 
 _PLAIN = (bool, int, float, complex, str, bytes, type(None))
 _WAYS_AROUND = frozenset({"eval", "exec", "globals", "__subclasses__"})
 """Python's means for code to get at what it does not name."""
 
 
-class Difference(NamedTuple):
+class CopyDifference(NamedTuple):
     """The `name` of a value that differs. One that `is_imported_data` is a variable of a file."""
 
     name: str
@@ -37,7 +37,7 @@ class _Pair(NamedTuple):
     is_imported: bool
 
 
-def differences(own: type, copy: object, script: str) -> Iterator[Difference]:
+def find_copy_differences(own: type, copy: object, script: str) -> Iterator[CopyDifference]:
     """Return where a copy differs from a class; `script` is the module that was copied from."""
     waiting, partners = [_Pair(own.__name__, own, copy, False)], dict[int, tuple[Any, Any]]()
     for pair in waiting:
@@ -46,7 +46,7 @@ def differences(own: type, copy: object, script: str) -> Iterator[Difference]:
             continue
         if type(first) not in (*_PLAIN, tuple) and id(first) in partners:
             if partners[id(first)][1] is not second:  # two names have had one object
-                yield Difference(name, is_imported)
+                yield CopyDifference(name, is_imported)
             continue
         partners[id(first)] = first, second
         if isinstance(first, (type, FunctionType, ModuleType)):
@@ -54,7 +54,7 @@ def differences(own: type, copy: object, script: str) -> Iterator[Difference]:
             is_imported = home != script
         parts, others = _parts(first), _parts(second)
         if not _is_alike(first, second, script) or any(key not in others for key in parts):
-            yield Difference(name, is_imported and not isinstance(first, FunctionType))
+            yield CopyDifference(name, is_imported and not isinstance(first, FunctionType))
             continue
         for key, part in parts.items():
             inner = key if isinstance(first, FunctionType) else f"{name}.{key}"
@@ -69,7 +69,7 @@ def _is_of_library(value: object) -> bool:
         return False
     if isinstance(value, FunctionType):
         is_generated = value.__code__.co_filename == "<string>"  # as by `dataclass`
-        return is_generated or not (is_of_user(value) or value.__closure__)
+        return is_generated or not (is_user_function(value) or value.__closure__)
     if isinstance(value, (partial, SimpleNamespace)) or "__wrapped__" in variables_of(value):
         return False
     kind = value if isinstance(value, (type, ModuleType)) else type(value)
@@ -121,8 +121,8 @@ def _parts(value: Any) -> Mapping[Any, Any]:
     """Return the values that a value holds or reads, by their names or their places."""
     if isinstance(value, FunctionType):
         code = value.__code__
-        outside = value.__globals__ if is_of_user(value) else {}
-        known = {**outside, **dict(enclosed(value))}
+        outside = value.__globals__ if is_user_function(value) else {}
+        known = {**outside, **dict(closure_variables(value))}
         used = (*_names(code, "LOAD_GLOBAL"), *code.co_freevars)
         read = {name: known[name] for name in used if name in known and name[0] != "@"}
         return {**read, 0: value.__defaults__, 1: value.__kwdefaults__}

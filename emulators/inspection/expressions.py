@@ -19,15 +19,15 @@ from typing import Any, NamedTuple
 from emulators.base.errors import is_program_file
 from emulators.inspection.attributes import (
     UNKNOWN,
-    attribute_of,
     class_attribute,
-    mangled,
+    get_static_attribute,
+    mangle_private_name,
     variables_of,
 )
-from emulators.inspection.legacy_syntax import returns_itself
-from emulators.inspection.syntax import definition_of_code, source_of
+from emulators.inspection.legacy_syntax import is_legacy_callable
+from emulators.inspection.syntax import definition_of_code, parse_file
 
-Names = Mapping[str, Any]
+Variables = Mapping[str, Any]
 _MOST_CALLS = 4
 """Of functions that call each other."""
 _MOST_PARTS = 10_000
@@ -51,22 +51,24 @@ class UnknownValue(Exception):
     """Raised for what cannot be found out without running the program."""
 
 
-class Scope(NamedTuple):
+class EvaluationScope(NamedTuple):
     """The variables that an expression can use, and the code in which it stands."""
 
-    variables: Names
+    variables: Variables
     code: CodeType
     is_after: bool = False
     """Whether the expression has been executed, so that its ``:=`` have assigned their values."""
-    calls: int = 0
+    call_depth: int = 0
 
     @classmethod
-    def of(cls, frame: FrameType, *around: FrameType, is_after: bool = False) -> Scope:
+    def from_frame(
+        cls, frame: FrameType, *around: FrameType, is_after: bool = False
+    ) -> EvaluationScope:
         """Return the scope of a frame; that of a comprehension also needs the frames around it."""
         inner = [dict(one.f_locals) for one in (frame, *around)]
         return cls(ChainMap(*inner, frame.f_globals, frame.f_builtins), frame.f_code, is_after)
 
-    def value(self, node: ast.AST) -> Any:
+    def evaluate(self, node: ast.AST) -> Any:
         """Return the value that an expression has now, or `UNKNOWN`."""
         try:
             return _value(node, self)
@@ -74,14 +76,14 @@ class Scope(NamedTuple):
             return UNKNOWN
 
 
-def value_of(node: ast.expr, frame: FrameType) -> Any:
+def evaluate_in_frame(node: ast.expr, frame: FrameType) -> Any:
     """Return the value of an expression in a frame. Raises `UnknownValue`."""
-    return _known(Scope.of(frame).value(node))
+    return _known(EvaluationScope.from_frame(frame).evaluate(node))
 
 
-def is_true(test: ast.expr, frame: FrameType) -> bool:
+def is_true_in_frame(test: ast.expr, frame: FrameType) -> bool:
     """Return whether a condition is true in a frame. Raises `UnknownValue`."""
-    return not value_of(ast.UnaryOp(ast.Not(), test), frame)
+    return not evaluate_in_frame(ast.UnaryOp(ast.Not(), test), frame)
 
 
 def _known(value: Any) -> Any:
@@ -90,7 +92,7 @@ def _known(value: Any) -> Any:
     return value
 
 
-def _value(node: ast.AST, scope: Scope) -> Any:  # noqa: C901  (a case for each kind)
+def _value(node: ast.AST, scope: EvaluationScope) -> Any:  # noqa: C901  (a case for each kind)
     def of(part: ast.expr) -> Any:
         return _value(part, scope)
 
@@ -103,7 +105,9 @@ def _value(node: ast.AST, scope: Scope) -> Any:  # noqa: C901  (a case for each 
             return of(target)
         case ast.Attribute(owner, name):
             if name.startswith("__"):
-                name = mangled(name, source_of(scope.code.co_filename).class_name_at(node.lineno))
+                name = mangle_private_name(
+                    name, parse_file(scope.code.co_filename).class_name_at(node.lineno)
+                )
             return _attribute(of(owner), name, scope)
         case ast.Subscript(whole, key):
             return _item(of(whole), of(key), scope)
@@ -125,16 +129,16 @@ def _value(node: ast.AST, scope: Scope) -> Any:  # noqa: C901  (a case for each 
     raise UnknownValue
 
 
-def _attribute(owner: Any, name: str, scope: Scope) -> Any:
+def _attribute(owner: Any, name: str, scope: EvaluationScope) -> Any:
     if issubclass(type(owner), type) and issubclass(owner, Enum) and name in owner.__members__:
         return owner.__members__[name]
-    found, defined = attribute_of(owner, name), class_attribute(type(owner), name)
+    found, defined = get_static_attribute(owner, name), class_attribute(type(owner), name)
     if found is UNKNOWN and isinstance(defined, property):
         return _result(defined.fget, [owner], scope)
     return _known(found)
 
 
-def _item(whole: Any, key: Any, scope: Scope) -> Any:
+def _item(whole: Any, key: Any, scope: EvaluationScope) -> Any:
     method = class_attribute(type(whole), "__getitem__")
     if isinstance(method, FunctionType):
         return _result(method, [whole, key], scope)
@@ -147,20 +151,20 @@ def _item(whole: Any, key: Any, scope: Scope) -> Any:
 # -- operators
 
 
-def _truth(value: Any, scope: Scope) -> bool:
+def _truth(value: Any, scope: EvaluationScope) -> bool:
     for name in ("__bool__", "__len__"):
         if class_attribute(type(value), name) is not UNKNOWN:
             return bool(_special(name, value, scope))
     return True
 
 
-def _special(name: str, value: Any, scope: Scope) -> Any:
+def _special(name: str, value: Any, scope: EvaluationScope) -> Any:
     """Return the result of a special method without arguments, such as ``__len__``."""
     method = class_attribute(type(value), name)
     return _result(method, [value], scope) if _is_of_program(method) else method(value)
 
 
-def _operate(sign: ast.AST, operands: list[Any], scope: Scope) -> Any:
+def _operate(sign: ast.AST, operands: list[Any], scope: EvaluationScope) -> Any:
     left, right = operands[0], operands[-1]
     if isinstance(sign, (ast.Is, ast.IsNot)):
         return (left is right) == isinstance(sign, ast.Is)
@@ -213,7 +217,7 @@ def _is_of_program(method: object) -> bool:
 # -- calls
 
 
-def _result(function: Any, arguments: list[Any], scope: Scope) -> Any:
+def _result(function: Any, arguments: list[Any], scope: EvaluationScope) -> Any:
     """Return what a function would: a harmless built-in one, or one that only returns a value."""
     if function is len:
         [value] = arguments
@@ -223,16 +227,18 @@ def _result(function: Any, arguments: list[Any], scope: Scope) -> Any:
     if function is min or function is max or function is sum:
         _check_operands(_collection(arguments[0]) if function is sum else None, *arguments)
         return function(*arguments if arguments[1:] else map(_collection, arguments))
-    if returns_itself(function):
+    if is_legacy_callable(function):
         return function(*arguments)
     if type(function) is MethodType:
         function, arguments = function.__func__, [function.__self__, *arguments]
-    if type(function) is not FunctionType or scope.calls == _MOST_CALLS:
+    if type(function) is not FunctionType or scope.call_depth == _MOST_CALLS:
         raise UnknownValue
     code = function.__code__
     given = dict(zip(code.co_varnames[: code.co_argcount], arguments, strict=True))
     variables = ChainMap(given, function.__globals__, vars(builtins))
-    return _value(_returned_by(code), Scope(variables, code, calls=scope.calls + 1))
+    return _value(
+        _returned_by(code), EvaluationScope(variables, code, call_depth=scope.call_depth + 1)
+    )
 
 
 @lru_cache(maxsize=256)

@@ -13,9 +13,9 @@ from collections.abc import Iterable, Iterator
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
-from emulators.inspection.class_source import Function
-from emulators.inspection.fingerprints import exact_fingerprint, only_reports
-from emulators.inspection.source import syntax_tree
+from emulators.inspection.class_source import FunctionNode
+from emulators.inspection.fingerprints import exact_fingerprint, only_prints_or_logs
+from emulators.inspection.source import cached_syntax_tree
 
 _LIBRARIES = frozenset({"emulators", "lectures", *sys.stdlib_module_names})
 _BLOCKS = (ast.If, ast.Try, ast.ExceptHandler, ast.With, ast.For, ast.While)
@@ -47,13 +47,13 @@ class FileParts:
     """The parts of a file.
 
     A file may import its template, the module `template_name`, instead of being a copy of it.
-    `inherited` then has the classes that extend the template's class of the same name.
+    `classes_extending_template` then has the classes that extend the template's class of the same name.
     """
 
     def __init__(self, tree: ast.Module, template_name: str) -> None:
         self.tree = tree
         self.classes: dict[str, ast.ClassDef] = {}
-        self.inherited: set[str] = set()
+        self.classes_extending_template: set[str] = set()
         self.imports_template = False
         self._template_name = template_name
         self._template_aliases: dict[str, str] = {}  # "" stands for the module itself
@@ -82,10 +82,10 @@ class FileParts:
         return names[1:]
 
     @cached_property
-    def printers(self) -> frozenset[str]:
+    def print_only_functions(self) -> frozenset[str]:
         """The names of the functions and methods that do no more than print or log."""
-        functions = [node for node in ast.walk(self.tree) if isinstance(node, Function)]
-        working = {node.name for node in functions if not all(map(only_reports, node.body))}
+        functions = [node for node in ast.walk(self.tree) if isinstance(node, FunctionNode)]
+        working = {node.name for node in functions if not all(map(only_prints_or_logs, node.body))}
         return frozenset(node.name for node in functions) - working
 
     def _bind(self, part: str, binding: Binding) -> None:
@@ -120,7 +120,7 @@ class FileParts:
             del self.bindings[member]
         is_first = name not in self.classes
         if is_first and self.imports_template and name in map(self._resolve, definition.bases):
-            self.inherited.add(name)
+            self.classes_extending_template.add(name)
         else:
             self._bind(name, Binding(definition))
         self.classes[name] = definition
@@ -162,9 +162,9 @@ class FileParts:
 
 
 @lru_cache(maxsize=16)
-def parts_of(source: bytes, template_name: str) -> FileParts:
+def split_into_parts(source: bytes, template_name: str) -> FileParts:
     """Return the parts of a source, which nobody may change. Raises SyntaxError."""
-    return FileParts(syntax_tree(source), template_name)
+    return FileParts(cached_syntax_tree(source), template_name)
 
 
 def names_read(statement: ast.stmt) -> set[str]:
@@ -214,7 +214,7 @@ def _is_local(target: ast.expr, declared_global: set[str]) -> bool:
 
 
 def _bound_names(statement: ast.stmt) -> list[str]:
-    if isinstance(statement, (Function, ast.ClassDef)):
+    if isinstance(statement, (FunctionNode, ast.ClassDef)):
         return [statement.name]
     return [target.id for target in _targets(statement) if isinstance(target, ast.Name)]
 

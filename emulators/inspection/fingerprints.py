@@ -21,7 +21,9 @@ def exact_fingerprint(
     `ignore_output`, neither do statements that only print or log, or that call one of the functions
     and methods named in `printers`.
     """
-    is_left_out = partial(only_reports, printers=printers) if ignore_output else _is_docstring
+    is_left_out = (
+        partial(only_prints_or_logs, printers=printers) if ignore_output else _is_docstring
+    )
     return _digest(_exact_words(code, is_left_out))
 
 
@@ -48,7 +50,7 @@ def _is_docstring(statement: ast.AST) -> bool:
     return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
-def only_reports(statement: ast.AST, printers: Collection[str] = ()) -> bool:
+def only_prints_or_logs(statement: ast.AST, printers: Collection[str] = ()) -> bool:
     """Return whether a statement does no more than print or log, perhaps in a branch or a loop."""
     match statement:
         case ast.Pass():
@@ -60,23 +62,23 @@ def only_reports(statement: ast.AST, printers: Collection[str] = ()) -> bool:
         case ast.Expr(ast.Call(ast.Attribute(attr=method))):
             return method in _LOG_METHODS or method in printers
         case ast.If(body=body, orelse=otherwise) | ast.For(body=body, orelse=otherwise):
-            return all(only_reports(inner, printers) for inner in body + otherwise)
+            return all(only_prints_or_logs(inner, printers) for inner in body + otherwise)
     return _is_docstring(statement)
 
 
 @lru_cache(maxsize=256)  # a grader asks again and again
-def fingerprint(made: ast.AST) -> str:
+def loose_fingerprint(made: ast.AST) -> str:
     """Return a value that is equal for functions or classes that do the same.
 
     Comments, type hints and what is printed make no difference; nor do ``self.index`` and
     ``self.index()``.
     """
-    return _digest(_words(made, does_nothing))
+    return _digest(_words(made, is_noop_or_print))
 
 
 @lru_cache(maxsize=256)
-def shape(part: ast.AST, made: ast.AST, name: str = "") -> str:
-    """Return a `fingerprint` of a class, or of a part of it, that stays when somebody studies it.
+def structural_fingerprint(part: ast.AST, made: ast.AST, name: str = "") -> str:
+    """Return a `loose_fingerprint` of a class, or of a part of it, that stays when somebody studies it.
 
     Variables and attributes may have other names; it may sleep, and count what is only printed.
     With a `name`, it is the shape that the part would have under that name.
@@ -91,7 +93,7 @@ def shape(part: ast.AST, made: ast.AST, name: str = "") -> str:
 
 @lru_cache(maxsize=256)
 def _essential_words(part: ast.AST, made: ast.AST) -> tuple[list[str], set[str]]:
-    """Return the words that make up a `shape`, and those that are names of the author's choice."""
+    """Return the words that make up a `structural_fingerprint`, and those that are names of the author's choice."""
 
     def counter(statement: ast.AST) -> str:
         match statement:
@@ -118,7 +120,7 @@ def _only_shows(statement: ast.AST) -> bool:
             return True
         case ast.If(_, then, otherwise):
             return all(map(_only_shows, then + otherwise))
-    return does_nothing(statement)
+    return is_noop_or_print(statement)
 
 
 def _digest(words: Iterable[str]) -> str:
@@ -144,7 +146,7 @@ def _words(node: ast.AST, is_left_out: Callable[[ast.AST], bool]) -> list[str]:
     return words
 
 
-def does_nothing(statement: ast.AST) -> bool:
+def is_noop_or_print(statement: ast.AST) -> bool:
     """Whether a statement is `pass`, a text, or prints something."""
     called = statement.value if isinstance(statement, ast.Expr) else None
     prints = isinstance(called, ast.Call) and getattr(called.func, "id", "") == "print"

@@ -14,9 +14,9 @@ from types import FunctionType, MemberDescriptorType
 from typing import Any
 from weakref import WeakSet
 
-from emulators.inspection.attributes import forget_slots
+from emulators.inspection.attributes import clear_slot_cache
 
-ADDRESSES = ("source", "destination")
+ADDRESS_FIELDS = ("source", "destination")
 _KEPT_AS = {"sender": "_source", "source": "_source", "destination": "_destination"}
 _TABLES = ("__dataclass_fields__", "__attrs_attrs__")
 _HOOKS = ("__post_init__", "__attrs_post_init__")
@@ -25,7 +25,7 @@ _begun: WeakSet[type] = WeakSet()
 """Classes of which no message was built yet."""
 
 
-class Address(property):
+class AddressProperty(property):
     """Property for an address, which a dataclass does not take for the default of a field.
 
     A dataclass makes that exception for slots only, so it says that it is one.
@@ -34,10 +34,12 @@ class Address(property):
     __class__ = MemberDescriptorType  # type: ignore[assignment]
 
 
-def may_be_generated(cls: type) -> bool:
+def may_get_generated_init(cls: type) -> bool:
     """Return whether a new class of messages looks as if a decorator were to write `__init__`."""
     own = vars(cls)
-    if is_model(cls) or any(own.get(table) for table in _TABLES):  # a second time, with slots
+    if is_pydantic_model(cls) or any(
+        own.get(table) for table in _TABLES
+    ):  # a second time, with slots
         return True
     return "__init__" not in own and (
         any(name.startswith("__annotat") for name in own)
@@ -46,9 +48,9 @@ def may_be_generated(cls: type) -> bool:
     )
 
 
-def expect_fields(cls: Any, stub: type) -> None:
+def prepare_for_generated_init(cls: Any, stub: type) -> None:
     """Prepare a subclass of `stub` in case its constructor is generated."""
-    if is_model(cls):
+    if is_pydantic_model(cls):
         _prepare_model(cls, stub)
     _begun.add(cls)
     cls.__new__ = _new
@@ -75,12 +77,12 @@ def _complete(cls: Any) -> None:
     _begun.discard(cls)
     cls.__new__ = _blank  # Python does not let a class give up its `__new__`
     fields = _fields(cls)
-    if fields is None or (is_model(cls) and not fields.keys().isdisjoint(ADDRESSES)):
+    if fields is None or (is_pydantic_model(cls) and not fields.keys().isdisjoint(ADDRESS_FIELDS)):
         return
     has_hook = any(hasattr(cls, hook) for hook in _HOOKS)
     if "__attrs_attrs__" in vars(cls):
         _complete_attrs(cls, fields)
-    elif not (has_hook or is_model(cls)):  # a hook may give the message other addresses
+    elif not (has_hook or is_pydantic_model(cls)):  # a hook may give the message other addresses
         _join_addresses(cls, fields)
     if not _is_handwritten(cls):
         cls.__init__ = _with_addresses(cls, fields, has_hook)
@@ -88,7 +90,7 @@ def _complete(cls: Any) -> None:
 
 def _fields(cls: Any) -> dict[str, bool] | None:
     """Return the fields, each with whether it needs an argument; None if there is no generator."""
-    if is_model(cls):
+    if is_pydantic_model(cls):
         is_generated = hasattr(_unwrapped(cls.__init__), "__pydantic_base_init__")
         return dict.fromkeys(cls.model_fields, False) if is_generated else None
     if "__attrs_attrs__" in vars(cls):
@@ -122,7 +124,7 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callab
 
     They are its first arguments, if there are no fields for them.
     """
-    made = _unwrapped(cls.__init__) if is_model(cls) else cls.__init__
+    made = _unwrapped(cls.__init__) if is_pydantic_model(cls) else cls.__init__
     least = len(fields) if has_hook else sum(fields.values())
     may_lead = "destination" not in fields
     keywords = frozenset(_KEPT_AS.keys() - fields if may_lead else ())
@@ -141,7 +143,7 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callab
         if not is_plain:  # pydantic replaces the dictionary, and a frozen class writes into it
             own = self.__dict__
             own.update(given | own)
-            own.update({f"_{name}": own.pop(name) for name in ADDRESSES if name in own})
+            own.update({f"_{name}": own.pop(name) for name in ADDRESS_FIELDS if name in own})
         for name in among_fields:
             if _KEPT_AS[name] not in self.__dict__:
                 self.__dict__[_KEPT_AS[name]] = getattr(self, name)
@@ -159,16 +161,18 @@ def _address(*keys: str) -> property:
         except KeyError:
             raise AttributeError(keys[0]) from None
 
-    return Address(read, lambda self, index: self.__dict__.update(dict.fromkeys(keys, index)))
+    return AddressProperty(
+        read, lambda self, index: self.__dict__.update(dict.fromkeys(keys, index))
+    )
 
 
 def _join_addresses(cls: Any, fields: dict[str, bool]) -> None:
     """Let a field be the address whose property it hides with its slot or its default."""
-    for name in fields.keys() & ADDRESSES:
+    for name in fields.keys() & ADDRESS_FIELDS:
         hiding = getattr(cls, name)
         if type(hiding) is MemberDescriptorType:
             setattr(cls, name, _address(f"_{name}"))
-            forget_slots()
+            clear_slot_cache()
         elif not isinstance(hiding, property):
             setattr(cls, name, _address(name, f"_{name}"))
 
@@ -180,8 +184,8 @@ def _complete_attrs(cls: Any, fields: dict[str, bool]) -> None:
     """Keep the addresses where other messages have them, also in a copy."""
     _join_addresses(cls, fields)
     if "__slots__" in vars(cls):
-        cls.__slots__ = tuple(name for name in cls.__slots__ if name not in ADDRESSES)
-        forget_slots()
+        cls.__slots__ = tuple(name for name in cls.__slots__ if name not in ADDRESS_FIELDS)
+        clear_slot_cache()
     get_slots, set_slots = map(vars(cls).get, ("__getstate__", "__setstate__"))
     if get_slots and set_slots and get_slots.__module__ == "attr._make":
 
@@ -195,7 +199,7 @@ def _complete_attrs(cls: Any, fields: dict[str, bool]) -> None:
 # -- models of pydantic
 
 
-def is_model(cls: type) -> bool:
+def is_pydantic_model(cls: type) -> bool:
     """Return whether a class extends pydantic's ``BaseModel``."""
     return hasattr(cls, "__pydantic_fields_set__")
 
@@ -206,7 +210,7 @@ def _prepare_model(cls: Any, stub: type) -> None:
     from pydantic_core import PydanticUndefined
 
     warnings.filterwarnings("ignore", 'Field name "(source|destination)" in .* shadows')
-    for name in ADDRESSES:
+    for name in ADDRESS_FIELDS:
         if any(name in _annotated(base) for base in cls.__mro__):
             setattr(cls, name, vars(cls).get(name, PydanticUndefined))
             setattr(cls, f"_{name}", _address(name))
@@ -226,17 +230,17 @@ def _annotated(cls: type) -> Any:
         return vars(cls).get("__annotations__", ())
 
 
-def fields_of_model(model: Any) -> dict[str, Any]:
+def pydantic_model_fields(model: Any) -> dict[str, Any]:
     """Return the attributes of a model as those of any message, without pydantic's own."""
     fields = {**vars(model), **(model.model_extra or {}), **(model.__pydantic_private__ or {})}
-    return {f"_{name}" if name in ADDRESSES else name: value for name, value in fields.items()}
+    return {f"_{name}" if name in ADDRESS_FIELDS else name: value for name, value in fields.items()}
 
 
-def restore_model(model: Any, fields: dict[str, Any]) -> None:
-    """Give a new model the attributes from `fields_of_model`."""
+def restore_pydantic_model(model: Any, fields: dict[str, Any]) -> None:
+    """Give a new model the attributes from `pydantic_model_fields`."""
     cls = type(model)
     own = {
-        name[1:] if name[1:] in ADDRESSES and name[1:] in cls.model_fields else name: value
+        name[1:] if name[1:] in ADDRESS_FIELDS and name[1:] in cls.model_fields else name: value
         for name, value in fields.items()
     }
     private = {name: own.pop(name) for name in cls.__private_attributes__ if name in own}

@@ -9,29 +9,31 @@ from functools import lru_cache
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
-from emulators.base.errors import shown_path
+from emulators.base.errors import display_path
 from emulators.base.former_names import FORMER
 from emulators.base.usage_error import UsageError
-from emulators.inspection.source import parse
-from emulators.start.file_locations import PACKAGE
+from emulators.inspection.source import parse_source
+from emulators.start.file_locations import PACKAGE_DIR
 
-_ABOVE_PACKAGE = Path(PACKAGE).parent
+_ABOVE_PACKAGE = Path(PACKAGE_DIR).parent
 _GIVEN = ("emulators/", "lectures/")
 
 
-class Import(NamedTuple):
-    """A file that is imported. `name` is its path within a handout, `wanted` what is taken from it.
+class ImportedFile(NamedTuple):
+    """A file that is imported. `name` is its path within a handout, `imported_name` what is taken from it.
 
-    With `in_passing` it is the ``__init__.py`` of a package from which only a module is wanted.
+    With `is_parent_package` it is the ``__init__.py`` of a package from which only a module is wanted.
     """
 
     name: str
     file: Path
-    wanted: str
-    in_passing: bool
+    imported_name: str
+    is_parent_package: bool
 
 
-def imports_of(name: str, source: bytes, file: Path, homes: Sequence[Path]) -> Iterator[Import]:
+def imports_of(
+    name: str, source: bytes, file: Path, homes: Sequence[Path]
+) -> Iterator[ImportedFile]:
     """Return what a file imports from the folders of a course, or from the framework.
 
     Raises `UsageError` for a syntax error.
@@ -40,17 +42,17 @@ def imports_of(name: str, source: bytes, file: Path, homes: Sequence[Path]) -> I
         statements = import_statements(source)
     except SyntaxError as error:
         raise UsageError(
-            f"{shown_path(str(file))}, line {error.lineno or 1}: {error.msg}"
+            f"{display_path(str(file))}, line {error.lineno or 1}: {error.msg}"
         ) from None
     folder = PurePosixPath(name).parent.parts
     for node in statements:
         for module, wanted in _modules(node, folder, homes):
             for length in range(1, len(module) + 1):
                 if found := _find(module[:length], homes):
-                    yield Import(*found, wanted, length < len(module))
+                    yield ImportedFile(*found, wanted, length < len(module))
 
 
-def all_imports_of(name: str, file: Path, homes: Sequence[Path]) -> Iterator[Import]:
+def transitive_imports_of(name: str, file: Path, homes: Sequence[Path]) -> Iterator[ImportedFile]:
     """Return what a file imports from the folders of a course, directly or through other files.
 
     The framework and declarations are not looked into. Raises `UsageError` and `OSError`.
@@ -67,7 +69,7 @@ def all_imports_of(name: str, file: Path, homes: Sequence[Path]) -> Iterator[Imp
 @lru_cache(maxsize=512)
 def import_statements(source: bytes) -> list[ast.Import | ast.ImportFrom]:
     """Return the imports in a source, also those inside functions. Raises SyntaxError."""
-    nodes: list[ast.AST] = [parse(source)]
+    nodes: list[ast.AST] = [parse_source(source)]
     for node in nodes:  # like `ast.walk`, but faster, since an expression contains no import
         nodes += [child for child in ast.iter_child_nodes(node) if not isinstance(child, ast.expr)]
     return [node for node in nodes if isinstance(node, (ast.Import, ast.ImportFrom))]

@@ -15,8 +15,8 @@ from collections.abc import Iterator
 from functools import lru_cache, partial
 from typing import Any
 
-from emulators.base.remembered import remembered
-from emulators.inspection.source import source_of_file, tree_or_empty
+from emulators.base.remembered import cached_while_files_unchanged
+from emulators.inspection.source import read_source, syntax_tree_or_empty
 
 _OF_SELF = frozenset({"index", "number_of_devices", "medium", "has_work", "ids"})
 _OF_ANYTHING = frozenset({"number_of_devices", "medium", "ids"})
@@ -71,13 +71,13 @@ class CallableList(list[int]):
         return list(self)
 
 
-PLAIN_TYPES: dict[type, Any] = {CallableInt: int, CallableFlag: bool, CallableList: list}
+BUILTIN_BY_LEGACY_TYPE: dict[type, Any] = {CallableInt: int, CallableFlag: bool, CallableList: list}
 """The types that these values have in a message."""
 
 
-def returns_itself(value: object) -> bool:
+def is_legacy_callable(value: object) -> bool:
     """Return whether a value can be called only for the sake of the older syntax."""
-    return type(value) in PLAIN_TYPES or "_returns_itself" in vars(type(value))
+    return type(value) in BUILTIN_BY_LEGACY_TYPE or "_returns_itself" in vars(type(value))
 
 
 def class_uses_calls(cls: type) -> bool:
@@ -87,10 +87,12 @@ def class_uses_calls(cls: type) -> bool:
     """
     bases = cls.__mro__
     modules = dict.fromkeys([base.__module__ for base in bases])
-    return any(vars(base).get("_calls") for base in bases) or any(map(module_uses_calls, modules))
+    return any(vars(base).get("_calls") for base in bases) or any(
+        map(module_uses_legacy_syntax, modules)
+    )
 
 
-def factory_uses_calls(kind: Any) -> bool:
+def factory_uses_legacy_syntax(kind: Any) -> bool:
     """Return whether a class or function that makes devices is written in the older syntax."""
     if isinstance(kind, partial):
         kind = kind.func
@@ -110,14 +112,14 @@ def _files_of(parts: list[Any]) -> set[Any]:
     return {getattr(function, "__globals__", {}).get("__file__") for function in functions}
 
 
-def module_uses_calls(name: str) -> bool:
+def module_uses_legacy_syntax(name: str) -> bool:
     """Return whether the file of a module is written in the older syntax."""
     if name.startswith("emulators.") or name == "builtins":
         return False
     return _file_uses_calls(getattr(sys.modules.get(name), "__file__", None))
 
 
-@remembered
+@cached_while_files_unchanged
 def _file_uses_calls(file: str | None) -> bool:
     try:
         status = os.stat(file or "")
@@ -128,15 +130,15 @@ def _file_uses_calls(file: str | None) -> bool:
 
 @lru_cache(maxsize=64)
 def _read_uses_calls(file: str, changed: int, size: int) -> bool:
-    return source_uses_calls(source_of_file(file))
+    return source_uses_legacy_syntax(read_source(file))
 
 
 @lru_cache(maxsize=64)
-def source_uses_calls(source: bytes) -> bool:
+def source_uses_legacy_syntax(source: bytes) -> bool:
     """Return whether source code uses the older syntax, such as ``self.index()``."""
     if not _MAY_CALL.search(source):
         return False
-    tree = tree_or_empty(source)
+    tree = syntax_tree_or_empty(source)
     classes = {node.name: node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)}
     methods = {name: _methods(node) for name, node in classes.items()}
     defined = frozenset().union(*methods.values())

@@ -8,8 +8,8 @@ from contextlib import suppress
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from emulators.inspection.device_classes import files_of_module
-from emulators.inspection.source import source_of_file, syntax_tree
+from emulators.inspection.device_classes import candidate_files_of_module
+from emulators.inspection.source import cached_syntax_tree, read_source
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -18,7 +18,7 @@ _WITH_DEVICES = tuple(f"emulators.{name}" for name in ("Device", "api.students")
 _OF_FRAMEWORK = {"WorkerDevice": ["WorkerDevice", "Device"]}
 
 
-def lineage(file: Path | str, name: str) -> list[str]:
+def lineage_names(file: Path | str, name: str) -> list[str]:
     """Return the name of a class and those of its bases, nearer ones first. No file is executed."""
     try:
         return list(dict.fromkeys([name, *_Search().names(os.fspath(file), name)]))
@@ -43,7 +43,7 @@ def _statements(source: bytes) -> list[ast.stmt]:
             return [found for part in ast.iter_child_nodes(node) for found in inside(part)]
         return [node] if isinstance(node, ast.stmt) else []
 
-    return inside(syntax_tree(source))
+    return inside(cached_syntax_tree(source))
 
 
 class _Search:
@@ -58,7 +58,7 @@ class _Search:
         key = (file, name, before)
         if key not in self._known:
             self._known[key] = []  # for files that import each other
-            statements = _statements(source_of_file(file))[:before]
+            statements = _statements(read_source(file))[:before]
             found = (
                 self._bound(file, name, statement, place)
                 for place, statement in reversed(list(enumerate(statements)))
@@ -90,7 +90,7 @@ class _Search:
             module, _, inner = f"{source}.{alias.name}{name[len(own) :]}".strip(".").rpartition(".")
         else:
             return []
-        for path in files_of_module(module, file):
+        for path in candidate_files_of_module(module, file):
             if os.path.abspath(path) != os.path.abspath(file):
                 return self.names(path, inner)
         is_certain = own != "*" or (module in _WITH_DEVICES and inner.endswith("Device"))

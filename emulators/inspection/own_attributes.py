@@ -8,7 +8,7 @@ from itertools import pairwise
 from types import FunctionType
 from typing import Any
 
-from emulators.inspection.attributes import LECTURE, PROGRAM, author_of, variables_of
+from emulators.inspection.attributes import LECTURE_AUTHOR, PROGRAM, author_of, variables_of
 
 
 class OwnAttributes:
@@ -23,7 +23,7 @@ class OwnAttributes:
             for base in kind.__mro__[:-1]
             if (author := author_of(base)) != PROGRAM
             for name in _set_by(base)
-            if author != LECTURE or name[0] == "_"
+            if author != LECTURE_AUTHOR or name[0] == "_"
         }
 
     def of(self, holder: object) -> dict[str, Any]:

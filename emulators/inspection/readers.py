@@ -14,9 +14,9 @@ from types import ModuleType
 from typing import Any
 
 from emulators.base.cannot_tell import Missing
-from emulators.inspection.attributes import IMMUTABLE, variables_of
+from emulators.inspection.attributes import IMMUTABLE_TYPES, variables_of
 
-DEEPEST = 6
+MAX_PARTS_DEPTH = 6
 """How far `parts` looks into a value."""
 
 
@@ -32,8 +32,8 @@ def attribute(owner: Any, name: str) -> Any:
     The name is tried with and without a leading underscore. If it is a method, the method is
     called.
     """
-    found = value_of(owner, name)
-    return value_of(owner, f"_{name}") if found is None else found
+    found = read_or_call(owner, name)
+    return read_or_call(owner, f"_{name}") if found is None else found
 
 
 def index_of(device: Any) -> int:
@@ -50,11 +50,11 @@ def required(owner: Any, name: str) -> Any:
     """
     known = [known for known in (name, f"_{name}") if _has(owner, known)]
     if not known:
-        raise missing_in(owner, name)
+        raise missing_attribute_error(owner, name)
     return attribute(owner, name)
 
 
-def missing_in(owner: Any, name: str) -> Missing:
+def missing_attribute_error(owner: Any, name: str) -> Missing:
     """Return the exception for an attribute that an object lacks."""
     return Missing(_in_words(owner), name, f"attribute {name}")
 
@@ -79,7 +79,7 @@ def has_flag(owner: Any, words: str, value: bool = True) -> bool:
     return any(name.lower().replace("_", "").removeprefix("is") in words.split() for name in flags)
 
 
-def value_of(owner: Any, name: str) -> Any:
+def read_or_call(owner: Any, name: str) -> Any:
     """Return the attribute, or the result of the method, with exactly this name; else None."""
     try:
         found = getattr(owner, name, None)
@@ -96,7 +96,7 @@ def table(owner: Any, name: str) -> dict[Any, Any]:
     return found
 
 
-def parts(value: Any, depth: int = DEEPEST) -> Iterator[Any]:
+def parts(value: Any, depth: int = MAX_PARTS_DEPTH) -> Iterator[Any]:
     """Yield a value and all the values inside it, down to `depth` levels."""
     yield value
     if depth == 0 or isinstance(value, (str, bytes, int, float, type(None), type)):
@@ -108,7 +108,7 @@ def parts(value: Any, depth: int = DEEPEST) -> Iterator[Any]:
     else:
         held = variables_of(value).values()
     for part in held:
-        if type(part) in IMMUTABLE:  # a generator for each would take most of the time
+        if type(part) in IMMUTABLE_TYPES:  # a generator for each would take most of the time
             yield part
         else:
             yield from parts(part, depth - 1)

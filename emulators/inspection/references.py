@@ -29,14 +29,14 @@ def classes_used_by(value: object) -> Iterator[type]:
             waiting += _inside(found)
 
 
-def enclosed(function: FunctionType) -> Iterator[tuple[str, object]]:
+def closure_variables(function: FunctionType) -> Iterator[tuple[str, object]]:
     """Return the variables of the functions around a function that it uses."""
     for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
         with contextlib.suppress(ValueError):  # it has no value yet
             yield name, cell.cell_contents
 
 
-def is_of_user(function: FunctionType) -> bool:
+def is_user_function(function: FunctionType) -> bool:
     """Return whether a function is written in a user's file, or in a cell of a notebook."""
     file = function.__code__.co_filename
     is_of_cell = "_ih" in function.__globals__ and file != "<string>"
@@ -58,9 +58,9 @@ def _inside(value: object) -> list[object]:
         return [value.func, value.args, value.keywords]
     if not isinstance(value, FunctionType):
         return []
-    if not is_of_user(value):
+    if not is_user_function(value):
         return []
-    names = {**value.__globals__, **dict(enclosed(value))}
+    names = {**value.__globals__, **dict(closure_variables(value))}
     return [value.__defaults__, *_loaded(value.__code__, names)]
 
 

@@ -16,7 +16,7 @@ from functools import lru_cache
 from importlib.util import decode_source
 from typing import TypeVar
 
-from emulators.base.input_limits import MB, TEXT_BYTES, read_at_most
+from emulators.base.input_limits import MAX_TEXT_BYTES, MB, read_at_most
 
 _Result = TypeVar("_Result")
 _UNNAMED = "<unknown>"
@@ -25,23 +25,25 @@ _UNNAMED = "<unknown>"
 # -- files
 
 
-def source_of_file(path: os.PathLike[str] | str) -> bytes:
+def read_source(path: os.PathLike[str] | str) -> bytes:
     """Return the content of a program's file. Raises SyntaxError for a huge one, and OSError."""
     with open(path, "rb") as file:
-        source = read_at_most(file, TEXT_BYTES)
+        source = read_at_most(file, MAX_TEXT_BYTES)
     if source is None:
-        raise SyntaxError(f"the file has more than {TEXT_BYTES // MB} MB", (str(path), 1, 0, None))
+        raise SyntaxError(
+            f"the file has more than {MAX_TEXT_BYTES // MB} MB", (str(path), 1, 0, None)
+        )
     return source.removeprefix(b"\xef\xbb\xbf")  # of an editor on Windows
 
 
-def decoded(source: bytes) -> str:
+def decode_source_leniently(source: bytes) -> str:
     """Return a source as Python reads it, with line feeds; as UTF-8 where Python cannot."""
-    if undecodable_line(source):
+    if first_undecodable_line(source):
         return source.decode("utf-8-sig", "replace").replace("\r\n", "\n").replace("\r", "\n")
     return decode_source(source + b"\n" if source.endswith(b"\r") else source)  # or it is lost
 
 
-def undecodable_line(source: bytes) -> int:
+def first_undecodable_line(source: bytes) -> int:
     """Return the number of the first line that is not in the encoding of a source, or 0."""
     at = source.find(b"\0")  # of UTF-16
     try:
@@ -53,48 +55,48 @@ def undecodable_line(source: bytes) -> int:
     return source.count(b"\n", 0, at) + 1 if at >= 0 else 0
 
 
-def lines_of(file: str) -> list[str]:
-    """Return the lines of a file or a notebook's cell, as of the last `refresh`; or none."""
+def cached_source_lines(file: str) -> list[str]:
+    """Return the lines of a file or a notebook's cell, as of the last `refresh_line_cache`; or none."""
     return linecache.getlines(file)
 
 
-def refresh(file: str | None = None) -> None:
-    """Let `lines_of` read a file, or every file, anew if it has been edited."""
+def refresh_line_cache(file: str | None = None) -> None:
+    """Let `cached_source_lines` read a file, or every file, anew if it has been edited."""
     linecache.checkcache(file)
 
 
-def forget_lines() -> None:
-    """Let `lines_of` read every file anew, even if its size and time are the same."""
+def clear_line_cache() -> None:
+    """Let `cached_source_lines` read every file anew, even if its size and time are the same."""
     linecache.clearcache()
 
 
-def text_of(file: str) -> str:
+def current_source_text(file: str) -> str:
     """Return the text that a file or a notebook's cell has now; an empty one if there is none."""
-    refresh(file)
-    return "".join(lines_of(file))
+    refresh_line_cache(file)
+    return "".join(cached_source_lines(file))
 
 
 # -- parsing
 
 
-def parse(source: bytes | str, name: str = _UNNAMED) -> ast.Module:
+def parse_source(source: bytes | str, name: str = _UNNAMED) -> ast.Module:
     """Return a new syntax tree of a source, which may be changed. Raises SyntaxError."""
     tree: ast.Module = _parsed_by(ast.parse, source, name)
     return tree
 
 
 @lru_cache(maxsize=64)  # a grader asks again and again
-def syntax_tree(source: bytes | str) -> ast.Module:
+def cached_syntax_tree(source: bytes | str) -> ast.Module:
     """Return the syntax tree of a source, which nobody may change. Raises SyntaxError."""
-    return parse(source)
+    return parse_source(source)
 
 
-def tree_or_empty(source: bytes | str) -> ast.Module:
-    """Return the `syntax_tree` of a source; an empty one if it does not parse."""
+def syntax_tree_or_empty(source: bytes | str) -> ast.Module:
+    """Return the `cached_syntax_tree` of a source; an empty one if it does not parse."""
     try:
-        return syntax_tree(source)
+        return cached_syntax_tree(source)
     except SyntaxError:
-        return syntax_tree("")
+        return cached_syntax_tree("")
 
 
 def parse_expression(text: str) -> ast.expr:
@@ -103,7 +105,7 @@ def parse_expression(text: str) -> ast.expr:
     return tree.body
 
 
-def symbols_of(source: bytes | str, name: str = _UNNAMED) -> symtable.SymbolTable:
+def symbol_table_of(source: bytes | str, name: str = _UNNAMED) -> symtable.SymbolTable:
     """Return the symbol table of a source, in half the time of a tree. Raises SyntaxError."""
     return _parsed_by(symtable.symtable, source, name)
 
@@ -118,7 +120,7 @@ def _parsed_by(
     except (RecursionError, MemoryError):
         raise SyntaxError("the code is nested too deeply", (name, None, None, None)) from None
     except (SyntaxError, ValueError) as error:  # ValueError: a null byte, before Python 3.12
-        if isinstance(source, bytes) and (line := undecodable_line(source)):
+        if isinstance(source, bytes) and (line := first_undecodable_line(source)):
             raise SyntaxError("save the file as UTF-8", (name, line, None, None)) from None
         if isinstance(error, SyntaxError):
             raise

@@ -9,55 +9,55 @@ from types import CodeType, FunctionType, MethodType
 from typing import TypeVar
 
 from emulators.base.errors import is_program_file
-from emulators.inspection.source import text_of, tree_or_empty
+from emulators.inspection.source import current_source_text, syntax_tree_or_empty
 
 _Node = TypeVar("_Node", bound=ast.AST)
 
 
-class Source:
+class ParsedFile:
     """The syntax tree of a file, in which each node knows the one around it."""
 
     def __init__(self, text: str) -> None:
-        self.tree = tree_or_empty(text)
+        self.tree = syntax_tree_or_empty(text)
 
     @cached_property
     def _parents(self) -> dict[ast.AST, ast.AST]:
         return {part: node for node in _nodes_in(self.tree) for part in ast.iter_child_nodes(node)}
 
     @cached_property
-    def functions(self) -> dict[int, ast.FunctionDef]:
+    def functions_by_line(self) -> dict[int, ast.FunctionDef]:
         """All functions and methods, by their first lines."""
-        return {first_line(node): node for node in all_of(ast.FunctionDef, self.tree)}
+        return {first_line(node): node for node in find_nodes(ast.FunctionDef, self.tree)}
 
-    def around(self, node: ast.AST) -> Iterator[ast.AST]:
+    def ancestors(self, node: ast.AST) -> Iterator[ast.AST]:
         """Return the nodes that contain a node, the innermost first."""
         while node in self._parents:
             node = self._parents[node]
             yield node
 
-    def function_of(self, node: ast.AST) -> ast.FunctionDef | None:
+    def enclosing_function(self, node: ast.AST) -> ast.FunctionDef | None:
         """Return the innermost function that contains a node."""
-        return next((up for up in self.around(node) if isinstance(up, ast.FunctionDef)), None)
+        return next((up for up in self.ancestors(node) if isinstance(up, ast.FunctionDef)), None)
 
     def class_name_at(self, line: int) -> str:
         """Return the name of the innermost class that contains a line, or an empty text."""
-        classes = reversed(all_of(ast.ClassDef, self.tree))
+        classes = reversed(find_nodes(ast.ClassDef, self.tree))
         return next((c.name for c in classes if c.lineno <= line <= (c.end_lineno or 0)), "")
 
 
-def source_of(file: str) -> Source:
+def parse_file(file: str) -> ParsedFile:
     """Return the source that a file has now; an empty one if it cannot be read or parsed."""
-    return parsed(text_of(file))
+    return parse_text(current_source_text(file))
 
 
-parsed = lru_cache(maxsize=16)(Source)
+parse_text = lru_cache(maxsize=16)(ParsedFile)
 """Returns the source that has this text."""
 
 
 # -- nodes
 
 
-def all_of(kind: type[_Node], *roots: ast.AST | None) -> list[_Node]:
+def find_nodes(kind: type[_Node], *roots: ast.AST | None) -> list[_Node]:
     """Return the nodes of a kind in some syntax trees, outer ones first."""
     return [node for root in roots if root for node in _nodes_in(root) if isinstance(node, kind)]
 
@@ -92,11 +92,11 @@ def definition_of(function: object) -> ast.FunctionDef | None:
 
 def definition_of_code(code: CodeType) -> ast.FunctionDef | None:
     """Return the ``def`` that some code was compiled from; None if its file has no such one."""
-    found = source_of(code.co_filename).functions.get(code.co_firstlineno)
+    found = parse_file(code.co_filename).functions_by_line.get(code.co_firstlineno)
     return found if found is not None and found.name == code.co_name else None
 
 
-def methods_of(kind: type) -> list[ast.FunctionDef]:
+def student_method_definitions(kind: type) -> list[ast.FunctionDef]:
     """Return the syntax trees of the methods that the student's files give a class."""
     found = (definition_of(value) for base in kind.__mro__ for value in vars(base).values())
     return [method for method in found if method is not None]

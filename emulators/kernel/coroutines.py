@@ -20,11 +20,11 @@ try:
 except ModuleNotFoundError as error:  # in a script or notebook; commands install what they need
     if error.name != "greenlet":  # it is there, and damaged
         raise
-    from emulators.start.virtualenv import pip_install
+    from emulators.start.virtualenv import format_pip_command
 
     raise ModuleNotFoundError(
         "The framework needs two packages that this Python does not have. try: "
-        f"{pip_install('greenlet', 'msgspec', python=sys.executable)} "
+        f"{format_pip_command('greenlet', 'msgspec', python=sys.executable)} "
         "(in a notebook: %pip install greenlet msgspec)",
         name="greenlet",
     ) from None
@@ -61,7 +61,7 @@ class CoroutineBackend(Protocol):
     suspend: Callable[[], Any]
     ident: Callable[[], int]
     """Returns a number that is the same in all coroutines and differs in every foreign thread."""
-    hops: bool
+    can_switch_directly: bool
     """Whether a coroutine may resume another one, instead of the hub."""
 
     def spawn(self, function: Callable[[], None]) -> Coroutine:
@@ -77,7 +77,7 @@ class CoroutineBackend(Protocol):
 Carrier = CoroutineBackend  # its published name
 
 
-def same_thread(ident: Callable[[], int]) -> Callable[[], bool]:
+def make_same_thread_test(ident: Callable[[], int]) -> Callable[[], bool]:
     """Return a function that says whether it is called where `ident` is what it is now.
 
     Each message asks several times. A lock knows its owner much faster than numbers are compared.
@@ -123,7 +123,7 @@ class GreenletBackend:
     """
 
     ident = staticmethod(threading.get_ident)
-    hops = True
+    can_switch_directly = True
 
     def __init__(self) -> None:
         self._hub = getcurrent()

@@ -100,7 +100,7 @@ class Recording:
         return value
 
 
-class Intercepted:
+class InterceptedDecisions:
     """Source of decisions that lets a function take each one: `around(draw)` returns `draw()`."""
 
     def __init__(self, inner: DecisionSource, around: Callable[[Callable[[], Any]], Any]) -> None:

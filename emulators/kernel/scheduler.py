@@ -19,18 +19,18 @@ from emulators.kernel.coroutines import (
     CoroutineBackend,
     GreenletBackend,
     Killed,
-    same_thread,
+    make_same_thread_test,
 )
 from emulators.kernel.decisions import DecisionSource, ReplayDiverged
 from emulators.kernel.drifting_clock import DriftingClock
-from emulators.kernel.this_thread import in_this_thread
+from emulators.kernel.this_thread import thread_state
 from emulators.kernel.time_units import NEVER, seconds, ticks
 
 _new = object.__new__
 _MOST_KILLS = 3
 _MOST_WAITS_WHILE_ENDING = 10
 _RANKS = 1 << 41
-_begun: set[Coroutine | None] = set()
+_started_coroutines: set[Coroutine | None] = set()
 """What has begun and not ended, of runs that are thrown away as well, and what swallows every exit.
 Python may not collect it: that would resume it, when what it needs may be gone."""
 
@@ -45,44 +45,53 @@ class Resumable(Protocol):
         """Whether another task may resume it: it has begun and not ended."""
 
     @property
-    def is_void(self) -> bool:
+    def is_done(self) -> bool:
         """Whether it has ended or was cancelled, so that resuming it does nothing."""
 
 
-def _nothing() -> None:
+def _do_nothing() -> None:
     """Do nothing: replaces `resume` of a task or timer that has ended."""
 
 
 def _insist_on_end(coroutine: Coroutine) -> None:
     """End a coroutine that swallows `Killed`: the handlers of a loaded file let it pass now."""
-    before, in_this_thread.insists_on_end = in_this_thread.insists_on_end, True
+    before, thread_state.is_force_killing = thread_state.is_force_killing, True
     try:
         any(coroutine.kill() for _ in range(_MOST_WAITS_WHILE_ENDING))
     finally:
-        in_this_thread.insists_on_end = before
+        thread_state.is_force_killing = before
 
 
 class Task:
     """A function that runs as a coroutine, such as `run` of a device.
 
-    `number` is unique in a run. `at_end` is called when the function has returned, failed or was
+    `number` is unique in a run. `end_callbacks` is called when the function has returned, failed or was
     killed. `owner` belongs to whoever spawned the task; the kernel never looks at it. `waiting`
     says in words what the task waits for while only another task can resume it. `started` tells
     whether the function has begun and not ended: only then may another task resume it, because
     whoever is begun by a task lies on its stack.
     """
 
-    __slots__ = ("at_end", "coroutine", "started", "name", "number", "owner", "resume", "waiting")
+    __slots__ = (
+        "end_callbacks",
+        "coroutine",
+        "started",
+        "name",
+        "number",
+        "owner",
+        "resume",
+        "wait_reason",
+    )
 
     def __init__(self, number: int, name: str, owner: Any) -> None:
         self.number = number
         self.name = name
         self.owner = owner
-        self.resume: Callable[[], Any] = _nothing
+        self.resume: Callable[[], Any] = _do_nothing
         self.coroutine: Coroutine | None = None
         self.started = False
-        self.at_end: list[Callable[[], Any]] = []
-        self.waiting = ""
+        self.end_callbacks: list[Callable[[], Any]] = []
+        self.wait_reason = ""
 
     @property
     def alive(self) -> bool:
@@ -90,12 +99,12 @@ class Task:
         return self.coroutine is not None
 
     @property
-    def is_void(self) -> bool:
+    def is_done(self) -> bool:
         """Whether the function has ended."""
         return self.coroutine is None
 
 
-class Timer:
+class TimerHandle:
     """Calls a function at a time of the virtual clock, outside every task.
 
     Only one that a program has set has an `owner`, and its `duration` in ticks. The timeout of a
@@ -113,12 +122,12 @@ class Timer:
 
     def cancel(self) -> None:
         """Cancel the timer: its function is not called."""
-        self.resume = _nothing
+        self.resume = _do_nothing
 
     @property
-    def is_void(self) -> bool:
+    def is_done(self) -> bool:
         """Whether the timer was cancelled."""
-        return self.resume is _nothing
+        return self.resume is _do_nothing
 
 
 class Scheduler:
@@ -145,7 +154,7 @@ class Scheduler:
         self.choices = choices
         self.now = 0
         self.steps = 0
-        self.inputs = 0
+        self.input_count = 0
         """How often a task has read the clock or drawn a number."""
         self.actual_duration: Callable[[int], int] = int
         """Returns how many ticks a wait really takes; by a real clock, more than were requested."""
@@ -159,7 +168,7 @@ class Scheduler:
         self.ready: deque[Resumable] = deque()
         self.timers: list[tuple[int, int, Resumable]] = []
         self.tasks: dict[Task, None] = {}
-        self.most_spare = 0
+        self.max_spare_coroutines = 0
         """How many coroutines of ended tasks are kept for new ones, until `kill_all`. To start one
         takes as long as three messages."""
         self._spare: list[tuple[Coroutine, list[Any]]] = []
@@ -168,23 +177,23 @@ class Scheduler:
         self.on_idle: Callable[[], bool] | None = None
         self.on_task_end: Callable[[Task, BaseException | None], None] = lambda task, error: None
         self.on_refusal: Callable[[Exception], None] = lambda error: None
-        self.numbered: dict[Any, int] = {}
+        self.hash_counters: dict[Any, int] = {}
         """By owner: how many objects have got a number as their hash."""
         self.after_step: list[Callable[[Resumable | None], None]] = []
         self.on_switch: Callable[[Any], None] | None = None
         """If set, it is called with the owner whose code runs next. It needs an `after_step`,
         without which tasks resume each other directly."""
-        self.at_switch_point: Callable[[Task, str], None] | None = None
+        self.on_switch_point: Callable[[Task, str], None] | None = None
         """If set, it is called where a thread may let others run first, with what it does next."""
-        self.switched: list[Any] = []
+        self.preempted_owners: list[Any] = []
         """The owners of the tasks that stand still at such a point, in the middle of their work."""
-        self.stopped = ""
+        self.stop_reason = ""
         self.interrupted = False
         self._halt = False
-        self._carrier: CoroutineBackend | None = None
-        self.suspend: Callable[[], Any] = _nothing
-        self.thread = 0
-        self.is_at_home: Callable[[], bool] = bool
+        self._backend: CoroutineBackend | None = None
+        self.suspend: Callable[[], Any] = _do_nothing
+        self.thread_id = 0
+        self.is_on_run_thread: Callable[[], bool] = bool
         """Returns whether the calling thread is the one that runs the tasks."""
 
     def next_serial(self) -> int:
@@ -196,26 +205,26 @@ class Scheduler:
 
     def attach(self, carrier: CoroutineBackend | None = None) -> None:
         """Bind the scheduler to the calling thread, the only one that may run its tasks."""
-        self._carrier = carrier or GreenletBackend()
-        self.suspend, ident = self._carrier.suspend, self._carrier.ident
-        self.thread, self.is_at_home = ident(), same_thread(ident)
+        self._backend = carrier or GreenletBackend()
+        self.suspend, ident = self._backend.suspend, self._backend.ident
+        self.thread_id, self.is_on_run_thread = ident(), make_same_thread_test(ident)
 
     def attach_to_current_greenlet(self) -> None:
         """Let the caller run the tasks, even if it is itself a task of another scheduler."""
-        assert self._carrier is not None, "attach() comes first"
-        self._carrier.move(task.coroutine for task in self.tasks if task.coroutine is not None)
-        self.suspend = self._carrier.suspend
+        assert self._backend is not None, "attach() comes first"
+        self._backend.move(task.coroutine for task in self.tasks if task.coroutine is not None)
+        self.suspend = self._backend.suspend
 
     def spawn(self, function: Callable[[], Any], name: str, owner: Any = None) -> Task:
         """Return a new task for `function`, ready to run."""
-        assert self._carrier is not None, "attach() comes first"
+        assert self._backend is not None, "attach() comes first"
         task = Task(self.next_serial(), name, owner)
         if self._spare:
             task.coroutine, job = self._spare.pop()
             job += task, function
         else:
             job = [task, function]
-            task.coroutine = self._carrier.spawn(lambda: self._work(job))
+            task.coroutine = self._backend.spawn(lambda: self._work(job))
         task.resume = task.coroutine.resume
         self.tasks[task] = None
         self.ready.append(task)
@@ -224,7 +233,9 @@ class Scheduler:
     def _work(self, job: list[Any]) -> None:
         """Run a task; then the next that is put into `job`, as long as the coroutine is reused."""
         coroutine = job[0].coroutine
-        while self._body(*job) and len(self._spare) < self.most_spare and not copy_context():
+        while (
+            self._body(*job) and len(self._spare) < self.max_spare_coroutines and not copy_context()
+        ):
             job.clear()
             self._spare.append((coroutine, job))
             try:
@@ -238,7 +249,7 @@ class Scheduler:
         error: BaseException | None = None
         task.started = True
         coroutine = task.coroutine
-        _begun.add(coroutine)
+        _started_coroutines.add(coroutine)
         try:
             function()
         except (Killed, SystemExit):
@@ -252,7 +263,7 @@ class Scheduler:
                 raise KeyboardInterrupt from None
             error = raised
         finally:
-            _begun.discard(coroutine)
+            _started_coroutines.discard(coroutine)
         is_alive = task.alive
         self._forget(task)
         self.on_task_end(task, error)
@@ -261,11 +272,11 @@ class Scheduler:
     def _forget(self, task: Task) -> None:
         if task.coroutine is None:  # it was killed, and now has ended
             return
-        task.coroutine, task.resume, task.started = None, _nothing, False
+        task.coroutine, task.resume, task.started = None, _do_nothing, False
         self.tasks.pop(task, None)
-        for call in task.at_end:
+        for call in task.end_callbacks:
             call()
-        task.at_end.clear()  # they refer to the task, which would wait for the garbage collector
+        task.end_callbacks.clear()  # they refer to the task, which would wait for the garbage collector
 
     def kill(self, task: Task) -> None:
         """End a suspended task; its ``finally`` blocks run."""
@@ -284,16 +295,16 @@ class Scheduler:
 
     # -- what a task calls
 
-    def task(self) -> Task | None:
+    def current_task(self) -> Task | None:
         """Return the running task, or None outside every task."""
         current = self.current
-        if isinstance(current, Task) and self.is_at_home():
+        if isinstance(current, Task) and self.is_on_run_thread():
             return current
         return None
 
-    def owner(self) -> Any:
+    def current_owner(self) -> Any:
         """Return the owner of the code that is running, in a task or not."""
-        task = self.task()
+        task = self.current_task()
         return self.callback_owner if task is None else task.owner
 
     @contextmanager
@@ -307,7 +318,7 @@ class Scheduler:
         finally:
             self.callback_owner = before
             if self.on_switch is not None:
-                self.on_switch(self.owner())
+                self.on_switch(self.current_owner())
 
     def pause(self, duration: int) -> None:
         """Suspend the running task for `duration` ticks.
@@ -334,15 +345,15 @@ class Scheduler:
 
     def local_time(self) -> int:
         """Return the time that the running task reads from its clock."""
-        return self.own_clock().reading(self.now) if self.clocks else self.now
+        return self.local_clock().reading(self.now) if self.clocks else self.now
 
     def time_stamp(self) -> int:
         """Return the same time for a log, on which nothing in the run depends."""
         return self.local_time()
 
-    def own_clock(self) -> DriftingClock:
+    def local_clock(self) -> DriftingClock:
         """Return the clock of the code that is running."""
-        return self.clocks.get(self.owner(), DriftingClock())
+        return self.clocks.get(self.current_owner(), DriftingClock())
 
     def advance_clock(self, owner: Any, duration: int) -> None:
         """Put the clock of an owner forward."""
@@ -351,7 +362,7 @@ class Scheduler:
 
     def true_duration(self, duration: int) -> int:
         """Return how many ticks pass until the clock of the running task has gone on so far."""
-        return self.own_clock().true_duration(self.now, duration) if self.clocks else duration
+        return self.local_clock().true_duration(self.now, duration) if self.clocks else duration
 
     def local_time_after(self, duration: int) -> int:
         """Return the local time at which a wait of `duration` ticks ends."""
@@ -384,23 +395,25 @@ class Scheduler:
         """Suspend the running task until another one wakes it; `waiting` says for what it waits."""
         task = self.current
         assert isinstance(task, Task)
-        task.waiting = waiting
+        task.wait_reason = waiting
         self.suspend()
-        task.waiting = ""
+        task.wait_reason = ""
 
     def wake(self, task: Task) -> None:
         """Make a suspended task ready to run."""
         self.ready.append(task)
 
-    def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
+    def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
         """Call `function` outside every task when the clock reaches `time` (ticks)."""
-        timer = _new(Timer)  # each wait needs one, and `__init__` would take half of this time
+        timer = _new(
+            TimerHandle
+        )  # each wait needs one, and `__init__` would take half of this time
         timer.resume = function
         self._serial = serial = self._serial + 1
         heappush(self.timers, (time, serial, timer))
         return timer
 
-    def call_for(self, owner: Any, time: int, function: Callable[[], Any]) -> Timer:
+    def call_at_for_owner(self, owner: Any, time: int, function: Callable[[], Any]) -> TimerHandle:
         """Do the same for a timer that the program of an owner has set."""
         timer = self.call_at(time, function)
         timer.owner, timer.duration = owner, time - self.now
@@ -408,9 +421,9 @@ class Scheduler:
 
     def call_soon(self, function: Callable[[], Any]) -> None:
         """Call `function` outside every task, after those that are ready now."""
-        self.ready.append(Timer(function))
+        self.ready.append(TimerHandle(function))
 
-    def cancel(self, timer: Timer) -> None:
+    def cancel(self, timer: TimerHandle) -> None:
         """Cancel a timer of `call_at`."""
         timer.cancel()
 
@@ -420,19 +433,19 @@ class Scheduler:
         It takes no serial number, so it changes the order of nothing else.
         """
         self._firsts += 1
-        heappush(self.timers, (time, ((rank - _RANKS) << 40) + self._firsts, Timer(function)))
+        heappush(self.timers, (time, ((rank - _RANKS) << 40) + self._firsts, TimerHandle(function)))
 
     # -- the loop
 
     def stop(self, reason: str) -> None:
         """Stop `run` before the next task; the reason of the first call is kept."""
-        self.stopped = self.stopped or reason
+        self.stop_reason = self.stop_reason or reason
         self._halt = True
 
     def interrupt(self) -> None:
         """Suspend the running task and let `run` return; the next `run` continues with it."""
         self.interrupted = self._halt = True
-        if self.task() is not None and self.current is not None:
+        if self.current_task() is not None and self.current is not None:
             self.ready.appendleft(self.current)
             self.suspend()
 
@@ -440,7 +453,7 @@ class Scheduler:
         """Return a number that grows as long as no task runs for ever."""
         return self.steps + self.now
 
-    def peek(self) -> int | None:
+    def next_due_time(self) -> int | None:
         """Return the time at which the next task or timer is due, or None if there is none."""
         if self.ready:
             return self.now
@@ -456,12 +469,14 @@ class Scheduler:
         Return whether something may be left: True only after a single step (`once`).
         """
         ready, timers = self.ready, self.timers
-        carrier, watchers = self._carrier, self.after_step
+        carrier, watchers = self._backend, self.after_step
         for watch in watchers:
             watch(None)
-        self.switch_directly_ready = carrier is not None and carrier.hops and not (once or watchers)
+        self.switch_directly_ready = (
+            carrier is not None and carrier.can_switch_directly and not (once or watchers)
+        )
         self.switch_directly_timed = self.switch_directly_ready and self.on_idle is None
-        self._halt, self.interrupted = bool(self.stopped), False
+        self._halt, self.interrupted = bool(self.stop_reason), False
         while not self._halt:
             if ready:
                 item = ready.popleft()
@@ -489,7 +504,7 @@ class Scheduler:
 
     def _resume_watched(self, item: Resumable) -> None:
         if self.on_switch is not None:
-            self.on_switch(self.owner())
+            self.on_switch(self.current_owner())
         item.resume()
         for watch in self.after_step:
             watch(item)
@@ -510,19 +525,19 @@ class Scheduler:
 
 def active_scheduler() -> Scheduler | None:
     """Return the scheduler that is active in the calling thread, or None."""
-    scheduler: Scheduler | None = in_this_thread.active[0]
+    scheduler: Scheduler | None = thread_state.active[0]
     return scheduler
 
 
 def set_active_scheduler(scheduler: Scheduler | None) -> Scheduler | None:
     """Set the active scheduler of the calling thread, and return the previous one."""
     before = active_scheduler()
-    in_this_thread.active = (scheduler, *in_this_thread.active[1:])
+    thread_state.active = (scheduler, *thread_state.active[1:])
     return before
 
 
 @contextmanager
-def active(scheduler: Scheduler) -> Iterator[None]:
+def activate_scheduler(scheduler: Scheduler) -> Iterator[None]:
     """Context manager: make `scheduler` the active one of this thread."""
     before = set_active_scheduler(scheduler)
     try:

@@ -13,14 +13,14 @@ class _Active(threading.local):
     """
 
     active: tuple[Any, Any, Any] = (None, None, {})
-    insists_on_end = False
+    is_force_killing = False
     """Whether a task is being ended that has swallowed `Killed` several times."""
 
 
-in_this_thread = _Active()
+thread_state = _Active()
 
 
-def repeats_first_release() -> bool:
+def is_replaying_first_release() -> bool:
     """Return whether the active emulator repeats a recording by the rules of the first release."""
-    emulator = in_this_thread.active[1]
+    emulator = thread_state.active[1]
     return emulator is not None and emulator.first_release

@@ -9,7 +9,7 @@ ROUND = TICKS_PER_SECOND // 10
 """The length of one synchronous round in ticks. A tick is a microsecond, and a round is 0.1 virtual
 seconds.
 """
-LATENCY = (0.0, 0.05)
+DEFAULT_LATENCY = (0.0, 0.05)
 """Virtual seconds that a message is usually in transit, drawn evenly."""
 NEVER = 2**63 - 1
 """A time that no run reaches; `sys.maxsize` is less than an hour where Python has 32 bits."""

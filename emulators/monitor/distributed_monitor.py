@@ -17,20 +17,28 @@ from time import monotonic
 from types import TracebackType
 from typing import Generic, Protocol, TypeVar
 
-from emulators.monitor.lost_token_recovery import Action, Done, Enter, Note, Send, Ticket, Timing
+from emulators.monitor.lost_token_recovery import (
+    DoneAction,
+    EnterAction,
+    Note,
+    ProtocolAction,
+    Send,
+    Ticket,
+    Timing,
+)
 from emulators.monitor.suzuki_kasami import Protocol as Algorithm
 from emulators.monitor.zeromq_sockets import (
-    LARGEST_FRAME,
-    CurveKeys,
+    MAX_FRAME_BYTES,
     FrameArrived,
     MonitorClosed,
     MonitorError,
+    MonitorKeys,
     MonitorSockets,
     UpdateLost,
     import_zmq,
     is_loopback,
     parse_address,
-    resolve,
+    resolve_host,
 )
 
 log = logging.getLogger("emulators.monitor")
@@ -39,7 +47,7 @@ _TICK = 0.1  # seconds: how late a repetition may be
 _PATIENCE = 2.0  # seconds after which it is said for which processes this one waits
 
 
-class State(Protocol):
+class SerializableState(Protocol):
     """Interface of the shared state: it can be converted to bytes and back."""
 
     def serialize(self) -> bytes:
@@ -49,9 +57,9 @@ class State(Protocol):
         """Set the state from bytes that `serialize` has returned."""
 
 
-S = TypeVar("S", bound=State)
+S = TypeVar("S", bound=SerializableState)
 R = TypeVar("R")
-_Turn = SimpleQueue["Enter | Done | MonitorError"]
+_Turn = SimpleQueue["EnterAction | DoneAction | MonitorError"]
 
 
 class DistributedMonitor(Generic[S]):
@@ -110,9 +118,9 @@ class DistributedMonitor(Generic[S]):
             incarnation=secrets.randbits(31),
             timing=Timing(
                 start=start_delay,
-                beat=detection / 4,
+                heartbeat=detection / 4,
                 detection=detection,
-                repeat=min(0.25, detection / 4),
+                retransmit=min(0.25, detection / 4),
                 presume=presume_dead,
             ),
             deaf=True,
@@ -161,7 +169,7 @@ class DistributedMonitor(Generic[S]):
         self._turns.pop(ticket, None)
         if isinstance(done, MonitorError):
             raise done
-        if isinstance(done, Done) and done.lost:
+        if isinstance(done, DoneAction) and done.lost:
             raise UpdateLost(
                 "the other processes presumed this one dead, so the task's changes were undone"
             )
@@ -176,7 +184,7 @@ class DistributedMonitor(Generic[S]):
                 return
             self._closed = True
             closed = MonitorClosed("the monitor was closed before the task was done")
-            for ticket in self._algorithm.waiting():
+            for ticket in self._algorithm.waiting_tickets():
                 self._turns[ticket].put(closed)
                 self._algorithm.withdraw(ticket, monotonic())
         self._act(lambda: self._algorithm.leave(monotonic()))
@@ -217,7 +225,7 @@ class DistributedMonitor(Generic[S]):
             entered = turn.get()
             if isinstance(entered, MonitorError):
                 raise entered
-            assert isinstance(entered, Enter)
+            assert isinstance(entered, EnterAction)
             if self._bytes != entered.state:
                 self._bytes = None
                 self._state.deserialize(entered.state)
@@ -244,7 +252,7 @@ class DistributedMonitor(Generic[S]):
                         if isinstance(one, FrameArrived):
                             self._algorithm.receive(one.frame, monotonic(), one.sender)
                         else:
-                            self._algorithm.lost(one.index, monotonic())
+                            self._algorithm.on_process_died(one.index, monotonic())
                     self._look_around(monotonic())
                     self._do()
         except Exception as error:
@@ -261,12 +269,12 @@ class DistributedMonitor(Generic[S]):
         if now >= self._patient_until:
             self._patient_until = inf
             for index in self._algorithm.peers:
-                if self._algorithm.peers[index].heard is None:
+                if self._algorithm.peers[index].last_heard is None:
                     log.warning("waiting for process %d at %s", index, self.addresses[index])
         if now >= self._looked + _TICK:
             self._looked = now
-            for index in self._endpoint.listeners():
-                self._algorithm.hears(index, now)
+            for index in self._endpoint.new_subscribers():
+                self._algorithm.on_subscribed(index, now)
         if self._algorithm.deadline() <= now:
             self._algorithm.tick(now)
 
@@ -283,7 +291,7 @@ class DistributedMonitor(Generic[S]):
         if self._algorithm.finished:
             self._finished.set()
 
-    def _do_one(self, action: Action) -> None:
+    def _do_one(self, action: ProtocolAction) -> None:
         if self._stopping:
             return
         if isinstance(action, Send):
@@ -297,28 +305,28 @@ class DistributedMonitor(Generic[S]):
 def _fitting(data: object) -> bytes:
     if not isinstance(data, bytes):
         raise MonitorError(f"serialize() has to return bytes, not {type(data).__name__}")
-    if len(data) > LARGEST_FRAME // 2:
-        raise MonitorError(f"a state of {len(data)} bytes; the limit is {LARGEST_FRAME // 2}")
+    if len(data) > MAX_FRAME_BYTES // 2:
+        raise MonitorError(f"a state of {len(data)} bytes; the limit is {MAX_FRAME_BYTES // 2}")
     return data
 
 
 def _checked_keys(
     secret: bytes | None, public: Sequence[bytes] | None, processes: int
-) -> CurveKeys | None:
+) -> MonitorKeys | None:
     if (secret is None) != (public is None):
         raise MonitorError("secret_key and public_keys go together: give both or neither")
     if secret is None or public is None:
         return None
     if len(public) != processes:
         raise MonitorError(f"{len(public)} public keys for {processes} addresses")
-    return CurveKeys(secret, list(public))
+    return MonitorKeys(secret, list(public))
 
 
 def _check(index: int, addresses: Sequence[str], trusted: bool) -> None:
     if not 0 <= index < len(addresses):
         raise MonitorError(f"index {index} of {len(addresses)} addresses; the first one is 0")
     parsed = [parse_address(address) for address in addresses]
-    if len({(resolve(host), port) for host, port in parsed}) < len(addresses):
+    if len({(resolve_host(host), port) for host, port in parsed}) < len(addresses):
         raise MonitorError("two processes have the same address")
     for address in addresses:
         if not trusted and not is_loopback(parse_address(address)[0]):

@@ -27,13 +27,13 @@ from math import inf
 from typing import Protocol
 
 from emulators.monitor.mutual_exclusion_messages import (
-    LARGEST,
-    Control,
-    Copy,
-    Election,
-    Grant,
+    MAX_FIELD_VALUE,
+    ControlFrame,
+    RecoveryGrant,
+    RecoveryReply,
+    RecoveryRequest,
+    TokenCopy,
     TokenState,
-    Vote,
 )
 
 _EPOCH = 20
@@ -49,7 +49,7 @@ def enter_epoch(body: TokenState, number: int, index: int) -> TokenState:
     """Return a token content with a new epoch, that process `index` begins."""
     ln = list(body.ln)
     ln[index] += (number - epoch_of(body)) << _EPOCH
-    if ln[index] > LARGEST:
+    if ln[index] > MAX_FIELD_VALUE:
         raise OverflowError("the epochs are used up: restart all processes")
     return replace(body, ln=tuple(ln))
 
@@ -57,8 +57,8 @@ def enter_epoch(body: TokenState, number: int, index: int) -> TokenState:
 class TokenProtocol(Protocol):
     """The part of a process's token protocol that the recovery uses."""
 
-    me: int
-    number: int
+    index: int
+    process_count: int
     timing: Timing
     peers: Membership
     rn: list[int]
@@ -66,39 +66,39 @@ class TokenProtocol(Protocol):
     holds: bool
     ready: bool
 
-    def serve(self, now: float) -> None:
+    def advance(self, now: float) -> None:
         """Use the token, request it, or pass it on."""
 
-    def believe(self, body: TokenState) -> None:
+    def adopt_token_state(self, body: TokenState) -> None:
         """Store the newest known state of the token."""
 
-    def begin(self, body: TokenState) -> None:
+    def take_regenerated_token(self, body: TokenState) -> None:
         """Take the token in a new epoch."""
 
-    def not_the_first(self) -> None:
+    def give_up_initial_token(self) -> None:
         """Give up the initial token."""
 
-    def publish(self, control: Control, to: int | None = None) -> None:
+    def publish(self, control: ControlFrame, to: int | None = None) -> None:
         """Send a frame, to one process or to all."""
 
-    def do(self, action: Action) -> None:
+    def emit(self, action: ProtocolAction) -> None:
         """Have an action carried out."""
 
 
 class TokenRecovery:
     """Finds out whether the token is lost, and replaces it after asking all processes.
 
-    `holder` had the token last, as far as is known. `promised` is the largest ballot that was
+    `holder` had the token last, as far as is known. `promised_ballot` is the largest ballot that was
     answered: bodies of lower epochs are not believed.
     """
 
     def __init__(self, protocol: TokenProtocol) -> None:
         self._protocol = protocol
         self.holder: int | None = None
-        self.promised = 0
+        self.promised_ballot = 0
         self._has_left = False  # who should have had the token has ended in good order
         self._suspect_at = inf  # when the token counts as missing
-        self._answers: dict[int, Vote] | None = None  # in a census of our own
+        self._answers: dict[int, RecoveryReply] | None = None  # in a census of our own
         self._patience_ends = inf  # of a census of our own: then a majority is enough
         self._asked = 0.0
 
@@ -108,20 +108,20 @@ class TokenRecovery:
         return self._suspect_at != inf
 
     @property
-    def pending(self) -> bool:
+    def is_pending(self) -> bool:
         """Whether this process has voted, and does not know the result yet."""
-        return self.promised > epoch_of(self._protocol.newest)
+        return self.promised_ballot > epoch_of(self._protocol.newest)
 
-    def believes(self, body: TokenState) -> bool:
+    def accepts(self, body: TokenState) -> bool:
         """Return whether to accept a token content: not from an epoch before the last vote."""
-        return epoch_of(body) >= self.promised
+        return epoch_of(body) >= self.promised_ballot
 
     # -- signs of the token
 
-    def claimed(self, holder: int, now: float) -> None:
+    def record_holder(self, holder: int, now: float) -> None:
         """Note which process has the token, or would have it if it had not left before."""
         peers = self._protocol.peers
-        self._has_left = holder in peers and peers[holder].left
+        self._has_left = holder in peers and peers[holder].has_left
         self.holder = None if self._has_left else holder
         self._answers = None
         self._suspect_at = now + self._detection
@@ -131,7 +131,7 @@ class TokenRecovery:
         if not self.knows_token:
             self._suspect_at = now + self._detection
 
-    def handed_on(self, index: int, now: float) -> None:
+    def on_token_handed_on(self, index: int, now: float) -> None:
         """Note that a process which leaves has passed on the token, if it had it.
 
         If nobody has it then, it was still on its way to the process.
@@ -141,7 +141,7 @@ class TokenRecovery:
             self._has_left = True
             self._suspect_at = now + self._detection
 
-    def ended(self, index: int, now: float) -> None:
+    def on_process_ended(self, index: int, now: float) -> None:
         """Note that a process has ended; if it had the token, that is lost."""
         if index == self.holder:
             self.holder = None
@@ -155,22 +155,22 @@ class TokenRecovery:
     def _due(self, now: float) -> float:
         """Return when this process starts the search, later than those with a smaller index."""
         peers = self._protocol.peers
-        before = [index for index in peers.alive(now) if index < self._protocol.me]
+        before = [index for index in peers.alive(now) if index < self._protocol.index]
         missing = min(self._suspect_at, peers.silent_since(self.holder) + self._detection)
         return missing + len(before) * self._detection
 
     def deadline(self) -> float:
         """Return the time at which `tick` has to be called next."""
-        return inf if self._answers is None else self._asked + self._protocol.timing.repeat
+        return inf if self._answers is None else self._asked + self._protocol.timing.retransmit
 
     def tick(self, now: float) -> None:
         """Start the search for a token that seems lost, or repeat its unanswered questions."""
         protocol = self._protocol
         if self._answers is not None:
             self._go_on(now)
-        elif not protocol.ready or (protocol.holds and not self.pending) or now < self._due(now):
+        elif not protocol.ready or (protocol.holds and not self.is_pending) or now < self._due(now):
             pass
-        elif self.holder is not None and protocol.peers.foreign(self.holder):
+        elif self.holder is not None and protocol.peers.is_foreign(self.holder):
             self._suspect_at = now + self._detection  # it will not say so, but there it is
         else:
             self._start(now)
@@ -179,31 +179,35 @@ class TokenRecovery:
 
     def _start(self, now: float) -> None:
         protocol = self._protocol
-        largest = max(self.promised, epoch_of(protocol.newest) + 1)
-        self.promised = (largest // protocol.number + 1) * protocol.number + protocol.me
+        largest = max(self.promised_ballot, epoch_of(protocol.newest) + 1)
+        self.promised_ballot = (
+            largest // protocol.process_count + 1
+        ) * protocol.process_count + protocol.index
         self._answers = {}
         self._patience_ends = now + self._detection
-        protocol.do(Note("the token is missing: asking all processes"))
+        protocol.emit(Note("the token is missing: asking all processes"))
         self._ask(now)
         self._conclude(now)
 
     def _ask(self, now: float) -> None:
         self._asked = now
-        self._protocol.publish(Election(self._protocol.me, self.promised))
+        self._protocol.publish(RecoveryRequest(self._protocol.index, self.promised_ballot))
 
     def _go_on(self, now: float) -> None:
-        if now >= self._asked + self._protocol.timing.repeat:
+        if now >= self._asked + self._protocol.timing.retransmit:
             self._ask(now)
         self._conclude(now)
 
-    def on_answer(self, answer: Vote, now: float) -> None:
+    def on_recovery_reply(self, answer: RecoveryReply, now: float) -> None:
         """Handle the vote of another process in this process's search for the lost token."""
-        if self._answers is None or answer.ballot != self.promised:
+        if self._answers is None or answer.ballot != self.promised_ballot:
             return
-        if answer.promised > self.promised:
-            self._promise(answer.promised, now)
-        elif epoch_of(answer.body) >= self.promised - 1:  # an epoch runs over into the next one
-            self.promised = epoch_of(answer.body) + 1
+        if answer.promised_ballot > self.promised_ballot:
+            self._promise(answer.promised_ballot, now)
+        elif (
+            epoch_of(answer.body) >= self.promised_ballot - 1
+        ):  # an epoch runs over into the next one
+            self.promised_ballot = epoch_of(answer.body) + 1
             self._start(now)
         else:
             self._answers[answer.sender] = answer
@@ -211,7 +215,7 @@ class TokenRecovery:
 
     def _promise(self, ballot: int, now: float) -> None:
         """Vote for the search of another process, and stop an own one."""
-        self.promised = ballot
+        self.promised_ballot = ballot
         self._answers = None
         self._suspect_at = now + self._detection
 
@@ -220,18 +224,18 @@ class TokenRecovery:
         if self._answers is None:
             return
         protocol = self._protocol
-        answers = [self._own_answer(self.promised), *self._answers.values()]
+        answers = [self._own_answer(self.promised_ballot), *self._answers.values()]
         newest = max(answers, key=lambda one: (one.body.age, one.holds))
         if not self._have_enough_answered(newest.holds, now):
             return
         for answer in answers:
             protocol.rn = list(map(max, protocol.rn, answer.rn))
-        if newest.holds and newest.sender != protocol.me:
+        if newest.holds and newest.sender != protocol.index:
             self._answers = None
             self._suspect_at = now + self._detection
-            protocol.publish(Grant(protocol.me, self.promised), newest.sender)
-        elif newest.holder is not None and protocol.peers.foreign(newest.holder):
-            self.claimed(newest.holder, now)
+            protocol.publish(RecoveryGrant(protocol.index, self.promised_ballot), newest.sender)
+        elif newest.holder is not None and protocol.peers.is_foreign(newest.holder):
+            self.record_holder(newest.holder, now)
         else:
             self._begin_epoch(newest.body, now, is_new=not newest.holds)
 
@@ -240,8 +244,8 @@ class TokenRecovery:
         assert self._answers is not None
         peers = self._protocol.peers
         known = {index for answer in self._answers.values() for index in answer.members}
-        known = (known | set(peers.members()) | set(self._answers)) - {self._protocol.me}
-        asked = {index for index in known if not peers[index].dead}
+        known = (known | set(peers.members()) | set(self._answers)) - {self._protocol.index}
+        asked = {index for index in known if not peers[index].is_dead}
         answered = asked & set(self._answers)
         is_majority = (len(answered) + 1) * 2 > len(asked) + 1
         patient = now < self._patience_ends and not asked & set(peers.alive(now)) <= answered
@@ -251,27 +255,29 @@ class TokenRecovery:
         """Take the token in a new epoch, and tell all others."""
         protocol = self._protocol
         if is_new:
-            protocol.believe(body)  # before our entry in LN grows: work of ours may be lost
+            protocol.adopt_token_state(
+                body
+            )  # before our entry in LN grows: work of ours may be lost
             how = (
                 "arrived after its receiver had left"
                 if self._has_left
                 else "was lost with its holder"
             )
             text = f"the token {how}, and is regenerated"
-            protocol.do(Note(text, warning=not self._has_left))
-        protocol.begin(enter_epoch(body, self.promised, protocol.me))
-        self.claimed(protocol.me, now)
-        protocol.publish(Copy(protocol.me, True, protocol.newest))
-        protocol.serve(now)
+            protocol.emit(Note(text, warning=not self._has_left))
+        protocol.take_regenerated_token(enter_epoch(body, self.promised_ballot, protocol.index))
+        self.record_holder(protocol.index, now)
+        protocol.publish(TokenCopy(protocol.index, True, protocol.newest))
+        protocol.advance(now)
 
     # -- taking part in one
 
-    def _own_answer(self, ballot: int) -> Vote:
+    def _own_answer(self, ballot: int) -> RecoveryReply:
         protocol = self._protocol
-        return Vote(
-            protocol.me,
+        return RecoveryReply(
+            protocol.index,
             ballot,
-            self.promised,
+            self.promised_ballot,
             protocol.holds,
             self.holder,
             tuple(protocol.peers.members()),
@@ -279,39 +285,39 @@ class TokenRecovery:
             protocol.newest,
         )
 
-    def on_census(self, census: Election, now: float) -> None:
+    def on_recovery_request(self, census: RecoveryRequest, now: float) -> None:
         """Answer the search of another process, and accept no older token from now on."""
-        self._protocol.not_the_first()
-        if census.ballot > self.promised:
+        self._protocol.give_up_initial_token()
+        if census.ballot > self.promised_ballot:
             self._promise(census.ballot, now)
         self._protocol.publish(self._own_answer(census.ballot), census.sender)
 
-    def on_grant(self, grant: Grant, now: float) -> None:
+    def on_recovery_grant(self, grant: RecoveryGrant, now: float) -> None:
         """Continue with the token that the search has found here."""
-        if grant.ballot == self.promised:
+        if grant.ballot == self.promised_ballot:
             self.resume(now)
 
     def resume(self, now: float) -> None:
         """Continue with the token of this process in a new epoch."""
-        if self._protocol.holds and self.pending:
+        if self._protocol.holds and self.is_pending:
             self._begin_epoch(self._protocol.newest, now, is_new=False)
 
 
 @dataclass
-class Peer:
+class PeerState:
     """State of another process as this one knows it.
 
     `deaf`: frames may not reach it yet.
     """
 
     not_subscribed: bool = False
-    heard: float | None = None
+    last_heard: float | None = None
     incarnation: int | None = None
-    dead: bool = False
-    left: bool = False
+    is_dead: bool = False
+    has_left: bool = False
 
     @property
-    def ours(self) -> bool:
+    def uses_this_library(self) -> bool:
         """Whether the process uses this implementation, not another one."""
         return self.incarnation is not None
 
@@ -325,51 +331,55 @@ class Membership:
     def __init__(
         self, me: int, number: int, detection: float, presume: float | None, deaf: bool = False
     ) -> None:
-        self._all = {index: Peer(deaf) for index in range(number) if index != me}
+        self._all = {index: PeerState(deaf) for index in range(number) if index != me}
         self._detection = detection
         self._presume = presume
 
-    def __getitem__(self, index: int) -> Peer:
+    def __getitem__(self, index: int) -> PeerState:
         return self._all[index]
 
     def __iter__(self) -> Iterator[int]:
         return iter(self._all)
 
-    def heard(self, index: int, now: float) -> None:
+    def mark_heard(self, index: int, now: float) -> None:
         """Note that a frame of a process has arrived, so that it is alive."""
         peer = self._all[index]
-        peer.heard, peer.dead = now, peer.left
+        peer.last_heard, peer.is_dead = now, peer.has_left
 
-    def lives(self, index: int, incarnation: int) -> bool:
+    def update_incarnation(self, index: int, incarnation: int) -> bool:
         """Note that a process has started again; return whether its earlier life has ended."""
         peer = self._all[index]
         before, peer.incarnation = peer.incarnation, incarnation
         if before is None or before == incarnation:
             return False
-        peer.dead = peer.left = False
+        peer.is_dead = peer.has_left = False
         return True
 
-    def left(self, index: int) -> None:
+    def mark_left(self, index: int) -> None:
         """Note that a process has left the group for ever."""
-        self._all[index].dead = self._all[index].left = True
+        self._all[index].is_dead = self._all[index].has_left = True
 
-    def presumed(self, now: float) -> list[int]:
+    def presume_silent_dead(self, now: float) -> list[int]:
         """Return the processes that are taken for crashed after a long silence."""
         found = []
         for index, peer in self._all.items():
-            silence = 0.0 if peer.heard is None else now - peer.heard
-            if self._presume is not None and not peer.dead and silence > self._presume:
-                peer.dead = True
+            silence = 0.0 if peer.last_heard is None else now - peer.last_heard
+            if self._presume is not None and not peer.is_dead and silence > self._presume:
+                peer.is_dead = True
                 found.append(index)
         return found
 
-    def met(self) -> bool:
+    def all_answered(self) -> bool:
         """Return whether all processes have answered and use this implementation."""
-        return all(peer.ours for peer in self._all.values())
+        return all(peer.uses_this_library for peer in self._all.values())
 
     def members(self) -> list[int]:
         """Return the processes of this implementation that are not gone."""
-        return [index for index, peer in self._all.items() if peer.ours and not peer.dead]
+        return [
+            index
+            for index, peer in self._all.items()
+            if peer.uses_this_library and not peer.is_dead
+        ]
 
     def alive(self, now: float) -> list[int]:
         """Return the members that were heard lately."""
@@ -378,23 +388,27 @@ class Membership:
     def silent_since(self, index: int | None) -> float:
         """Return when one of ours was last heard; infinity for any other, and for this process."""
         peer = None if index is None else self._all.get(index)
-        return inf if peer is None or not peer.ours or peer.heard is None else peer.heard
-
-    def _audible(self, index: int, now: float) -> bool:
-        heard = self._all[index].heard
-        return heard is not None and now - heard <= self._detection
-
-    def may_hold(self, index: int, now: float) -> bool:
-        """Return whether it is safe to send the token to a process."""
-        peer = self._all[index]
-        return not peer.dead and (
-            self._audible(index, now) if peer.ours else not peer.not_subscribed
+        return (
+            inf
+            if peer is None or not peer.uses_this_library or peer.last_heard is None
+            else peer.last_heard
         )
 
-    def foreign(self, index: int) -> bool:
+    def _audible(self, index: int, now: float) -> bool:
+        heard = self._all[index].last_heard
+        return heard is not None and now - heard <= self._detection
+
+    def may_receive_token(self, index: int, now: float) -> bool:
+        """Return whether it is safe to send the token to a process."""
+        peer = self._all[index]
+        return not peer.is_dead and (
+            self._audible(index, now) if peer.uses_this_library else not peer.not_subscribed
+        )
+
+    def is_foreign(self, index: int) -> bool:
         """Return whether a process of another implementation is connected."""
-        peer = self._all.get(index, Peer())
-        return peer.heard is not None and not peer.ours and not peer.dead
+        peer = self._all.get(index, PeerState())
+        return peer.last_heard is not None and not peer.uses_this_library and not peer.is_dead
 
 
 @dataclass
@@ -420,7 +434,7 @@ class PendingCommits:
         """Add a change that waits for copies."""
         self._open.append(_Commit(ticket, number, now))
 
-    def acknowledged(self, index: int, number: int) -> None:
+    def record_acknowledgement(self, index: int, number: int) -> None:
         """Note that a process has a copy of all changes up to a number."""
         self._copies[index] = max(number, self._copies.get(index, 0))
 
@@ -428,7 +442,7 @@ class PendingCommits:
         """Forget the copies of a process that has ended."""
         self._copies.pop(index, None)
 
-    def safe(self, members: Collection[int]) -> Iterator[Ticket]:
+    def pop_replicated(self, members: Collection[int]) -> Iterator[Ticket]:
         """Remove and return the changes of which a majority has a copy."""
         while self._open:
             number = self._open[0].number
@@ -437,18 +451,18 @@ class PendingCommits:
                 return
             yield self._open.pop(0).ticket
 
-    def lost(self, number: int) -> Iterator[Ticket]:
+    def pop_lost(self, number: int) -> Iterator[Ticket]:
         """Remove and return the changes that a newer token content does not include."""
         for commit in [one for one in self._open if number < one.number]:
             self._open.remove(commit)
             yield commit.ticket
 
     @property
-    def since(self) -> float:
+    def last_sent_time(self) -> float:
         """Time at which a copy of the first change was last sent; infinity if there is none."""
         return self._open[0].at if self._open else inf
 
-    def repeated(self, now: float) -> None:
+    def mark_resent(self, now: float) -> None:
         """Note that copies of all changes are sent again."""
         for commit in self._open:
             commit.at = now
@@ -458,11 +472,11 @@ class PendingCommits:
 class Ticket:
     """Request of a thread in this process for exclusive access.
 
-    `vain` is the state with which its predicate was false, and `vain_since` when that was.
+    `rejected_state` is the state with which its predicate was false, and `rejected_at` when that was.
     """
 
-    vain: bytes | None = None
-    vain_since: float = 0.0
+    rejected_state: bytes | None = None
+    rejected_at: float = 0.0
     superseded: bool = field(default=False, repr=False)
 
 
@@ -475,7 +489,7 @@ class Send:
 
 
 @dataclass(frozen=True)
-class Enter:
+class EnterAction:
     """Action: give a ticket exclusive access to the state."""
 
     ticket: Ticket
@@ -483,8 +497,8 @@ class Enter:
 
 
 @dataclass(frozen=True)
-class Done:
-    """Action: report that a change is safe on other processes, or `lost`."""
+class DoneAction:
+    """Action: report that a change is safe on other processes, or `pop_lost`."""
 
     ticket: Ticket
     lost: bool = False
@@ -498,7 +512,7 @@ class Note:
     warning: bool = False
 
 
-Action = Send | Enter | Done | Note
+ProtocolAction = Send | EnterAction | DoneAction | Note
 
 
 @dataclass(frozen=True)
@@ -514,8 +528,8 @@ class Timing:
     """
 
     start: float = 5.0
-    beat: float = 0.5
+    heartbeat: float = 0.5
     detection: float = 2.0
-    repeat: float = 0.25
-    patience: float = 1.0
+    retransmit: float = 0.25
+    predicate_retry: float = 1.0
     presume: float | None = None

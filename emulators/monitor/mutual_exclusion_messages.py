@@ -12,7 +12,7 @@ negative number, so for every other process it is a frame for somebody else:
     to all      -1 | kind | sender | …
     to one      -(number + 1) | kind | sender | …
 
-`decode` raises `Malformed` for bytes that are no frame.
+`decode_frame` raises `MalformedFrame` for bytes that are no frame.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 TO_ALL = -1
-LARGEST = 2**31 - 1
+MAX_FIELD_VALUE = 2**31 - 1
 """The largest number that a field of the documented format can hold."""
 
 _INT = struct.Struct(">i")
@@ -30,7 +30,7 @@ _REQUEST = struct.Struct(">iii")
 _LONG = struct.Struct(">q")
 
 
-class Malformed(ValueError):
+class MalformedFrame(ValueError):
     """Raised for received bytes that are no valid frame; the text says why."""
 
 
@@ -53,7 +53,7 @@ class TokenState:
 
 
 @dataclass(frozen=True)
-class Request:
+class RequestFrame:
     """Frame: the sender requests the token; its requests are numbered."""
 
     sender: int
@@ -61,7 +61,7 @@ class Request:
 
 
 @dataclass(frozen=True)
-class Token:
+class TokenFrame:
     """Frame with the token, for one recipient."""
 
     recipient: int
@@ -69,7 +69,7 @@ class Token:
 
 
 @dataclass(frozen=True)
-class Hello:
+class HelloFrame:
     """Frame: the sender is new, and asks all others for an answer."""
 
     sender: int
@@ -77,21 +77,21 @@ class Hello:
 
 
 @dataclass(frozen=True)
-class Heartbeat:
+class HeartbeatFrame:
     """Frame: the sender is alive; says whether it has the token, and how new its copy is.
 
-    `seen`: it knows that there is a token in use.
+    `knows_token`: it knows that there is a token in use.
     """
 
     sender: int
     incarnation: int
     age: int
     holds: bool
-    seen: bool
+    knows_token: bool
 
 
 @dataclass(frozen=True)
-class Copy:
+class TokenCopy:
     """Frame with a copy of the newest token content that the sender knows."""
 
     sender: int
@@ -100,15 +100,15 @@ class Copy:
 
 
 @dataclass(frozen=True)
-class Acknowledgement:
+class CopyAck:
     """Frame: the sender has a copy of the recipient's last change.
 
-    `taken` is the age of the last token that the sender has received itself, or -1.
+    `received_token_age` is the age of the last token that the sender has received itself, or -1.
     """
 
     sender: int
     number: int
-    taken: int
+    received_token_age: int
 
 
 @dataclass(frozen=True)
@@ -119,7 +119,7 @@ class CopyRequest:
 
 
 @dataclass(frozen=True)
-class Election:
+class RecoveryRequest:
     """Frame that starts the search for a lost token, with the number of its ballot. Whoever
     answers believes no token of an epoch before this ballot.
     """
@@ -129,15 +129,15 @@ class Election:
 
 
 @dataclass(frozen=True)
-class Vote:
-    """Frame with the answer to `Election`: what the sender knows of the token.
+class RecoveryReply:
+    """Frame with the answer to `RecoveryRequest`: what the sender knows of the token.
 
     `holder` had the token last, as far as it knows; `members` it has met, and they are not gone.
     """
 
     sender: int
     ballot: int
-    promised: int
+    promised_ballot: int
     holds: bool
     holder: int | None
     members: tuple[int, ...]
@@ -146,7 +146,7 @@ class Vote:
 
 
 @dataclass(frozen=True)
-class Grant:
+class RecoveryGrant:
     """Frame: the recipient has the token, as the search has found, and continues with it."""
 
     sender: int
@@ -154,7 +154,7 @@ class Grant:
 
 
 @dataclass(frozen=True)
-class Goodbye:
+class GoodbyeFrame:
     """Frame: the sender leaves the group for ever. `holds`: with the token, because nobody was
     there to take it.
     """
@@ -163,18 +163,26 @@ class Goodbye:
     holds: bool
 
 
-Control = (
-    Hello | Heartbeat | Copy | Acknowledgement | CopyRequest | Election | Vote | Grant | Goodbye
+ControlFrame = (
+    HelloFrame
+    | HeartbeatFrame
+    | TokenCopy
+    | CopyAck
+    | CopyRequest
+    | RecoveryRequest
+    | RecoveryReply
+    | RecoveryGrant
+    | GoodbyeFrame
 )
-Frame = Request | Token | Control
+ProtocolFrame = RequestFrame | TokenFrame | ControlFrame
 
 
-def encode_request(request: Request) -> bytes:
+def encode_request(request: RequestFrame) -> bytes:
     """Convert a request to its 12 bytes."""
     return _REQUEST.pack(0, request.sender + 1, request.number)
 
 
-def encode_token(token: Token) -> bytes:
+def encode_token(token: TokenFrame) -> bytes:
     """Convert a token to bytes."""
     return _INT.pack(token.recipient + 1) + _packed_body(token.body)
 
@@ -195,14 +203,14 @@ class _Reader:
     def numbers(self, count: int) -> tuple[int, ...]:
         end = self._at + 4 * count
         if count < 0 or end > len(self._data):
-            raise Malformed(f"{len(self._data)} bytes are too few")
+            raise MalformedFrame(f"{len(self._data)} bytes are too few")
         found = struct.unpack_from(f">{count}i", self._data, self._at)
         self._at = end
         return found
 
     def long(self) -> int:
         if self._at + 8 > len(self._data):
-            raise Malformed(f"{len(self._data)} bytes are too few")
+            raise MalformedFrame(f"{len(self._data)} bytes are too few")
         (found,) = _LONG.unpack_from(self._data, self._at)
         self._at += 8
         return int(found)
@@ -211,43 +219,43 @@ class _Reader:
         """Read an integer that must not be negative."""
         (number,) = self.numbers(1)
         if number < 0:
-            raise Malformed(f"{what} is {number}")
+            raise MalformedFrame(f"{what} is {number}")
         return number
 
     def index(self, what: str) -> int:
         """Read the index of a process."""
         (number,) = self.numbers(1)
         if not 1 <= number <= self.processes:
-            raise Malformed(f"{what} is {number}, but the processes are 1 to {self.processes}")
+            raise MalformedFrame(f"{what} is {number}, but the processes are 1 to {self.processes}")
         return number - 1
 
     def indices(self) -> tuple[int, ...]:
         size = self.count("a number of processes")
         if size > self.processes:
-            raise Malformed(f"{size} processes are listed, but there are {self.processes}")
+            raise MalformedFrame(f"{size} processes are listed, but there are {self.processes}")
         return tuple(self.index("a listed process") for _ in range(size))
 
     def vector(self, what: str) -> tuple[int, ...]:
         found = self.numbers(self.processes)
         if min(found) < 0:
-            raise Malformed(f"{what} has the entry {min(found)}")
+            raise MalformedFrame(f"{what} has the entry {min(found)}")
         return found
 
     def body(self) -> TokenState:
         queue = self.indices()
         if len(set(queue)) < len(queue):
-            raise Malformed("a process is queued twice")
+            raise MalformedFrame("a process is queued twice")
         ln = self.vector("LN")
         state, self._at = self._data[self._at :], len(self._data)
         return TokenState(queue, ln, state)
 
     def end(self) -> None:
         if self._at < len(self._data):
-            raise Malformed(f"{len(self._data) - self._at} bytes too many")
+            raise MalformedFrame(f"{len(self._data) - self._at} bytes too many")
 
 
-def decode(data: bytes, processes: int, me: int) -> Frame | None:
-    """Convert received bytes to a frame. Raises `Malformed`.
+def decode_frame(data: bytes, processes: int, me: int) -> ProtocolFrame | None:
+    """Convert received bytes to a frame. Raises `MalformedFrame`.
 
     None: the frame is for somebody else. A token is returned whoever it is for.
     """
@@ -255,10 +263,10 @@ def decode(data: bytes, processes: int, me: int) -> Frame | None:
     (kind,) = reader.numbers(1)
     if kind > 0:
         if kind > processes:
-            raise Malformed(f"a token for process {kind}, but there are only {processes}")
-        return Token(kind - 1, reader.body())
+            raise MalformedFrame(f"a token for process {kind}, but there are only {processes}")
+        return TokenFrame(kind - 1, reader.body())
     if kind == 0:
-        request = Request(reader.index("the sender"), reader.count("RN"))
+        request = RequestFrame(reader.index("the sender"), reader.count("RN"))
         reader.end()
         return request
     if kind not in (TO_ALL, _addressed(me)):
@@ -283,9 +291,9 @@ def _list(indices: Sequence[int]) -> bytes:
     return struct.pack(f">{len(indices) + 1}i", len(indices), *(index + 1 for index in indices))
 
 
-def _packed_answer(answer: Vote) -> bytes:
+def _packed_answer(answer: RecoveryReply) -> bytes:
     return (
-        _longs(answer.ballot, answer.promised, answer.holds)
+        _longs(answer.ballot, answer.promised_ballot, answer.holds)
         + _list([] if answer.holder is None else [answer.holder])
         + _list(answer.members)
         + struct.pack(f">{len(answer.rn)}i", *answer.rn)
@@ -293,29 +301,31 @@ def _packed_answer(answer: Vote) -> bytes:
     )
 
 
-_KINDS: dict[type[Control], tuple[int, Callable[..., bytes], Callable[[int, _Reader], Control]]] = {
-    Hello: (1, lambda one: _longs(one.incarnation), lambda s, r: Hello(s, r.long())),
-    Heartbeat: (
+_KINDS: dict[
+    type[ControlFrame], tuple[int, Callable[..., bytes], Callable[[int, _Reader], ControlFrame]]
+] = {
+    HelloFrame: (1, lambda one: _longs(one.incarnation), lambda s, r: HelloFrame(s, r.long())),
+    HeartbeatFrame: (
         2,
         lambda one: _longs(one.incarnation, one.age, one.holds, one.seen),
-        lambda s, r: Heartbeat(s, r.long(), r.long(), bool(r.long()), bool(r.long())),
+        lambda s, r: HeartbeatFrame(s, r.long(), r.long(), bool(r.long()), bool(r.long())),
     ),
-    Copy: (
+    TokenCopy: (
         3,
         lambda one: _longs(one.holds) + _packed_body(one.body),
-        lambda s, r: Copy(s, bool(r.long()), r.body()),
+        lambda s, r: TokenCopy(s, bool(r.long()), r.body()),
     ),
-    Acknowledgement: (
+    CopyAck: (
         4,
         lambda one: _longs(one.number, one.taken),
-        lambda s, r: Acknowledgement(s, r.long(), r.long()),
+        lambda s, r: CopyAck(s, r.long(), r.long()),
     ),
     CopyRequest: (5, lambda one: b"", lambda s, r: CopyRequest(s)),
-    Election: (6, lambda one: _longs(one.ballot), lambda s, r: Election(s, r.long())),
-    Vote: (
+    RecoveryRequest: (6, lambda one: _longs(one.ballot), lambda s, r: RecoveryRequest(s, r.long())),
+    RecoveryReply: (
         7,
         _packed_answer,
-        lambda s, r: Vote(
+        lambda s, r: RecoveryReply(
             s,
             r.long(),
             r.long(),
@@ -326,28 +336,28 @@ _KINDS: dict[type[Control], tuple[int, Callable[..., bytes], Callable[[int, _Rea
             r.body(),
         ),
     ),
-    Grant: (8, lambda one: _longs(one.ballot), lambda s, r: Grant(s, r.long())),
-    Goodbye: (9, lambda one: _longs(one.holds), lambda s, r: Goodbye(s, bool(r.long()))),
+    RecoveryGrant: (8, lambda one: _longs(one.ballot), lambda s, r: RecoveryGrant(s, r.long())),
+    GoodbyeFrame: (9, lambda one: _longs(one.holds), lambda s, r: GoodbyeFrame(s, bool(r.long()))),
 }
 _READERS = {kind: read for kind, _, read in _KINDS.values()}
 
 
-def encode_control(control: Control, to: int | None = None) -> bytes:
+def encode_control(control: ControlFrame, to: int | None = None) -> bytes:
     """Convert a frame of this implementation to bytes, for one process or for all."""
     kind, packed, _ = _KINDS[type(control)]
     address = TO_ALL if to is None else _addressed(to)
     return _REQUEST.pack(address, kind, control.sender + 1) + packed(control)
 
 
-def _control(reader: _Reader) -> Control:
+def _control(reader: _Reader) -> ControlFrame:
     (kind,) = reader.numbers(1)
     read = _READERS.get(kind)
     if read is None:
-        raise Malformed(f"unknown frame kind {kind}")
+        raise MalformedFrame(f"unknown frame kind {kind}")
     return read(reader.index("the sender"), reader)
 
 
-def subscriptions(me: int, processes: int) -> list[bytes]:
+def subscription_topics(me: int, processes: int) -> list[bytes]:
     """Return the topics (first bytes of frames) to which process `me` subscribes.
 
     Three bytes cover what is documented, requests and tokens for anybody. No process of another
@@ -357,6 +367,6 @@ def subscriptions(me: int, processes: int) -> list[bytes]:
     return [*numbers, _INT.pack(TO_ALL), _INT.pack(_addressed(me))]
 
 
-def receives_tokens(topic: bytes, index: int) -> bool:
+def is_token_subscription(topic: bytes, index: int) -> bool:
     """Return whether a process of another implementation subscribes to its tokens."""
     return len(topic) != 3 and _INT.pack(index + 1).startswith(topic)

@@ -19,11 +19,11 @@ from dataclasses import dataclass, field
 from time import monotonic
 from typing import Any
 
-from emulators.monitor.mutual_exclusion_messages import receives_tokens, subscriptions
+from emulators.monitor.mutual_exclusion_messages import is_token_subscription, subscription_topics
 
 log = logging.getLogger("emulators.monitor")
 
-LARGEST_FRAME = 64 * 1024 * 1024
+MAX_FRAME_BYTES = 64 * 1024 * 1024
 """Bytes; a connection that sends more is closed."""
 _LINGER = 500  # milliseconds for frames that are still to be sent when a socket is closed
 _LOOK_AGAIN = 0.1  # seconds until the address of a lost process is tried again
@@ -33,7 +33,7 @@ _REFUSED = {errno.ECONNREFUSED, getattr(errno, "WSAECONNREFUSED", errno.ECONNREF
 
 
 @dataclass(frozen=True)
-class CurveKeys:
+class MonitorKeys:
     """Keys for encrypted connections: the secret one of this process, the public ones of all."""
 
     secret: bytes
@@ -90,7 +90,7 @@ def parse_address(address: str) -> tuple[str, int]:
     return host.strip("[]"), int(port)
 
 
-def resolve(host: str) -> str:
+def resolve_host(host: str) -> str:
     """Return the numeric address of a host. Raises `MonitorError`."""
     try:
         return str(socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)[0][4][0])
@@ -100,7 +100,7 @@ def resolve(host: str) -> str:
 
 def is_loopback(host: str) -> bool:
     """Return whether an address is reachable on this computer only."""
-    return ipaddress.ip_address(resolve(host).partition("%")[0]).is_loopback
+    return ipaddress.ip_address(resolve_host(host).partition("%")[0]).is_loopback
 
 
 def _url(host: str, port: int) -> str:
@@ -114,7 +114,9 @@ class MonitorSockets:
     Raises `MonitorError` where the own address cannot be used.
     """
 
-    def __init__(self, index: int, addresses: Sequence[str], keys: CurveKeys | None = None) -> None:
+    def __init__(
+        self, index: int, addresses: Sequence[str], keys: MonitorKeys | None = None
+    ) -> None:
         self._zmq = zmq = import_zmq()
         self._keys = keys
         self._index = index
@@ -148,7 +150,7 @@ class MonitorSockets:
         return made
 
     def _bound(self, host: str, port: int) -> Any:
-        host = resolve(host)
+        host = resolve_host(host)
         publisher = self._socket(self._zmq.XPUB, host)
         publisher.setsockopt(self._zmq.XPUB_VERBOSE, 1)
         if self._keys:
@@ -163,14 +165,14 @@ class MonitorSockets:
 
     def _connect(self, other: int, host: str, port: int) -> None:
         zmq = self._zmq
-        host = resolve(host)
+        host = resolve_host(host)
         frames = self._socket(zmq.SUB, host)
-        frames.setsockopt(zmq.MAXMSGSIZE, LARGEST_FRAME)
+        frames.setsockopt(zmq.MAXMSGSIZE, MAX_FRAME_BYTES)
         frames.setsockopt(zmq.RECONNECT_IVL, 50)
         frames.setsockopt(zmq.RECONNECT_IVL_MAX, 500)
         if self._keys:
             frames.setsockopt(zmq.CURVE_SERVERKEY, self._keys.public[other])
-        for topic in subscriptions(self._index, self._processes):
+        for topic in subscription_topics(self._index, self._processes):
             frames.setsockopt(zmq.SUBSCRIBE, topic)
         events = frames.get_monitor_socket(zmq.EVENT_DISCONNECTED | zmq.EVENT_HANDSHAKE_SUCCEEDED)
         link = _Link(other, (host, port), frames, events)
@@ -185,14 +187,14 @@ class MonitorSockets:
         """Send a frame to all processes."""
         self._publisher.send(frame)
 
-    def listeners(self) -> set[int]:
+    def new_subscribers(self) -> set[int]:
         """Return which processes of another implementation have subscribed since the last call."""
         return {
             index
             for parts in self._received(self._publisher)
             for index in range(self._processes)
             if parts[0][:1] == b"\1"
-            and receives_tokens(parts[0][1:], index)
+            and is_token_subscription(parts[0][1:], index)
             and index != self._index
         }
 

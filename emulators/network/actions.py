@@ -14,20 +14,20 @@ from dataclasses import dataclass
 from math import isfinite
 from typing import Any
 
-from emulators.base.input_limits import LONGEST_TIME, has_large_number
+from emulators.base.input_limits import MAX_DURATION, has_large_number
 from emulators.base.usage_error import UsageError
-from emulators.network.fault_kinds import OF_ACTION
+from emulators.network.fault_kinds import FAULT_BY_ACTION
 
-Word = bool | int | float | str | None
+Scalar = bool | int | float | str | None
 """A value that can be put into a message, or given to a device."""
-LINK = 1_000_000
+LINK_BASE = 1_000_000
 """The link between devices 2 and 5 is the subject 2 * LINK + 5 of an action."""
-ACTIONS = (
-    *("pick", "swap", *OF_ACTION, "isolate", "release", "resume", "heal"),
+ACTION_KINDS = (
+    *("pick", "swap", *FAULT_BY_ACTION, "isolate", "release", "resume", "heal"),
     *("cue", "request", "live", "end"),
 )
 """The faults, what ends them, and the actions that are no fault."""
-_STORED = {*ACTIONS, "deliver"} - {"isolate"}
+_STORED = {*ACTION_KINDS, "deliver"} - {"isolate"}
 """``deliver`` is the ``pick`` of a run that a search has found; ``isolate`` is a ``partition``."""
 _RULE = ("sender", "destination", "message", "seconds")
 _DETAILS = {
@@ -62,15 +62,15 @@ class Action:
     destination: int | None = None
     message: str = ""
     field: str = ""
-    value: Word = None
+    value: Scalar = None
     method: str = ""
-    arguments: tuple[Word | tuple[Word, ...], ...] = ()
+    arguments: tuple[Scalar | tuple[Scalar, ...], ...] = ()
 
     @classmethod
-    def asked_for(cls, step: int, kind: str, subject: int = 0, **details: Any) -> Action:
+    def create(cls, step: int, kind: str, subject: int = 0, **details: Any) -> Action:
         """Create an action in the spelling in which it is stored. Raises `UsageError`."""
-        if kind not in ACTIONS:
-            raise UsageError(f"there is no action {kind!r}; choose from {', '.join(ACTIONS)}")
+        if kind not in ACTION_KINDS:
+            raise UsageError(f"there is no action {kind!r}; choose from {', '.join(ACTION_KINDS)}")
         if kind == "lose" and subject:
             kind = "drop"
         elif kind == "isolate":
@@ -96,19 +96,19 @@ class Action:
         given = ((name, getattr(self, name)) for name in _DETAILS.get(self.kind, ()))
         return {name: value for name, value in given if value != getattr(Action, name)}
 
-    def plain(self) -> tuple[Any, ...]:
+    def to_json(self) -> tuple[Any, ...]:
         """Return the entry for a recording: step, kind, subject, and the details if it has any."""
         details = self.details
         return (self.step, self.kind, self.subject, *([details] if details else []))
 
     @property
-    def fault(self) -> str:
+    def fault_name(self) -> str:
         """The fault that an algorithm has to survive in this action, or an empty text."""
         if self.kind == "pause":  # to the others, the messages of that device are late
             return "delay"
         if self.kind == "crash" and self.seconds is not None:
             return "restart"
-        return OF_ACTION[self.kind].name if self.kind in OF_ACTION else ""
+        return FAULT_BY_ACTION[self.kind].name if self.kind in FAULT_BY_ACTION else ""
 
 
 def _checked(kind: str, details: dict[str, Any]) -> dict[str, Any]:
@@ -121,14 +121,14 @@ def _checked(kind: str, details: dict[str, Any]) -> dict[str, Any]:
         action = msgspec.convert({"step": 0, "kind": kind, **details}, Action)
     except (msgspec.ValidationError, TypeError) as error:
         raise UsageError(f"{kind} cannot take that: {error}") from None
-    if not 0 <= (action.seconds or 0) <= LONGEST_TIME:
-        raise UsageError(f"{kind} lasts from 0 to {LONGEST_TIME:,} seconds, not {action.seconds:g}")
-    if not all(map(is_plain, (action.value, *action.arguments))) or has_large_number(details):
+    if not 0 <= (action.seconds or 0) <= MAX_DURATION:
+        raise UsageError(f"{kind} lasts from 0 to {MAX_DURATION:,} seconds, not {action.seconds:g}")
+    if not all(map(is_recordable, (action.value, *action.arguments))) or has_large_number(details):
         raise UsageError(f"{kind} cannot take such a large number")
     return action.details
 
 
-def is_plain(value: object) -> bool:
+def is_recordable(value: object) -> bool:
     """Return whether a value comes out of a recording as it went in."""
     return all(map(_is_word, value)) if type(value) is tuple else _is_word(value)
 
@@ -137,7 +137,7 @@ def _is_word(value: object) -> bool:
     return isfinite(value) if type(value) is float else type(value) in (bool, int, str, type(None))
 
 
-def sides_of(groups: Iterable[Iterable[int]], devices: Iterable[int]) -> list[list[int]]:
+def partition_sides(groups: Iterable[Iterable[int]], devices: Iterable[int]) -> list[list[int]]:
     """Return the sides of a partition into groups; a single group is cut off from all others."""
     sides = [sorted(group) for group in groups]
     if len(sides) == 1:
@@ -145,7 +145,7 @@ def sides_of(groups: Iterable[Iterable[int]], devices: Iterable[int]) -> list[li
     return sides
 
 
-def groups_of(splits: Iterable[Sequence[Sequence[int]]]) -> list[list[int]]:
+def combine_partitions(splits: Iterable[Sequence[Sequence[int]]]) -> list[list[int]]:
     """Return the groups that some partitions make together. A device that none names is in none."""
     sides = [{device: at for at, side in enumerate(split) for device in side} for split in splits]
     left, groups = sorted({device for side in sides for device in side}), []

@@ -6,14 +6,14 @@ from typing import Annotated, Any, Literal, NamedTuple
 
 import msgspec
 
-from emulators.network.actions import Word
-from emulators.network.fault_kinds import OF_ATTACK
+from emulators.network.actions import Scalar
+from emulators.network.fault_kinds import FAULT_BY_ATTACK
 
 _Count = Annotated[int, msgspec.Meta(ge=0)]
-_Kind = Annotated[str, msgspec.Meta(pattern=rf"\A(?:{'|'.join(OF_ATTACK)})\Z")]
-Path = tuple[str | int, ...]
+_Kind = Annotated[str, msgspec.Meta(pattern=rf"\A(?:{'|'.join(FAULT_BY_ATTACK)})\Z")]
+PartPath = tuple[str | int, ...]
 """The way to a part of a message: a field, then attributes, keys or places in lists."""
-Arguments = tuple[Word | tuple[Word, ...], ...]
+CueArguments = tuple[Scalar | tuple[Scalar, ...], ...]
 """What a cue may hand to a method."""
 
 
@@ -26,7 +26,7 @@ class MessageName(NamedTuple):
     number: _Count
 
 
-class Invention(NamedTuple):
+class ForgedMessage(NamedTuple):
     """A message of a `kind` that a liar makes up: its `parts` are the fields, each with its value.
 
     One that is `like` a message of the run has the fields of that, but for these `parts`, and for
@@ -36,9 +36,9 @@ class Invention(NamedTuple):
     sender: _Count
     destination: _Count
     kind: str
-    parts: tuple[tuple[Path, Word], ...] = ()
+    parts: tuple[tuple[PartPath, Scalar], ...] = ()
     like: MessageName | None = None
-    shortened: tuple[Path, ...] = ()
+    shortened: tuple[PartPath, ...] = ()
 
 
 class Fault(NamedTuple):
@@ -56,9 +56,9 @@ class Fault(NamedTuple):
     message: MessageName | None = None
     device: _Count = 0
     groups: tuple[tuple[_Count, ...], ...] = ()
-    path: Path = ()
-    value: Word = None
-    invention: Invention | None = None
+    path: PartPath = ()
+    value: Scalar = None
+    invention: ForgedMessage | None = None
     point: _Count = 0
 
     @property
@@ -68,11 +68,11 @@ class Fault(NamedTuple):
             return self.at is not None and self.invention is not None
         if self.kind == "switch":
             return self.point > 0
-        is_timed = self.at is not None and not OF_ATTACK[self.kind].hits_message
+        is_timed = self.at is not None and not FAULT_BY_ATTACK[self.kind].affects_message
         return is_timed or self.message is not None
 
 
-class Step(NamedTuple):
+class AttackStep(NamedTuple):
     """One step of a device with a clock of its own, on which `wait` ticks pass first.
 
     ``receive``: the `messages` arrive, by their numbers; one that has arrived before is repeated.
@@ -88,10 +88,10 @@ class Step(NamedTuple):
     wait: _Count = 0
     messages: tuple[_Count, ...] = ()
     sends: _Count = 0
-    invention: Invention | None = None
+    invention: ForgedMessage | None = None
     switches: tuple[tuple[_Count, _Count], ...] = ()
     method: str = ""
-    arguments: Arguments = ()
+    arguments: CueArguments = ()
 
 
 class Cue(NamedTuple):
@@ -100,7 +100,7 @@ class Cue(NamedTuple):
     at: _Count
     device: _Count
     method: str
-    arguments: Arguments = ()
+    arguments: CueArguments = ()
 
 
 class Attack(NamedTuple):
@@ -113,7 +113,7 @@ class Attack(NamedTuple):
     """
 
     faults: tuple[Fault, ...] = ()
-    steps: tuple[Step, ...] | None = None
+    steps: tuple[AttackStep, ...] | None = None
     healed: _Count | None = None
     end: _Count | None = None
     cues: tuple[Cue, ...] = ()
@@ -122,7 +122,7 @@ class Attack(NamedTuple):
     latency: _Count = 0
     recovery: _Count = 0
 
-    def plain(self) -> dict[str, Any]:
+    def to_json(self) -> dict[str, Any]:
         """Return this attack as values for a recording."""
         fields = self._asdict() | {"faults": tuple(map(_trimmed, self.faults))}
         fields["steps"] = self.steps and tuple(map(_trimmed, self.steps))
@@ -134,7 +134,7 @@ class Attack(NamedTuple):
         values = [plain.get(name, default) for name, default in cls._field_defaults.items()]
         return msgspec.convert(values, cls)
 
-    def fits(self, number_of_devices: int) -> bool:
+    def is_valid_for(self, number_of_devices: int) -> bool:
         """Return whether the attack is complete, and names only devices that there are."""
         if self.steps is not None and (self.cues or self.alarms or self.stays_open):
             return False
@@ -148,7 +148,7 @@ class Attack(NamedTuple):
         return is_complete and max(named, default=0) < number_of_devices
 
 
-def _trimmed(part: Fault | Step) -> tuple[Any, ...]:
+def _trimmed(part: Fault | AttackStep) -> tuple[Any, ...]:
     """Return a fault or a step without its last fields, if it has nothing in them."""
     usual = part._fields.index("invention")
     return part if any(part[usual:]) else part[:usual]

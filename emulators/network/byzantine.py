@@ -11,7 +11,7 @@ from typing import Any
 from emulators.base.usage_error import UsageError
 from emulators.Device import Device
 from emulators.kernel.decisions import DecisionSource
-from emulators.kernel.this_thread import repeats_first_release
+from emulators.kernel.this_thread import is_replaying_first_release
 from emulators.MessageStub import MessageStub
 from emulators.network.checked_fields import (
     ConfigTable,
@@ -22,7 +22,7 @@ from emulators.network.checked_fields import (
     read_device,
     read_probability,
 )
-from emulators.network.faults import different_value
+from emulators.network.faults import corrupt_value
 
 
 class Liar:
@@ -76,7 +76,7 @@ class _Corrupter(Liar):
             names = [name for name in vars(message) if name not in ("_source", "_destination")]
             if names:
                 name = names[self.choices.below(len(names))]
-                setattr(message, name, different_value(getattr(message, name), self.choices))
+                setattr(message, name, corrupt_value(getattr(message, name), self.choices))
         return [message]
 
 
@@ -117,10 +117,10 @@ BEHAVIOURS: dict[str, type[Liar]] = {
 }
 
 
-Values = tuple[tuple[str, tuple[Any, ...]], ...]
+FieldValues = tuple[tuple[str, tuple[Any, ...]], ...]
 
 
-def _read_values(value: Any) -> Values:
+def _read_values(value: Any) -> FieldValues:
     pairs = value.items() if isinstance(value, Mapping) else value
     try:
         values = tuple((str(name), tuple(known)) for name, known in pairs)
@@ -156,9 +156,9 @@ class Byzantine(ConfigTable):
     behaviour: str = config_field(one_of(*BEHAVIOURS), "")
     kind: Any = config_field(_read_class, "", key="class")
     probability: float = config_field(read_probability, 1.0)
-    values: Values = config_field(_read_values, ())
+    values: FieldValues = config_field(_read_values, ())
 
-    def problem(self) -> str:
+    def validation_error(self) -> str:
         """Return an error if the table does not say how the device fails, or an empty text."""
         if bool(self.behaviour) == bool(self.kind):
             return "it needs either the key behaviour or the key class"
@@ -175,7 +175,9 @@ class Byzantine(ConfigTable):
             table["values"] = {name: list(known) for name, known in self.values}
         return table
 
-    def liar(self, index: int, number_of_devices: int, choices: DecisionSource) -> Liar | None:
+    def create_liar(
+        self, index: int, number_of_devices: int, choices: DecisionSource
+    ) -> Liar | None:
         """Return the object that falsifies messages, or None if another class runs as the device.
 
         Raises `UsageError` for a class that was not loaded, or extends neither `Device` nor `Liar`.
@@ -201,7 +203,7 @@ _NO_CONTENT = re.compile(
 _PATIENCE = 3
 
 
-def put(
+def set_payload(
     message: MessageStub, word: int, values: Mapping[str, tuple[Any, ...]] = Liar.values
 ) -> MessageStub:
     """Set what a message is about, such as its vote, to `word`, which is 0 or 1.
@@ -216,7 +218,7 @@ def put(
                 fields[name] = _replaced(value, known[-word])
         return message
     names = [name for name in _NAMES if name in fields]
-    if not names and not repeats_first_release():
+    if not names and not is_replaying_first_release():
         numbers = [
             one for one in fields if type(fields[one]) is int and not _NO_CONTENT.search(one)
         ]
@@ -239,7 +241,7 @@ class TwoFaced(Liar):
     def sends(self, message: MessageStub) -> list[MessageStub]:
         """Return the message; for other devices, its value may become a random 0 or 1."""
         if message.destination != self.index and self.choices.random() < self.probability:
-            put(message, self.choices.below(2), self.values)
+            set_payload(message, self.choices.below(2), self.values)
         return [message]
 
 
@@ -248,7 +250,9 @@ class Stubborn(Liar):
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
         """Return the message with the value 1."""
-        return [message if message.destination == self.index else put(message, 1, self.values)]
+        return [
+            message if message.destination == self.index else set_payload(message, 1, self.values)
+        ]
 
 
 class Divider(Liar):
@@ -258,7 +262,7 @@ class Divider(Liar):
         """Return the message with the value that its destination is to hear."""
         to = message.destination
         is_other = isinstance(to, int) and to != self.index
-        return [put(message, to % 2, self.values) if is_other else message]
+        return [set_payload(message, to % 2, self.values) if is_other else message]
 
 
 class DoubleVoter(Divider):
@@ -290,7 +294,7 @@ class Pretender(Device):
     def lie_to(self, other: int, message: MessageStub) -> None:
         """Send a copy of a received message with this device as its source and a random value."""
         message.source, message.destination = self.index, other
-        self.medium.send(put(message, self.medium._emulator.draw(2), self._values()))
+        self.medium.send(set_payload(message, self.medium._emulator.draw(2), self._values()))
 
     def _values(self) -> dict[str, tuple[Any, ...]]:
         """Return the `values` that the scenario has for this class."""

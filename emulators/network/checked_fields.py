@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import MISSING, Field, field, fields
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.input_limits import LARGEST_NUMBER, LONGEST_TIME
+from emulators.base.input_limits import MAX_DURATION, MAX_NUMBER
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.kernel.time_units import ROUND, ticks
 
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from typing_extensions import Self
 
 
-Reader = Callable[[Any], Any]
+ValueReader = Callable[[Any], Any]
 """Checks a value of a scenario file and returns it in the type of its field."""
 
 
@@ -27,12 +27,12 @@ class InvalidValue(ValueError):
     """Raised for a value that its key does not allow; the text says what is allowed."""
 
 
-def config_field(read: Reader, default: Any = MISSING, key: str = "") -> Any:
+def config_field(read: ValueReader, default: Any = MISSING, key: str = "") -> Any:
     """Declare a dataclass field that is read from the key `key` of a scenario file."""
     return field(default=default, metadata={"read": read, "key": key})
 
 
-def key_of(declared: Field[Any]) -> str:
+def config_key(declared: Field[Any]) -> str:
     """Return the key in a scenario file from which a field is read."""
     return str(declared.metadata["key"] or declared.name)
 
@@ -49,8 +49,8 @@ class ConfigTable:
         if isinstance(table, cls):
             return table
         if not isinstance(table, Mapping):
-            raise UsageError(f"{where}: {shortened(table)} is not a table of keys and values")
-        known = {key_of(declared): declared for declared in _keys_of(cls)}
+            raise UsageError(f"{where}: {short_repr(table)} is not a table of keys and values")
+        known = {config_key(declared): declared for declared in _keys_of(cls)}
         for key in table:
             if key not in known:
                 hint = closest_match(str(key), known)
@@ -65,12 +65,12 @@ class ConfigTable:
             if key not in table and declared.default is MISSING:
                 raise UsageError(f"{where}: the key {key} is missing")
         made = cls(**values)
-        problem = made.problem()
+        problem = made.validation_error()
         if problem:
             raise UsageError(f"{where}: {problem}")
         return made
 
-    def problem(self) -> str:
+    def validation_error(self) -> str:
         """Return an error if values of this table contradict each other, or an empty text."""
         return ""
 
@@ -79,7 +79,7 @@ class ConfigTable:
         their default value.
         """
         return {
-            key_of(declared): _plain(getattr(self, declared.name))
+            config_key(declared): _plain(getattr(self, declared.name))
             for declared in _keys_of(type(self))
             if getattr(self, declared.name) != declared.default
         }
@@ -96,7 +96,7 @@ def _read_field(declared: Field[Any], value: Any, where: str) -> Any:
     try:
         return declared.metadata["read"](value)
     except InvalidValue as error:
-        raise UsageError(f"{where}: {shortened(value)} is not {error}") from None
+        raise UsageError(f"{where}: {short_repr(value)} is not {error}") from None
     except UsageError as error:
         raise UsageError(f"{where}: {error}") from None
 
@@ -107,7 +107,7 @@ def _plain(value: Any) -> Any:
     return [_plain(item) for item in value] if isinstance(value, tuple) else value
 
 
-def shortened(value: Any) -> str:
+def short_repr(value: Any) -> str:
     """Return a value as text of at most 60 characters, for error messages."""
     text = repr(value)
     return text if len(text) <= 60 else f"{text[:57]}..."
@@ -137,7 +137,7 @@ def read_string(value: Any) -> str:
     return value
 
 
-def one_of(*names: str) -> Reader:
+def one_of(*names: str) -> ValueReader:
     """Return a function that checks that a value is one of these words."""
 
     def read(value: Any) -> str:
@@ -150,12 +150,12 @@ def one_of(*names: str) -> Reader:
     return read
 
 
-def number_between(low: float, high: float = float("inf")) -> Reader:
+def number_between(low: float, high: float = float("inf")) -> ValueReader:
     """Return a function that checks that a value is a number within these bounds."""
 
     def read(value: Any) -> float:
         is_number = not isinstance(value, bool) and isinstance(value, (int, float))
-        if not is_number or not low <= value <= min(high, LARGEST_NUMBER):
+        if not is_number or not low <= value <= min(high, MAX_NUMBER):
             upper = "up" if high == float("inf") else f"to {high:g}"
             raise InvalidValue(f"a number from {low:g} {upper}")
         return float(value)
@@ -163,18 +163,18 @@ def number_between(low: float, high: float = float("inf")) -> Reader:
     return read
 
 
-Range = tuple[float, float]
+NumberRange = tuple[float, float]
 """The lowest and the highest value of a number that is drawn."""
 
 
-def number_or_range(most: float, allowed: str, example: str) -> Reader:
+def number_or_range(most: float, allowed: str, example: str) -> ValueReader:
     """Return a function that reads a number or ``[low, high]``, within `most` on either side of 0.
 
     `allowed` says that in words, and `example` shows a range.
     """
     read_number = number_between(-most, most)
 
-    def read(value: Any) -> float | Range:
+    def read(value: Any) -> float | NumberRange:
         try:
             if not isinstance(value, (list, tuple)):
                 return float(read_number(value))
@@ -220,7 +220,7 @@ def read_devices(value: Any) -> tuple[int, ...] | None:
         raise InvalidValue('the index of a device, a list of them, or "all"') from None
 
 
-def list_of(read_table: Callable[[Any, str], Any], name: str) -> Reader:
+def list_of(read_table: Callable[[Any, str], Any], name: str) -> ValueReader:
     """Return a function that reads all tables with the header ``[[name]]``."""
 
     def read(value: Any) -> tuple[Any, ...]:
@@ -234,21 +234,21 @@ def list_of(read_table: Callable[[Any, str], Any], name: str) -> Reader:
 # -- times, with a unit or without
 
 
-Time = int | float | str
+TimeSpec = int | float | str
 """A time as it is written in a scenario: ``3``, ``0.5``, ``"0.5s"``, ``"3r"``."""
-ALLOWED_TIMES = (
+TIME_FORMAT_HELP = (
     "a number from 0 to a billion (rounds in sync, virtual seconds in async), or a string such as "
     '"0.5s" or "3r"'
 )
 
 
-def read_time(value: Any) -> Time:
+def read_time(value: Any) -> TimeSpec:
     """Check that a value is a time or a duration, and return it."""
     try:
         _number_and_unit(value)
     except ValueError:
-        raise InvalidValue(ALLOWED_TIMES) from None
-    time: Time = value
+        raise InvalidValue(TIME_FORMAT_HELP) from None
+    time: TimeSpec = value
     return time
 
 
@@ -262,12 +262,12 @@ def _number_and_unit(value: object) -> tuple[float, str]:
         if value[-1:] in ("s", "r"):
             value, unit = value[:-1], value[-1]
     number = float(value) if isinstance(value, str) else value
-    if not 0 <= number <= LONGEST_TIME:
+    if not 0 <= number <= MAX_DURATION:
         raise ValueError
     return float(number), unit
 
 
-def in_ticks(value: Time, in_rounds: bool) -> int:
+def to_ticks(value: TimeSpec, in_rounds: bool) -> int:
     """Convert a time to ticks; without a unit it is in rounds or seconds."""
     number, unit = _number_and_unit(value)
     if unit == "r" or (not unit and in_rounds):
@@ -275,7 +275,7 @@ def in_ticks(value: Time, in_rounds: bool) -> int:
     return ticks(number)
 
 
-def is_in_rounds(value: Time, in_rounds: bool) -> bool:
+def is_in_rounds(value: TimeSpec, in_rounds: bool) -> bool:
     """Return whether a time is in rounds; one without a unit is if `in_rounds`."""
     unit = _number_and_unit(value)[1]
     return unit == "r" or (in_rounds and not unit)

@@ -12,7 +12,7 @@ from emulators.kernel.time_units import Limits
 LONG_BACKLOG, SHORT_BACKLOG = "long_backlog", "short_backlog"
 EQUAL_VALUES, EMPTY_VALUES = "equal_values", "empty_values"
 EQUAL_TIMES, ONE_NODE = "equal_times", "one_node"
-USUAL_CORNERS = (LONG_BACKLOG, SHORT_BACKLOG, EQUAL_VALUES, EMPTY_VALUES, EQUAL_TIMES, ONE_NODE)
+STANDARD_CORNERS = (LONG_BACKLOG, SHORT_BACKLOG, EQUAL_VALUES, EMPTY_VALUES, EQUAL_TIMES, ONE_NODE)
 """Those that the functions for given clients know. Any program can be run with them."""
 NO_MIX = "none"
 """As the only name of a mix: no run draws one."""
@@ -51,7 +51,7 @@ class Corner(NamedTuple):
     """The fraction of runs that include the corner case."""
 
 
-def drawn_mix(corners: Mapping[str, Corner], seed: object) -> tuple[str, ...]:
+def draw_mix(corners: Mapping[str, Corner], seed: object) -> tuple[str, ...]:
     """Return the names of the corners of the run with a seed."""
     names = [
         name for name, corner in corners.items() if Random(f"{name} {seed}").random() < corner.share
@@ -59,7 +59,7 @@ def drawn_mix(corners: Mapping[str, Corner], seed: object) -> tuple[str, ...]:
     return tuple(name for name in names if name != SHORT_BACKLOG or LONG_BACKLOG not in names)
 
 
-def mix_in_words(mix: Iterable[str]) -> str:
+def format_mix(mix: Iterable[str]) -> str:
     """Return a mix as in ``workload: long backlog, equal values``, or else an empty text."""
     names = [name.replace("_", " ") for name in mix if name != NO_MIX]
     return f"workload: {', '.join(names)}" if names else ""

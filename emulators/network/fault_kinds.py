@@ -12,10 +12,10 @@ class FaultKind(NamedTuple):
     """One kind of fault."""
 
     name: str
-    one: str
-    many: str
-    """With `one`: how such faults are counted in a report."""
-    cause: str
+    singular: str
+    plural: str
+    """With `singular`: how such faults are counted in a report."""
+    label: str
     """What an algorithm is said to survive, or not."""
     events: tuple[str, ...]
     """The event with which it begins, and the one with which it ends, if any."""
@@ -25,22 +25,22 @@ class FaultKind(NamedTuple):
     """The actions by which a person causes it while stepping."""
     move: str = ""
     """The move of a search."""
-    hits_message: bool = False
+    affects_message: bool = False
     """Whether it happens to single messages, and not to devices."""
-    is_normal: bool = False
+    is_always_allowed: bool = False
     """Whether it is a part of any real run, so that no algorithm may assume its absence."""
-    comes_with: str = ""
+    implied_by: str = ""
     """The kind that allows it, if it is not allowed by its own name."""
 
 
 # fmt: off
 FAULT_KINDS = {kind.name: kind for kind in (
     FaultKind("loss", "a lost message", "lost messages", "lost messages",
-              ("lose",), ("lose",), ("lose", "drop"), "lose", hits_message=True),
+              ("lose",), ("lose",), ("lose", "drop"), "lose", affects_message=True),
     FaultKind("duplicate", "a duplicate", "duplicates", "duplicates",
-              ("duplicate",), ("repeat",), ("repeat", "duplicate"), "duplicate", hits_message=True),
+              ("duplicate",), ("repeat",), ("repeat", "duplicate"), "duplicate", affects_message=True),
     FaultKind("delay", "a late message", "late messages", "delays",
-              ("delay",), ("hold",), ("hold", "delay"), hits_message=True),
+              ("delay",), ("hold",), ("hold", "delay"), affects_message=True),
     FaultKind("partition", "a partition", "partitions", "partitions",
               ("partition", "heal"), ("cut",), ("cut", "partition", "move")),
     FaultKind("crash", "a crash", "crashes", "crashes",
@@ -48,23 +48,23 @@ FAULT_KINDS = {kind.name: kind for kind in (
     FaultKind("restart", "a restart", "restarts", "restarts",
               ("restart",), ("restart",), ("restart",), "restart"),
     FaultKind("byzantine", "a lie", "lies", "liars",
-              ("corrupt",), ("change", "shorten", "invent"), ("change",), hits_message=True),
+              ("corrupt",), ("change", "shorten", "invent"), ("change",), affects_message=True),
     FaultKind("pause", "a pause", "pauses", "pauses", ("pause", "resume"), actions=("pause",)),
     FaultKind("timeout", "an early timeout", "early timeouts", "early timeouts",
-              ("timeout",), ("time_out",), ("timeout",), comes_with="delay"),
+              ("timeout",), ("time_out",), ("timeout",), implied_by="delay"),
     FaultKind("switch", "a thread switch", "thread switches", "thread switches",
-              ("switch",), ("switch",), is_normal=True),
+              ("switch",), ("switch",), is_always_allowed=True),
 )}
 # fmt: on
 
-FAULTS = tuple(
+MODEL_FAULTS = tuple(
     kind.name
     for kind in FAULT_KINDS.values()
-    if kind.attacks and not (kind.is_normal or kind.comes_with)
+    if kind.attacks and not (kind.is_always_allowed or kind.implied_by)
 )
 """What an algorithm can be asked to survive: the faults that a model may allow."""
-MOVES = tuple(kind.move for kind in FAULT_KINDS.values() if kind.move)
+FAULT_MOVES = tuple(kind.move for kind in FAULT_KINDS.values() if kind.move)
 """The faults of a search."""
-OF_EVENT = {event: kind for kind in FAULT_KINDS.values() for event in kind.events}
-OF_ATTACK = {attack: kind for kind in FAULT_KINDS.values() for attack in kind.attacks}
-OF_ACTION = {action: kind for kind in FAULT_KINDS.values() for action in kind.actions}
+FAULT_BY_EVENT = {event: kind for kind in FAULT_KINDS.values() for event in kind.events}
+FAULT_BY_ATTACK = {attack: kind for kind in FAULT_KINDS.values() for attack in kind.attacks}
+FAULT_BY_ACTION = {action: kind for kind in FAULT_KINDS.values() for action in kind.actions}

@@ -16,7 +16,7 @@ from emulators.network.checked_fields import (
     ConfigTable,
     DeviceChoice,
     InvalidValue,
-    Time,
+    TimeSpec,
     config_field,
     number_between,
     one_of,
@@ -42,8 +42,8 @@ class Crash(ConfigTable):
     """
 
     device: DeviceChoice = config_field(read_device)
-    at: Time = config_field(read_time)
-    recovery: Time | None = config_field(read_time, None)
+    at: TimeSpec = config_field(read_time)
+    recovery: TimeSpec | None = config_field(read_time, None)
     inbox: str = config_field(one_of("lost", "kept"), "lost")
     storage: str = config_field(one_of("stable", "none"), "stable")
 
@@ -57,21 +57,21 @@ class Pause(ConfigTable):
     """
 
     device: DeviceChoice = config_field(read_device)
-    start: Time = config_field(read_time, 0, key="from")
-    end: Time | None = config_field(read_time, None, key="to")
+    start: TimeSpec = config_field(read_time, 0, key="from")
+    end: TimeSpec | None = config_field(read_time, None, key="to")
     factor: float | None = config_field(number_between(1, 1000), None)
 
-    def problem(self) -> str:
+    def validation_error(self) -> str:
         """Return an error if the pause never ends, or an empty text."""
         if self.factor is None and self.end is None:
             return "it needs the key to (when the device resumes) or factor (how slow it is)"
         return ""
 
 
-Groups = tuple[tuple[int, ...], ...]
+DeviceGroups = tuple[tuple[int, ...], ...]
 
 
-def _read_groups(value: Any) -> str | Groups:
+def _read_groups(value: Any) -> str | DeviceGroups:
     if value in ("halves", "random"):
         return str(value)
     try:
@@ -104,19 +104,19 @@ class Partition(ConfigTable):
     devices, ``random`` are two groups that are drawn.
     """
 
-    groups: str | Groups = config_field(_read_groups, ())
+    groups: str | DeviceGroups = config_field(_read_groups, ())
     link: tuple[int, int] | None = config_field(_read_link, None)
-    start: Time = config_field(read_time, 0)
-    heal: Time | None = config_field(read_time, None)
+    start: TimeSpec = config_field(read_time, 0)
+    heal: TimeSpec | None = config_field(read_time, None)
     hold: bool = config_field(read_flag, False)
 
-    def problem(self) -> str:
+    def validation_error(self) -> str:
         """Return an error if nothing is divided or held messages never arrive, or an empty text."""
         if bool(self.groups) == bool(self.link):
             return "it needs either the key groups or the key link"
         return "hold needs the key heal" if self.hold and self.heal is None else ""
 
-    def sides(self, number_of_devices: int, choices: DecisionSource) -> list[list[int]]:
+    def resolve_sides(self, number_of_devices: int, choices: DecisionSource) -> list[list[int]]:
         """Return the groups of devices, drawn at random if the scenario says so."""
         devices = range(number_of_devices)
         if self.link is not None:
@@ -154,18 +154,18 @@ class LinkRule(ConfigTable):
     latency: Latency | None = config_field(read_latency, None)
     fifo: bool | None = config_field(read_flag, None)
 
-    def problem(self) -> str:
+    def validation_error(self) -> str:
         """Return an error if the rule changes nothing, or an empty text."""
         changes = {"loss", "duplicate", "latency", "fifo"} & set(self.plain())
         return "" if changes else "it has no effect: it needs loss, duplicate, latency or fifo"
 
-    def concerns(self, source: int, destination: int) -> bool:
+    def applies_to(self, source: int, destination: int) -> bool:
         """Return whether the rule applies to a channel."""
         return _is_between(self, source, destination) or (
             self.both and _is_between(self, destination, source)
         )
 
-    def over(self, usual: dict[str, Any]) -> dict[str, Any]:
+    def override(self, usual: dict[str, Any]) -> dict[str, Any]:
         """Return the `usual` behaviour of a channel with the changes of this rule."""
         own = {name: getattr(self, name) for name in ("loss", "duplicate", "latency", "fifo")}
         return {**usual, **{name: value for name, value in own.items() if value is not None}}
@@ -204,11 +204,11 @@ class Corruption(ConfigTable):
     source: tuple[int, ...] | None = config_field(read_devices, None, key="from")
     destination: tuple[int, ...] | None = config_field(read_devices, None, key="to")
 
-    def concerns(self, source: int, destination: int) -> bool:
+    def applies_to(self, source: int, destination: int) -> bool:
         """Return whether this corruption applies to a channel."""
         return _is_between(self, source, destination)
 
-    def applied(self, envelope: RawEnvelope, choices: DecisionSource) -> RawEnvelope | None:
+    def corrupt(self, envelope: RawEnvelope, choices: DecisionSource) -> RawEnvelope | None:
         """Return the message with one field changed, or None if it stays as it is."""
         cls, fields = envelope[4], envelope[5]
         if self.message and all(base.__name__ != self.message for base in cls.__mro__):
@@ -227,7 +227,7 @@ class Corruption(ConfigTable):
             value = self.values[choices.below(len(self.values)) if len(self.values) > 1 else 0]
             value = list(value) if isinstance(value, tuple) else value
         else:
-            value = different_value(before, choices)
+            value = corrupt_value(before, choices)
         if value is before or (type(value) is type(before) and value == before):
             return None
         changed = {**fields, names[0]: value}
@@ -235,7 +235,7 @@ class Corruption(ConfigTable):
         return (*envelope[:5], changed, plain, envelope[7])
 
 
-def different_value(value: Any, choices: DecisionSource) -> Any:
+def corrupt_value(value: Any, choices: DecisionSource) -> Any:
     """Return another value of the same type, or the same value for unknown types."""
     change = _CHANGES.get(type(value))
     return value if change is None else change(value, choices)

@@ -10,18 +10,18 @@ from typing import Any
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.time_units import ROUND
 from emulators.network.checked_fields import (
-    ALLOWED_TIMES,
+    TIME_FORMAT_HELP,
     ConfigTable,
     InvalidValue,
-    Time,
+    TimeSpec,
     config_field,
-    in_ticks,
     one_of,
     read_probability,
     read_time,
+    to_ticks,
 )
 
-Sampler = Callable[[], int]
+LatencySampler = Callable[[], int]
 """Draws one latency, in ticks."""
 
 _PARAMETERS = {
@@ -44,16 +44,16 @@ class Latency(ConfigTable):
     """
 
     model: str = config_field(one_of(*_PARAMETERS))
-    value: Time | None = config_field(read_time, None)
-    low: Time | None = config_field(read_time, None)
-    high: Time | None = config_field(read_time, None)
-    mean: Time | None = config_field(read_time, None)
-    deviation: Time | None = config_field(read_time, None)
-    delay: Time | None = config_field(read_time, None)
+    value: TimeSpec | None = config_field(read_time, None)
+    low: TimeSpec | None = config_field(read_time, None)
+    high: TimeSpec | None = config_field(read_time, None)
+    mean: TimeSpec | None = config_field(read_time, None)
+    deviation: TimeSpec | None = config_field(read_time, None)
+    delay: TimeSpec | None = config_field(read_time, None)
     probability: float | None = config_field(read_probability, None)
-    otherwise: Time | None = config_field(read_time, None)
+    otherwise: TimeSpec | None = config_field(read_time, None)
 
-    def problem(self) -> str:
+    def validation_error(self) -> str:
         """Return an error for a missing or superfluous key of the distribution, or an empty
         text.
         """
@@ -70,31 +70,31 @@ class Latency(ConfigTable):
         return ""
 
     def _ticks(self, name: str, in_rounds: bool) -> int:
-        return in_ticks(getattr(self, name), in_rounds)
+        return to_ticks(getattr(self, name), in_rounds)
 
-    def sampler(self, choices: DecisionSource, in_rounds: bool) -> Sampler:
+    def make_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
         """Return a function that draws one latency in ticks; whole rounds if `in_rounds`."""
         draw = _SAMPLERS[self.model](self, choices, in_rounds)
         if not in_rounds or self.model == "uniform":
             return draw
         return lambda: max(1, (draw() + ROUND // 2) // ROUND) * ROUND
 
-    def _constant(self, choices: DecisionSource, in_rounds: bool) -> Sampler:
+    def _constant(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
         value = self._ticks("value", in_rounds)
         return lambda: value
 
-    def _uniform(self, choices: DecisionSource, in_rounds: bool) -> Sampler:
+    def _uniform(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
         low, high = self._ticks("low", in_rounds), self._ticks("high", in_rounds)
         if not in_rounds:
             return choices.between(low, high)
         first, last = max(1, math.ceil(low / ROUND)), max(1, high // ROUND)
         return lambda: (first + choices.below(max(1, last - first + 1))) * ROUND
 
-    def _exponential(self, choices: DecisionSource, in_rounds: bool) -> Sampler:
+    def _exponential(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
         mean = self._ticks("mean", in_rounds)
         return lambda: round(-mean * math.log(1.0 - choices.random()))
 
-    def _normal(self, choices: DecisionSource, in_rounds: bool) -> Sampler:
+    def _normal(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
         """Return a function that draws from a normal distribution (Box and Muller, 1958)."""
         mean, deviation = self._ticks("mean", in_rounds), self._ticks("deviation", in_rounds)
 
@@ -105,13 +105,13 @@ class Latency(ConfigTable):
 
         return draw
 
-    def _sometimes(self, choices: DecisionSource, in_rounds: bool) -> Sampler:
+    def _sometimes(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
         late, usual = self._ticks("delay", in_rounds), self._ticks("otherwise", in_rounds)
         chance = self.probability or 0.0
         return lambda: late if choices.random() < chance else usual
 
 
-_SAMPLERS: dict[str, Callable[[Latency, DecisionSource, bool], Sampler]] = {
+_SAMPLERS: dict[str, Callable[[Latency, DecisionSource, bool], LatencySampler]] = {
     "constant": Latency._constant,
     "uniform": Latency._uniform,
     "exponential": Latency._exponential,
@@ -129,7 +129,7 @@ def read_latency(value: Any) -> Latency:
     try:
         ends = [read_time(_as_number(part)) for part in ((low, high) if colon else (low,))]
     except InvalidValue:
-        allowed = f'{ALLOWED_TIMES}, a range of these such as "1:3", or a table with a model'
+        allowed = f'{TIME_FORMAT_HELP}, a range of these such as "1:3", or a table with a model'
         raise InvalidValue(allowed) from None
     if not colon:
         return Latency("constant", value=ends[0])

@@ -13,21 +13,21 @@ from emulators.inspection.attributes import (
     set_attributes,
     variables_of,
 )
-from emulators.network.attack import Path
+from emulators.network.attack import PartPath
 
-WORDS = frozenset({bool, int, float, str, type(None)})
+SCALAR_TYPES = frozenset({bool, int, float, str, type(None)})
 _ROUTE = ("_source", "_destination")
 _DEEPEST = 6
 
 
-def parts_of(fields: dict[str, Any]) -> Iterator[tuple[Path, Any]]:
+def iter_message_parts(fields: dict[str, Any]) -> Iterator[tuple[PartPath, Any]]:
     """Return all parts of a message with the ways to them; its sender and destination are none."""
     for name, value in fields.items():
         if name not in _ROUTE:
             yield from _parts(value, (name,))
 
 
-def _parts(value: Any, path: Path) -> Iterator[tuple[Path, Any]]:
+def _parts(value: Any, path: PartPath) -> Iterator[tuple[PartPath, Any]]:
     yield path, value
     if len(path) < _DEEPEST:
         for key, item in _items(value).items():
@@ -42,12 +42,12 @@ def _items(value: Any) -> dict[Any, Any]:
     return {} if isinstance(value, Enum) or callable(value) else variables_of(value)
 
 
-def with_part(whole: Any, path: Path, change: Callable[[Any], Any]) -> Any:
+def replace_part(whole: Any, path: PartPath, change: Callable[[Any], Any]) -> Any:
     """Return a copy of a value in which one part is changed. Raises `KeyError` if it has none."""
     if not path:
         return change(whole)
     key, items = path[0], _items(whole)
-    part = with_part(items[key], path[1:], change)
+    part = replace_part(items[key], path[1:], change)
     if isinstance(whole, tuple):
         return tuple.__new__(type(whole), {**items, key: part}.values())
     if isinstance(whole, (list, dict)):

@@ -24,15 +24,15 @@ from emulators.network.checked_fields import (
     read_probability,
     read_string,
     read_time,
-    shortened,
+    short_repr,
 )
 from emulators.network.clocks import ClockRule
 from emulators.network.faults import Corruption, Crash, LinkRule, Partition, Pause
 from emulators.network.latency import Latency, read_latency
-from emulators.network.topology import SHAPES, Topology, read_edges, read_topology
+from emulators.network.topology import TOPOLOGY_SHAPES, Topology, read_edge_file, read_topology
 from emulators.start.course_folders import declaration_folders
 
-SCENARIOS = Path(__file__).resolve().parent / "scenarios"
+SCENARIO_FOLDER = Path(__file__).resolve().parent / "scenarios"
 """The folder of the scenarios that come with the framework."""
 
 
@@ -64,7 +64,7 @@ class Network(ConfigTable):
     pauses: tuple[Pause, ...] = config_field(list_of(Pause.read, "pause"), (), key="pause")
     byzantine: tuple[Byzantine, ...] = config_field(list_of(Byzantine.read, "byzantine"), ())
     clocks: tuple[ClockRule, ...] = config_field(list_of(ClockRule.read, "clock"), (), key="clock")
-    stated: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
+    explicit_keys: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
     """The keys that were given, even with their default: they overrule a lecture's network."""
 
     @classmethod
@@ -75,14 +75,18 @@ class Network(ConfigTable):
         Raises `UsageError` for an invalid key or value. The error message uses `where` as the name
         of the scenario.
         """
-        if input_limits.is_deeper(mapping, input_limits.NESTING):
+        if input_limits.is_nested_deeper_than(mapping, input_limits.MAX_NESTING):
             raise UsageError(f"{where} is nested too deeply")
         network = cls.read(mapping, where)
-        return network if isinstance(mapping, cls) else replace(network, stated=frozenset(mapping))
+        return (
+            network
+            if isinstance(mapping, cls)
+            else replace(network, explicit_keys=frozenset(mapping))
+        )
 
-    def over(self, other: Collection[str]) -> dict[str, Any]:
+    def as_overrides(self, other: Collection[str]) -> dict[str, Any]:
         """Return this network as a table, with the stated defaults among some `other` keys."""
-        keys = [key for key in _SWITCHED_OFF if key in self.stated and key in other]
+        keys = [key for key in _SWITCHED_OFF if key in self.explicit_keys and key in other]
         return {**{key: _SWITCHED_OFF[key] for key in keys}, **self.plain()}
 
     @classmethod
@@ -98,15 +102,15 @@ class Network(ConfigTable):
         if isinstance(shape, dict) and set(shape) == {"file"}:
             if shape["file"] == "":
                 raise UsageError(f"{path}, topology: file is empty; name a file with the edges")
-            table["topology"] = read_edges(file.parent / str(shape["file"]))
+            table["topology"] = read_edge_file(file.parent / str(shape["file"]))
         return cls.parse(table, str(path))
 
-    def check(self, devices: int) -> None:
+    def validate(self, devices: int) -> None:
         """Raise `UsageError` if the scenario names a device that does not exist in the run, or
         has a topology that is too large for it.
         """
         if self.topology is not None:
-            self.topology.check(devices)
+            self.topology.validate(devices)
         for where, indices in self._indices():
             highest = max(indices, default=0)
             if highest >= devices:
@@ -158,7 +162,7 @@ def _file_of(name: str) -> Path:
         return path
     names = scenario_files()
     if path.suffix == ".toml" or path.parent != Path():
-        was_there = path.resolve().parent == SCENARIOS  # those of lectures lay there, too
+        was_there = path.resolve().parent == SCENARIO_FOLDER  # those of lectures lay there, too
         return names.get(path.stem, path) if was_there else path
     if name in names:
         return names[name]
@@ -169,7 +173,7 @@ def _file_of(name: str) -> Path:
 
 def scenario_files() -> dict[str, Path]:
     """Return the scenarios of the framework and of the course's lectures, by their names."""
-    files = [*SCENARIOS.glob("*.toml")]
+    files = [*SCENARIO_FOLDER.glob("*.toml")]
     for folder in reversed(declaration_folders()):
         files += sorted(Path(folder).glob("*/networks/*.toml"))
     return {file.stem: file for file in sorted(files, key=lambda file: file.stem)}
@@ -219,11 +223,11 @@ def only_clocks(network: Network | None) -> Network | None:
     return Network(clocks=network.clocks) if network is not None and network.clocks else None
 
 
-def with_random_parts_drawn(network: Network, devices: int, choices: DecisionSource) -> Network:
+def resolve_random_parts(network: Network, devices: int, choices: DecisionSource) -> Network:
     """Draw the random topology and byzantine devices of a network; return it with the results."""
     topology = network.topology
     if topology is not None and topology.shape in ("random", "geometric"):
-        graph = topology.graph(devices, choices)
+        graph = topology.build_graph(devices, choices)
         topology = Topology("edges", edges=() if graph is None else graph.edges)
     indices = {"any": lambda: choices.below(devices), "last": lambda: devices - 1}
     byzantine = tuple(
@@ -233,13 +237,13 @@ def with_random_parts_drawn(network: Network, devices: int, choices: DecisionSou
     return replace(network, topology=topology, byzantine=byzantine)
 
 
-def byzantine_devices(network: Network | None, devices: int) -> set[int]:
+def fixed_byzantine_devices(network: Network | None, devices: int) -> set[int]:
     """Return the devices that are byzantine in every run, without those drawn at random."""
     chosen = {failure.device for failure in network.byzantine} if network is not None else set()
     return {devices - 1 if one == "last" else int(one) for one in chosen if one != "any"}
 
 
-def fifo_channels(fifo: bool, network: Network | None) -> bool | str:
+def fifo_mode(fifo: bool, network: Network | None) -> bool | str:
     """Return which channels are FIFO: all, none, or ``links`` for those that rules name."""
     if fifo or network is None or network.fifo:
         return fifo or network is not None
@@ -252,7 +256,7 @@ def is_fifo_channel(network: Network | None, source: int, destination: int) -> b
         return False
     fifo = network.fifo
     for rule in network.links:
-        if rule.fifo is not None and rule.concerns(source, destination):
+        if rule.fifo is not None and rule.applies_to(source, destination):
             fifo = rule.fifo
     return fifo
 
@@ -273,7 +277,7 @@ def network_from_options(
 
     `rounds` is a latency in rounds. Raises `UsageError` that names the option.
     """
-    scenario = Network() if network is None else scenario_of(network)
+    scenario = Network() if network is None else to_network(network)
     changes: dict[str, Any] = {"loss": loss, "duplicate": duplicate}
     changes = {name: value for name, value in changes.items() if value is not None}
     if topology is not None:
@@ -286,10 +290,10 @@ def network_from_options(
         changes["partitions"] = (*scenario.partitions, *map(_cut_from_option, cuts))
     if not changes and network is None:
         return None
-    return replace(scenario, **changes, stated=scenario.stated.union(changes))
+    return replace(scenario, **changes, explicit_keys=scenario.explicit_keys.union(changes))
 
 
-def scenario_of(given: object) -> Network:
+def to_network(given: object) -> Network:
     """Return the scenario with a name, in a file, or in a table. Raises `UsageError`."""
     if isinstance(given, Mapping):
         return Network.parse(dict(given), "network=")
@@ -299,12 +303,12 @@ def scenario_of(given: object) -> Network:
 def _topology_from_option(text: str) -> Topology:
     """Return the topology that ``--topology`` names: a shape, or a file of channels."""
     path = Path(text)
-    if path.is_file() or (path.suffix and text.partition(":")[0] not in SHAPES):
-        return read_edges(path)
+    if path.is_file() or (path.suffix and text.partition(":")[0] not in TOPOLOGY_SHAPES):
+        return read_edge_file(path)
     try:
         return read_topology(text)
     except InvalidValue as error:
-        raise UsageError(f"--topology: {shortened(text)} is not {error}, nor a file") from None
+        raise UsageError(f"--topology: {short_repr(text)} is not {error}, nor a file") from None
 
 
 def _crash_from_option(text: str) -> Crash:
@@ -318,7 +322,7 @@ def _crash_from_option(text: str) -> Crash:
         return Crash(device, _time(moment), _time(recovery) if colon else None)
     except InvalidValue:
         raise UsageError(
-            f"--crash: {shortened(text)} is not DEVICE@WHEN[:RECOVERY], as in 2@5 (device 2 in "
+            f"--crash: {short_repr(text)} is not DEVICE@WHEN[:RECOVERY], as in 2@5 (device 2 in "
             "round 5, or after 5 virtual seconds), 2@0.5s, 2@5:10 (restarts 10 later)"
         ) from None
 
@@ -335,7 +339,7 @@ def _cut_from_option(text: str) -> Partition:
         return Partition(link=link, start=_time(moment), heal=_time(heal) if colon else None)
     except InvalidValue:
         raise UsageError(
-            f"--cut: {shortened(text)} is not A-B@WHEN[:HEAL], as in 0-9@50 (the link between "
+            f"--cut: {short_repr(text)} is not A-B@WHEN[:HEAL], as in 0-9@50 (the link between "
             "devices 0 and 9 in round 50, or after 50 virtual seconds), 0-9@50:80 (restored at 80)"
         ) from None
 

@@ -20,17 +20,27 @@ from emulators.network.checked_fields import (
     number_between,
     one_of,
     read_index,
-    shortened,
+    short_repr,
 )
 
 Edge = tuple[int, int]
-SHAPES = ("complete", "ring", "line", "star", "grid", "tree", "random", "geometric", "edges")
+TOPOLOGY_SHAPES = (
+    "complete",
+    "ring",
+    "line",
+    "star",
+    "grid",
+    "tree",
+    "random",
+    "geometric",
+    "edges",
+)
 _PARAMETER = {"random": "probability", "geometric": "radius", "tree": "arity"}
 _DEFAULTS = {"random": 0.3, "geometric": 0.4, "tree": 2}
 
 
 @dataclass(frozen=True)
-class Graph:
+class TopologyGraph:
     """Undirected graph of the channels between devices.
 
     `positions` are those of the devices in a unit square; only a geometric graph has them.
@@ -50,7 +60,7 @@ class Graph:
         object.__setattr__(self, "neighbors", {one: sorted(of) for one, of in found.items()})
 
     @property
-    def places(self) -> tuple[tuple[float, float], ...]:
+    def layout(self) -> tuple[tuple[float, float], ...]:
         """Positions of the devices in a picture, in a unit square; empty for a circle."""
         layout = _LAYOUTS.get(self.shape)
         return self.positions or (tuple(layout(self)) if layout is not None else ())
@@ -63,16 +73,16 @@ def circle(count: int) -> Iterator[tuple[float, float]]:
         yield 0.5 + 0.5 * math.sin(angle), 0.5 - 0.5 * math.cos(angle)
 
 
-def _line_layout(graph: Graph) -> Iterator[tuple[float, float]]:
+def _line_layout(graph: TopologyGraph) -> Iterator[tuple[float, float]]:
     return ((at / max(1, graph.devices - 1), 0.5) for at in range(graph.devices))
 
 
-def _star_layout(graph: Graph) -> Iterator[tuple[float, float]]:
+def _star_layout(graph: TopologyGraph) -> Iterator[tuple[float, float]]:
     yield 0.5, 0.5
     yield from circle(graph.devices - 1)
 
 
-def _grid_layout(graph: Graph) -> Iterator[tuple[float, float]]:
+def _grid_layout(graph: TopologyGraph) -> Iterator[tuple[float, float]]:
     columns = _grid_columns(graph.devices)
     rows = max(1, math.ceil(graph.devices / columns) - 1)
     return (
@@ -80,7 +90,7 @@ def _grid_layout(graph: Graph) -> Iterator[tuple[float, float]]:
     )
 
 
-def _tree_layout(graph: Graph) -> Iterator[tuple[float, float]]:
+def _tree_layout(graph: TopologyGraph) -> Iterator[tuple[float, float]]:
     """Return positions for a tree: the root on top, each level below its parents."""
     depth = [0]
     for device in range(1, graph.devices):
@@ -91,7 +101,7 @@ def _tree_layout(graph: Graph) -> Iterator[tuple[float, float]]:
         yield (seen[level] - 0.5) / width[level], level / max(1, depth[-1])
 
 
-_LAYOUTS: dict[str, Callable[[Graph], Iterator[tuple[float, float]]]] = {
+_LAYOUTS: dict[str, Callable[[TopologyGraph], Iterator[tuple[float, float]]]] = {
     "line": _line_layout,
     "star": _star_layout,
     "grid": _grid_layout,
@@ -109,9 +119,9 @@ def _read_edge(pair: Any) -> Edge:
     try:
         one, other = map(read_index, pair)
     except (InvalidValue, TypeError, ValueError):
-        raise UsageError(f"{shortened(pair)} is not a pair of devices such as [0, 1]") from None
+        raise UsageError(f"{short_repr(pair)} is not a pair of devices such as [0, 1]") from None
     if one == other:
-        raise UsageError(f"{shortened(pair)}: a device has no channel to itself")
+        raise UsageError(f"{short_repr(pair)}: a device has no channel to itself")
     return one, other
 
 
@@ -124,13 +134,13 @@ class Topology(ConfigTable):
     `radius`. Tree: each device has up to `arity` children.
     """
 
-    shape: str = config_field(one_of(*SHAPES))
+    shape: str = config_field(one_of(*TOPOLOGY_SHAPES))
     probability: float = config_field(number_between(0, 1), _DEFAULTS["random"])
     radius: float = config_field(number_between(0, 2), _DEFAULTS["geometric"])
     arity: float = config_field(number_between(1, 100), float(_DEFAULTS["tree"]))
     edges: tuple[Edge, ...] = config_field(_read_edges, ())
 
-    def problem(self) -> str:
+    def validation_error(self) -> str:
         """Return an error for a missing or superfluous key of the shape, or an empty text."""
         belongs = {"shape", "edges" if self.shape == "edges" else _PARAMETER.get(self.shape, "")}
         superfluous = [key for key in self.plain() if key not in belongs]
@@ -138,24 +148,28 @@ class Topology(ConfigTable):
             return "a topology of edges needs the key edges, such as [[0, 1], [1, 2]]"
         return f"the shape {self.shape} has no key {superfluous[0]}" if superfluous else ""
 
-    def check(self, devices: int) -> None:
+    def validate(self, devices: int) -> None:
         """Raise `UsageError` if drawing the channels of so many devices would take too long."""
         share = {"random": self.probability, "geometric": min(1, math.pi * self.radius**2)}
         if self.shape in share:
             where = f"in a {self.shape} topology"
-            input_limits.at_most(devices, input_limits.DRAWN_DEVICES, f"devices {where}")
+            input_limits.check_limit(
+                devices, input_limits.MAX_RANDOM_GRAPH_DEVICES, f"devices {where}"
+            )
             channels = round(share[self.shape] * math.comb(devices, 2))
-            input_limits.at_most(channels, input_limits.DRAWN_CHANNELS, f"channels {where}")
+            input_limits.check_limit(
+                channels, input_limits.MAX_RANDOM_GRAPH_CHANNELS, f"channels {where}"
+            )
 
-    def graph(self, devices: int, choices: DecisionSource) -> Graph | None:
+    def build_graph(self, devices: int, choices: DecisionSource) -> TopologyGraph | None:
         """Return the graph for a number of devices, or None if all are connected to each other."""
         if self.shape == "complete":
             return None
         if self.shape == "geometric":
             return self._geometric(devices, choices)
         if self.shape == "random":
-            return Graph(devices, "random", _random(devices, self.probability, choices))
-        return Graph(devices, self.shape, tuple(self._regular(devices)))
+            return TopologyGraph(devices, "random", _random(devices, self.probability, choices))
+        return TopologyGraph(devices, self.shape, tuple(self._regular(devices)))
 
     def _regular(self, devices: int) -> Iterable[Edge]:
         if self.shape == "edges":
@@ -170,7 +184,7 @@ class Topology(ConfigTable):
         }
         return shapes[self.shape]
 
-    def _geometric(self, devices: int, choices: DecisionSource) -> Graph:
+    def _geometric(self, devices: int, choices: DecisionSource) -> TopologyGraph:
         draw = choices.random
         places = tuple((draw(), draw()) for _ in range(devices))
         edges = tuple(
@@ -178,7 +192,7 @@ class Topology(ConfigTable):
             for one, other in combinations(range(devices), 2)
             if math.dist(places[one], places[other]) <= self.radius
         )
-        return Graph(devices, "geometric", edges, places)
+        return TopologyGraph(devices, "geometric", edges, places)
 
 
 def _grid_columns(devices: int) -> int:
@@ -227,12 +241,12 @@ def read_topology(value: Any) -> Topology:
         table = {"shape": "edges", **value} if "edges" in value else value
         return Topology.read(table, "topology")
     if not isinstance(value, str):
-        raise InvalidValue(f"one of {', '.join(SHAPES[:-1])}, or a table")
+        raise InvalidValue(f"one of {', '.join(TOPOLOGY_SHAPES[:-1])}, or a table")
     shape, colon, parameter = value.partition(":")
-    if shape not in SHAPES[:-1]:
-        hint = closest_match(shape, SHAPES[:-1])
+    if shape not in TOPOLOGY_SHAPES[:-1]:
+        hint = closest_match(shape, TOPOLOGY_SHAPES[:-1])
         advice = f" (did you mean {hint}?)" if hint else ""
-        raise InvalidValue(f"one of {', '.join(SHAPES[:-1])}{advice}")
+        raise InvalidValue(f"one of {', '.join(TOPOLOGY_SHAPES[:-1])}{advice}")
     if not colon:
         return Topology(shape)
     name = _PARAMETER.get(shape)
@@ -247,17 +261,17 @@ def read_topology(value: Any) -> Topology:
     return Topology.read({"shape": shape, name: amount}, "topology")
 
 
-def read_edges(path: Path) -> Topology:
+def read_edge_file(path: Path) -> Topology:
     """Read a topology from a file with two indices in each line; ``#`` begins a comment."""
     edges = []
-    text = input_limits.read_text(path, "topology", input_limits.TOPOLOGY_BYTES)
+    text = input_limits.read_text(path, "topology", input_limits.MAX_TOPOLOGY_BYTES)
     for at, line in enumerate(text.splitlines(), start=1):
         words = line.partition("#")[0].split()
         if not words:
             continue
         if len(words) != 2 or not all(word.isdecimal() for word in words):
             raise UsageError(
-                f"{path}, line {at}: {shortened(line.strip())} is not a channel: write two device "
+                f"{path}, line {at}: {short_repr(line.strip())} is not a channel: write two device "
                 "indices, as in 0 1"
             )
         try:

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 _NOTHING: Mapping[str, Any] = MappingProxyType({})
 
-Devices = tuple[str, ...] | Callable[[Any], bool]
+DeviceSelector = tuple[str, ...] | Callable[[Any], bool]
 """Some devices: the names of their classes, or a function that says whether a device is one."""
 Suggestions = Sequence[int | float | str] | Callable[[Any], Sequence[int | float | str]]
 """Values to offer one after the other, or a function that returns them for a device."""
@@ -32,7 +32,7 @@ class ClientRequest(NamedTuple):
     in turn, and the user's input must have the same type as the suggestions: `str`, `int` or
     `float`.
     """
-    to: Devices | None = None
+    to: DeviceSelector | None = None
     """The devices that accept the request: either class names, or a function that returns whether a
     device accepts it. The default is all devices.
     """
@@ -58,12 +58,12 @@ class ClientRequest(NamedTuple):
     """
 
     @property
-    def is_early(self) -> bool:
+    def must_precede_run(self) -> bool:
         """Whether it is too late for it once the run has begun."""
         return self.begins_run if self.before_run is None else self.before_run
 
 
-class MadeRequest(NamedTuple):
+class StartedRequest(NamedTuple):
     """A request that a device has begun to carry out for a person."""
 
     device: int
@@ -84,7 +84,7 @@ class Workload(NamedTuple):
     """The requests, by the word that the user types. A `WorkerDevice` that reads `has_work` accepts
     `enter` without a declaration.
     """
-    clients: Devices = ()
+    clients: DeviceSelector = ()
     """The devices whose `run` only generates work, specified in the same way as `ClientRequest.to`.
     In a live run, they wait for requests instead.
     """
@@ -117,18 +117,18 @@ class Workload(NamedTuple):
     """
 
     @property
-    def waived(self) -> tuple[str, ...]:
+    def waived_properties(self) -> tuple[str, ...]:
         """The promises that a live run may break, with ``termination`` if work is switched off."""
         switches_off = self.clients or self.stop or self.constants
         return ("termination", *self.waives) if switches_off else self.waives
 
     @property
-    def needs_start(self) -> bool:
+    def needs_restart(self) -> bool:
         """Whether a run has to begin again to be live."""
         return self.from_start or bool(self.constants)
 
 
-def is_among(device: object, devices: Devices) -> bool:
+def matches_selector(device: object, devices: DeviceSelector) -> bool:
     """Return whether a device is one of some."""
     if callable(devices):
         return bool(devices(device))

@@ -44,7 +44,7 @@ class Option(NamedTuple):
         return self.flags[0] if self.flags else self.metavar or self.name
 
     @property
-    def is_typed(self) -> bool:
+    def is_on_command_line(self) -> bool:
         """Whether a command line can have it, and not only a script."""
         return bool(self.flags or self.metavar)
 
@@ -62,34 +62,38 @@ class Option(NamedTuple):
         """Return whether a value is its default."""
         return type(value) is type(self.default) and value == self.default
 
-    def checked(self, given: Any) -> Any:
+    def parse(self, given: Any) -> Any:
         """Return the value for some text, or for a value of Python. Raises `BadValue`."""
         convert = self.convert or (values.switch if self.is_switch else str)
         if not self.is_repeated:
             return convert(given)
-        several = given.items() if isinstance(given, Mapping) else values.several(given)
+        several = given.items() if isinstance(given, Mapping) else values.ensure_list(given)
         return type(self.default)(map(convert, several))
 
-    def texts(self, value: Any) -> list[str]:
+    def format_values(self, value: Any) -> list[str]:
         """Return a value as somebody would type it: a text for each time that it is given."""
         if isinstance(value, Mapping):
-            return [values.text_of_setting(*pair) for pair in value.items()]
+            return [values.format_setting(*pair) for pair in value.items()]
         parts = value if self.is_repeated else [value]
-        return [values.text_of(part, self.convert is values.time_range) for part in parts]
+        return [
+            values.format_option_value(part, self.convert is values.time_range) for part in parts
+        ]
 
-    def plain(self, value: Any) -> bool | str | list[str]:
-        """Return a value in a form of JSON, which `checked` takes."""
+    def to_json(self, value: Any) -> bool | str | list[str]:
+        """Return a value in a form of JSON, which `parse` takes."""
         if self.is_switch:
             return bool(value)
-        return self.texts(value) if self.is_repeated else self.texts(value)[0]
+        return self.format_values(value) if self.is_repeated else self.format_values(value)[0]
 
-    def words(self, value: Any) -> list[str]:
+    def to_arguments(self, value: Any) -> list[str]:
         """Return the words of a command line that give it a value."""
         if self.is_switch:
             return [self.flag] if value else []
-        return [word for text in self.texts(value) for word in self.with_text(text)]
+        return [
+            word for text in self.format_values(value) for word in self.arguments_for_text(text)
+        ]
 
-    def with_text(self, text: str) -> tuple[str, ...]:
+    def arguments_for_text(self, text: str) -> tuple[str, ...]:
         """Return the words of a command line that give it one value."""
         is_like_flag = self.flags and text.startswith("-")
         return (f"{self.flag}={text}",) if is_like_flag else (*self.flags[:1], text)

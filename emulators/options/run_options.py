@@ -6,13 +6,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from emulators.kernel.time_units import LATENCY
+from emulators.kernel.time_units import DEFAULT_LATENCY
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 
-PROGRAM = "what to run"
+PROGRAM_GROUP = "what to run"
 """The group of options that say what runs; the others are about its network and limits."""
-PROCESSES = "processes"
+REAL_PROCESSES = "processes"
 """In `not_for`: the option needs a simulated network."""
 
 
@@ -24,7 +24,7 @@ class ConfigOptions:
     """
 
     latency: tuple[float, float] = option(
-        LATENCY,
+        DEFAULT_LATENCY,
         "how long a message is in transit: virtual seconds in async (default: 0:0.05), or rounds "
         "in sync (default: 1:1)",
         values.time_range,
@@ -41,7 +41,7 @@ class ConfigOptions:
         "low (one at a time)",
         values.one_of("low", "high"),
         "LOAD",
-        not_for=["explore", "stress", PROCESSES],
+        not_for=["explore", "stress", REAL_PROCESSES],
         column=10,
     )
     mix: tuple[str, ...] = option(
@@ -51,7 +51,7 @@ class ConfigOptions:
         "`none`",
         values.names,
         "CORNER",
-        not_for=["explore", PROCESSES],
+        not_for=["explore", REAL_PROCESSES],
         column=19,
     )
     thread_switches: float = option(
@@ -60,7 +60,7 @@ class ConfigOptions:
         "(default: 0)",
         values.probability,
         "P",
-        not_for=["explore", PROCESSES],
+        not_for=["explore", REAL_PROCESSES],
     )
     separate: tuple[str, ...] = option(
         (),
@@ -68,13 +68,13 @@ class ConfigOptions:
         "ran in its own process; may be repeated",
         values.dotted_name,
         "VARIABLE",
-        not_for=["explore", PROCESSES],
+        not_for=["explore", REAL_PROCESSES],
     )
     provided_harness: bool = option(
         False,
         "ignore your changes to the lecture's provided clients, gateways and applications, and run "
         "the template's version of them",
-        not_for=[PROCESSES],
+        not_for=[REAL_PROCESSES],
     )
     max_rounds: int | None = option(
         None,
@@ -109,10 +109,15 @@ class RunOptions(ConfigOptions):
     """
 
     lecture: int | None = option(
-        None, "the lecture number", values.whole_number, "N", group=PROGRAM, column=1
+        None, "the lecture number", values.whole_number, "N", group=PROGRAM_GROUP, column=1
     )
     algorithm: str | None = option(
-        None, "the class to run, from the exercise file", None, "NAME", group=PROGRAM, column=3
+        None,
+        "the class to run, from the exercise file",
+        None,
+        "NAME",
+        group=PROGRAM_GROUP,
+        column=3,
     )
     type: str | None = option(
         None,
@@ -120,7 +125,7 @@ class RunOptions(ConfigOptions):
         "real processes with process or zeromq (default: sync, or async for an algorithm that "
         "needs clocks)",
         metavar="TYPE",
-        group=PROGRAM,
+        group=PROGRAM_GROUP,
         column=4,
     )
     devices: int | None = option(
@@ -128,7 +133,7 @@ class RunOptions(ConfigOptions):
         "the number of devices (default: 3)",
         values.whole_number,
         "N",
-        group=PROGRAM,
+        group=PROGRAM_GROUP,
         column=99,
     )
     seed: int | None = option(
@@ -136,7 +141,7 @@ class RunOptions(ConfigOptions):
         "the random seed; to repeat a run, pass the seed that it printed",
         values.whole_number,
         "S",
-        group=PROGRAM,
+        group=PROGRAM_GROUP,
         column=None,
     )
     checks: Sequence[str] = option(
@@ -146,7 +151,7 @@ class RunOptions(ConfigOptions):
         "show the names, or FILE.py:NAME for your own property",
         metavar="NAME",
         flags="--check",
-        group=PROGRAM,
+        group=PROGRAM_GROUP,
         column=None,
     )
     settings: Mapping[str, Any] = option(
@@ -155,7 +160,7 @@ class RunOptions(ConfigOptions):
         values.setting,
         "NAME=VALUE",
         flags="--set",
-        group=PROGRAM,
+        group=PROGRAM_GROUP,
         column=None,
     )
     exercises: PathOption = option(
@@ -163,7 +168,7 @@ class RunOptions(ConfigOptions):
         "the folder that contains the exercise files",
         values.path,
         "DIR",
-        group=PROGRAM,
+        group=PROGRAM_GROUP,
         column=2,
     )
     file: PathOption = option(
@@ -171,7 +176,7 @@ class RunOptions(ConfigOptions):
         "use this file instead of a lecture's exercise file; no --lecture is needed",
         values.python_file,
         "FILE",
-        group=PROGRAM,
+        group=PROGRAM_GROUP,
         column=2,
     )
     script: PathOption = option(
@@ -179,7 +184,7 @@ class RunOptions(ConfigOptions):
         "a file of commands for a lecture that accepts scripts, such as the bank",
         values.path,
         "FILE",
-        group=PROGRAM,
+        group=PROGRAM_GROUP,
         column=98,
     )
     network: Any = option(

@@ -24,7 +24,7 @@ def is_list_of_numbers(text: str) -> bool:
     return all(is_range(part) or re.fullmatch(_NUMBER, part.strip()) for part in text.split(","))
 
 
-def expanded(text: str, are_fractions: bool = False) -> list[str]:
+def expand_range(text: str, are_fractions: bool = False) -> list[str]:
     """Return the values of a range, both ends included; or else the text itself.
 
     Without a step, whole numbers rise by 1 unless they `are_fractions`.
@@ -40,6 +40,6 @@ def expanded(text: str, are_fractions: bool = False) -> list[str]:
     if step <= is_factor or (is_factor and first <= 0):
         raise BadValue(f"{text!r} is not an increasing range such as 3:30:3 or 4:64:x2")
     count = (last / first).ln() / step.ln() if is_factor else (last - first) / step
-    input_limits.at_most(int(count) + 1, input_limits.SWEEP_ROWS, "rows in the table")
+    input_limits.check_limit(int(count) + 1, input_limits.MAX_SWEEP_ROWS, "rows in the table")
     values = (first * step**at if is_factor else first + step * at for at in range(int(count) + 2))
     return [f"{value.normalize():f}" for value in values if value <= last]

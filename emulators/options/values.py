@@ -10,9 +10,9 @@ from typing import Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
-from emulators.start.file_locations import COPIES
+from emulators.start.file_locations import SCRIPT_BY_TEMP_FILE
 
-FIGURE_KINDS = ("png", "svg", "pdf")
+FIGURE_FORMATS = ("png", "svg", "pdf")
 
 
 class BadValue(UsageError):
@@ -41,7 +41,7 @@ def natural_number(text: object) -> int:
     number = whole_number(text)
     if number < 0:
         raise BadValue(f"{text!r} is not a non-negative whole number")
-    if number >= input_limits.LARGEST_NUMBER:
+    if number >= input_limits.MAX_NUMBER:
         raise BadValue("the number is too large: the limit is 100 digits")
     return number
 
@@ -55,19 +55,21 @@ def positive_number(text: object) -> int:
 
 def number_of_seeds(text: object) -> int:
     """Return a number of runs, within the limit for `--seeds`."""
-    input_limits.at_most(whole_number(text), input_limits.SEEDS, "runs in --seeds")
+    input_limits.check_limit(whole_number(text), input_limits.MAX_SEEDS, "runs in --seeds")
     return positive_number(text)
 
 
 def number_of_jobs(text: object) -> int:
     """Return the number of processes in ``--jobs``."""
-    input_limits.at_most(positive_number(text), input_limits.PROCESSES, "processes in --jobs")
+    input_limits.check_limit(
+        positive_number(text), input_limits.MAX_PROCESSES, "processes in --jobs"
+    )
     return positive_number(text)
 
 
 def devices(text: object) -> tuple[int, ...]:
     """Return the indices of devices from a string such as `"0,2"`."""
-    parts = [part.strip() for part in text_of(several(text)).split(",")]
+    parts = [part.strip() for part in format_option_value(ensure_list(text)).split(",")]
     if not all(part.isdecimal() for part in parts):
         raise BadValue(f"{text!r} is not a list of devices such as 0,2")
     return tuple(dict.fromkeys(map(int, parts)))
@@ -81,8 +83,8 @@ def seconds(text: object) -> float:
         raise BadValue(f"{text!r} is not a number of seconds") from None
     if not 0 <= value < float("inf"):
         raise BadValue(f"{text!r} is not a number of seconds (0 or more)")
-    if value > input_limits.LONGEST_TIME:
-        raise BadValue(f"{text!r} is too long: at most {input_limits.LONGEST_TIME:,}")
+    if value > input_limits.MAX_DURATION:
+        raise BadValue(f"{text!r} is too long: at most {input_limits.MAX_DURATION:,}")
     return value
 
 
@@ -99,7 +101,9 @@ def probability(text: object) -> float:
 
 def time_range(text: object) -> tuple[float, float]:
     """Return two numbers of seconds from `"LOW:HIGH"`, a pair, or a single number."""
-    interval = text if isinstance(text, str) else text_of(several(text), is_interval=True)
+    interval = (
+        text if isinstance(text, str) else format_option_value(ensure_list(text), is_interval=True)
+    )
     low, colon, high = interval.partition(":")
     pair = (seconds(low), seconds(high if colon else low))
     if pair[0] > pair[1]:
@@ -157,7 +161,7 @@ def python_file(text: object) -> Path:
 
 def figure_file(text: object) -> Path:
     """Return the path of a figure."""
-    if path(text).suffix[1:].lower() not in FIGURE_KINDS:
+    if path(text).suffix[1:].lower() not in FIGURE_FORMATS:
         raise BadValue(f"{str(text)!r} must end in .svg, .png or .pdf")
     return path(text)
 
@@ -170,36 +174,36 @@ def scenario(value: Any) -> Any:
 def setting(text: object) -> tuple[str, Any]:
     """Return the name of a constant and its value, for ``NAME=VALUE`` or a pair."""
     if isinstance(text, tuple) and len(text) == 2 and str(text[0]).isidentifier():
-        return text[0], plain(text[1])
+        return text[0], unwrap_numpy_scalar(text[1])
     name, equals, value = str(text).partition("=")
     if not equals or not name.isidentifier():
         raise BadValue(f"{text!r} is not NAME=VALUE")
-    return name, input_limits.literal(value, value, f"--set {name}")
+    return name, input_limits.parse_literal(value, value, f"--set {name}")
 
 
-def plain(value: Any) -> Any:
+def unwrap_numpy_scalar(value: Any) -> Any:
     """Return a number of numpy as one of Python, and any other value as it is."""
     return value.item() if type(value).__module__ == "numpy" and value.shape == () else value
 
 
-def several(value: object) -> list[Any]:
+def ensure_list(value: object) -> list[Any]:
     """Return the values of a collection, or else a list with the one value."""
     is_several = isinstance(value, Iterable) and not isinstance(value, (str, bytes, type))
     return [*value] if is_several and isinstance(value, Iterable) else [value]
 
 
-def text_of(value: object, is_interval: bool = False) -> str:
+def format_option_value(value: object, is_interval: bool = False) -> str:
     """Return the text that somebody would type for a value."""
     if isinstance(value, Path):
-        return COPIES.get(str(value), str(value))
+        return SCRIPT_BY_TEMP_FILE.get(str(value), str(value))
     if isinstance(value, range):
         return f"{value[0]}:{value[-1]}" if len(value) > 1 else str(value[0])
     if isinstance(value, (tuple, list)):
-        return (":" if is_interval else ",").join(map(text_of, value)) or "none"
+        return (":" if is_interval else ",").join(map(format_option_value, value)) or "none"
     return str(value).removesuffix(".0") if isinstance(value, float) else str(value)
 
 
-def text_of_setting(name: str, value: object) -> str:
+def format_setting(name: str, value: object) -> str:
     """Return the text ``NAME=VALUE`` for the value of a constant."""
     is_word = isinstance(value, str) and value.isidentifier() and setting(f"{name}={value}")[1]
     return f"{name}={value if is_word == value else repr(value)}"

@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 
 from msgspec.structs import replace
 
-from emulators.base.input_limits import TEXT_BYTES, at_most, read_bytes
+from emulators.base.input_limits import MAX_TEXT_BYTES, check_limit, read_bytes
 from emulators.base.usage_error import UsageError
 from emulators.check.judgement import BAD
 from emulators.course.catalog import current_course
@@ -24,12 +24,12 @@ from emulators.page.run_data import MOST_SEEN, RunRecorder
 from emulators.page.watch_file import WatchFile, read_watch_file
 from emulators.picture.description import DeviceView, Step
 from emulators.picture.story import Caption, Story
-from emulators.runs.default_checks import with_promises
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, prepared
-from emulators.runs.stepping.bookmarks import in_one_line
+from emulators.runs.stepping.bookmarks import normalize_caption
 from emulators.runs.verdict import untouched_parts, verdict_of
 from emulators.start.file_locations import command
-from emulators.stdlib.output_capture import without_output
+from emulators.stdlib.output_capture import suppress_output
 
 FORMAT = 1
 _STORED = {
@@ -49,7 +49,7 @@ _Value = TypeVar("_Value", Step, DeviceView)
 
 def captioned_run(lecture: Lecture) -> Story | None:
     """Return the captioned run of a lecture, or None if it has none. Raises `UsageError`."""
-    files = current_course().captioned_run(lecture.number)
+    files = current_course().captioned_run_paths(lecture.number)
     if files is None or not files[0].is_file():
         return None
     path, stored = files
@@ -68,7 +68,7 @@ def recording_of(config: RunConfig, watched: WatchFile, path: Path) -> bytes:
 
     Raises `UsageError` if the run is not right, or does not fit the captions.
     """
-    story = _right_run(with_promises(config))
+    story = _right_run(with_default_checks(config))
     end = story.steps[-1].number
     last = end if watched.last is None else watched.last
     if last > end:
@@ -81,15 +81,15 @@ def recording_of(config: RunConfig, watched: WatchFile, path: Path) -> bytes:
     _captions(watched, steps, path)
     content = {"run": _run_of(watched), "story": stored_story.stored(story, steps)}
     recording = _encoded({"format": FORMAT, "checksum": zlib.crc32(_encoded(content)), **content})
-    at_most(len(recording), TEXT_BYTES, f"bytes in the run of {path}")
+    check_limit(len(recording), MAX_TEXT_BYTES, f"bytes in the run of {path}")
     return recording + b"\n"
 
 
 def _right_run(config: RunConfig) -> Story:
     recorder = RunRecorder()
     recorder.name_no_attributes()
-    with without_output(), prepared(config, observers=[recorder], quiet=True) as run:
-        recorder.watch(run.emulator, config.declaration.picture)
+    with suppress_output(), prepared(config, observers=[recorder], quiet=True) as run:
+        recorder.watch(run.emulator, config.declared_lecture.picture)
         result = run.go()
         if result.ended == "interrupted":
             raise KeyboardInterrupt
@@ -138,6 +138,6 @@ def _captions(watched: WatchFile, steps: Sequence[Step], path: Path) -> tuple[Ca
         step = captions[-1].step
         raise UsageError(f"{path}: a caption is at step {step}, but the run ends with step {end}")
     return tuple(
-        Caption(caption.step, in_one_line(caption.text), in_one_line(caption.answer))
+        Caption(caption.step, normalize_caption(caption.text), normalize_caption(caption.answer))
         for caption in captions
     )

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.page.html_page import page
 from emulators.page.repeated_run import recorded_data
@@ -43,7 +43,7 @@ def write(data: dict[str, Any], path: Path) -> str:
     Raises `OSError`.
     """
     text = FORMATS[path.suffix.lower()][1](data)
-    write_whole(path, text.encode())
+    write_atomically(path, text.encode())
     if path.suffix.lower() == ".mmd" and len(text) > MERMAID_CHARACTERS:
         return (
             f"{path} has {len(text):,} characters, and Mermaid draws at most "

@@ -14,7 +14,7 @@ from weakref import WeakKeyDictionary
 
 from emulators.base.usage_error import UsageError
 from emulators.check.factories import exempt_byzantine
-from emulators.check.guard import SafeProperty
+from emulators.check.guard import PropertyGuard
 from emulators.check.property import Property
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE
@@ -22,7 +22,12 @@ from emulators.page.html_page import page
 from emulators.page.repeated_run import recorded_data
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig
-from emulators.runs.default_checks import PATIENCE, promised_properties, undecided, with_promises
+from emulators.runs.default_checks import (
+    DEFAULT_CHECK_TIMEOUT,
+    promised_properties,
+    uncheckable_property,
+    with_default_checks,
+)
 from emulators.runs.run import Run
 from emulators.simulation.simulation import Simulation
 
@@ -30,17 +35,19 @@ _MOST_IN_NOTEBOOK = 20_000
 """A notebook keeps what it shows."""
 _recorders: WeakKeyDictionary[Simulation, RunRecorder] = WeakKeyDictionary()
 _configs: WeakKeyDictionary[Simulation, RunConfig] = WeakKeyDictionary()
-_guards: WeakKeyDictionary[Simulation, list[SafeProperty]] = WeakKeyDictionary()
+_guards: WeakKeyDictionary[Simulation, list[PropertyGuard]] = WeakKeyDictionary()
 
 
 def record_for_notebook(emulator: Simulation) -> None:
     """Record the run of an emulator, which is about to begin, and judge it by its promises."""
     recorder = _recorders[emulator] = RunRecorder(most=_MOST_IN_NOTEBOOK)
     config = _configs[emulator] = _config(emulator)
-    if config.is_unasked:
+    if config.uses_default_checks:
         _guards[emulator] = _attached(emulator, config)
     emulator.observe(recorder)
-    recorder.watch(emulator, None if config.lecture == NO_LECTURE else config.declaration.picture)
+    recorder.watch(
+        emulator, None if config.lecture == NO_LECTURE else config.declared_lecture.picture
+    )
 
 
 def notebook_html(emulator: Simulation) -> str:
@@ -93,16 +100,16 @@ def _config(emulator: Simulation) -> RunConfig:
     config = RunConfig(NO_LECTURE, _name(emulator), emulator.name, len(emulator.ids), emulator.seed)
     if emulator.properties or len({type(device) for device in emulator.devices}) != 1:
         return config
-    files = {f"{lecture.file}.py": lecture.number for lecture in current_course().usable()}
+    files = {f"{lecture.file}.py": lecture.number for lecture in current_course().valid_lectures()}
     for kind in type(emulator.devices[0]).__mro__:
         file = Path(getattr(sys.modules.get(kind.__module__), "__file__", None) or "")
         if file.name in files:
             found = replace(config, lecture=files[file.name], exercises=file)
-            return with_promises(replace(found, stands_for=kind.__name__))
+            return with_default_checks(replace(found, stands_for=kind.__name__))
     return config
 
 
-def _attached(emulator: Simulation, config: RunConfig) -> list[SafeProperty]:
+def _attached(emulator: Simulation, config: RunConfig) -> list[PropertyGuard]:
     """Let the promises of a run hear of its events.
 
     The methods of an imported class are left as they are, so nobody hears of their calls.
@@ -113,19 +120,23 @@ def _attached(emulator: Simulation, config: RunConfig) -> list[SafeProperty]:
         exempt_byzantine([judge], emulator.liars)
         if judge.calls or emulator.sent:
             reason = "a notebook cannot observe everything that the devices do"
-            guards.append(undecided(judge.name, reason, "run the file with exercise_runner.py"))
+            guards.append(
+                uncheckable_property(judge.name, reason, "run the file with exercise_runner.py")
+            )
             continue
-        guards.append(guard := SafeProperty(judge, patience=PATIENCE).attach_to(emulator))
+        guards.append(
+            guard := PropertyGuard(judge, patience=DEFAULT_CHECK_TIMEOUT).attach_to(emulator)
+        )
         guard.begin(config.devices)
         emulator.observe(guard)
     return guards
 
 
-def _guarded(judge: Property | SafeProperty) -> SafeProperty:
+def _guarded(judge: Property | PropertyGuard) -> PropertyGuard:
     """Return a property that a script has given to an emulator as one whose run is over."""
-    if isinstance(judge, SafeProperty):
+    if isinstance(judge, PropertyGuard):
         return judge
-    return SafeProperty.afterwards(judge)
+    return PropertyGuard.for_finished_run(judge)
 
 
 def _name(emulator: Simulation) -> str:
@@ -138,6 +149,6 @@ def _statistics(emulator: Simulation) -> str:
         f"<tr><td>{index}</td><td>{sent[index]}</td><td>{received[index]}</td></tr>"
         for index in emulator.ids
     )
-    lines = html.escape("\n".join(emulator.statistics.lines()))
+    lines = html.escape("\n".join(emulator.statistics.format_lines()))
     head = "<tr><th>device</th><th>sent</th><th>received</th></tr>"
     return f"<b>{html.escape(_name(emulator))}</b><table>{head}{rows}</table><pre>{lines}</pre>"

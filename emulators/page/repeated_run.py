@@ -10,13 +10,13 @@ from typing import Any
 
 from emulators.page.run_data import MOST_EVENTS, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
-from emulators.runs.default_checks import with_promises
-from emulators.runs.recording_header import with_finding
-from emulators.runs.recording_reader import check_damage, read_recording
+from emulators.runs.default_checks import with_default_checks
+from emulators.runs.recording_header import with_recorded_violation
+from emulators.runs.recording_reader import raise_if_damaged, read_recording
 from emulators.runs.run import Result, config_of, prepared
 from emulators.simulation.watchdog import rare_garbage_collection
-from emulators.stdlib.loader import Program
-from emulators.stdlib.output_capture import without_output
+from emulators.stdlib.loader import ProgramCode
+from emulators.stdlib.output_capture import suppress_output
 from emulators.trace.recording import Recorded
 
 
@@ -53,7 +53,7 @@ def repeated(
     most: int = MOST_EVENTS,
     only_exercise: bool = False,
     wanted: Collection[int] = (),
-    program: Program | None = None,
+    program: ProgramCode | None = None,
 ) -> Iterator[tuple[RunRecorder, Result]]:
     """Context manager: repeat a run silently; yield what has watched it, and its result.
 
@@ -66,11 +66,11 @@ def repeated(
     if only_exercise:
         recorder.show_only(exercise_file(config))
     with (
-        without_output(),
+        suppress_output(),
         rare_garbage_collection(),
         prepared(config, replay=recorded, observers=[recorder], quiet=True, program=program) as run,
     ):
-        recorder.watch(run.emulator, config.declaration.picture)
+        recorder.watch(run.emulator, config.declared_lecture.picture)
         recorder.look_at(wanted)
         yield recorder, run.go()
 
@@ -112,11 +112,13 @@ def replayed(
     """
     with contextlib.closing(read_recording(recording, exercises)) as recorded:
         config = config_of(recorded.header, exercises)
-        judged = with_promises(with_finding(replace(config, checks=checks), recorded.header))
+        judged = with_default_checks(
+            with_recorded_violation(replace(config, checks=checks), recorded.header)
+        )
         with repeated(judged, recorded, for_page, most, only_exercise, wanted) as (
             recorder,
             result,
         ):
             yield recorder, result
         if result.departure:
-            check_damage(config, recorded)
+            raise_if_damaged(config, recorded)

@@ -8,7 +8,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from emulators.check.judgement import BAD, GOOD, VIOLATED, Judgement
+from emulators.check.judgement import BAD, GOOD, VIOLATED, PropertyVerdict
 from emulators.check.violation import Violation
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.page.event_table import event_table
@@ -18,9 +18,9 @@ from emulators.picture.packing import packed
 from emulators.picture.story import Story, illustrated, story_of
 from emulators.picture.telling.batch import LONGEST
 from emulators.picture.telling.narrator import Narrator
-from emulators.runs.config import OWN_CLOCKS, RunConfig
+from emulators.runs.config import OWN_CLOCKS_LABEL, RunConfig
 from emulators.runs.run import Result
-from emulators.runs.verdict import Verdict, verdict_of
+from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.simulation.simulation import Simulation
 from emulators.trace.events import Observer, RawEvent
 
@@ -94,7 +94,7 @@ class RunRecorder(Observer):
             self._narrator.end()
         self._result = result
 
-    def story(self, result: Result, verdict: Verdict | None = None, about: str = "") -> Story:
+    def story(self, result: Result, verdict: RunVerdict | None = None, about: str = "") -> Story:
         """Return the story of the run, which is over; by default with its own verdict."""
         narrator, verdict = self._narrator, verdict or verdict_of(result)
         self.end(result)
@@ -120,7 +120,7 @@ class RunRecorder(Observer):
         return story_of(result.config.algorithm, about, narrator, findings)
 
     def data(
-        self, result: Result, verdict: Verdict | None = None, about: str = ""
+        self, result: Result, verdict: RunVerdict | None = None, about: str = ""
     ) -> dict[str, Any]:
         """Return the run as JSON values."""
         return data_of(self.story(result, verdict, about), self._is_playable)
@@ -135,13 +135,17 @@ class RunRecorder(Observer):
         if wrong is None:
             return self.story(self._result)
         wrong = replace(wrong, property=wrong.property or "expected")
-        judgement = Judgement(wrong.property, wrong.sentence, VIOLATED, wrong.reason, "", wrong)
+        judgement = PropertyVerdict(
+            wrong.property, wrong.sentence, VIOLATED, wrong.reason, "", wrong
+        )
         reason = wrong.reason.partition("\n")[0]
         notes = [wrong.hint] if wrong.hint else []
         own = verdict_of(self._result)
         others = [other for other in own.judgements if other.name != wrong.property]
-        headline, ending = reason[:1].upper() + reason[1:], own.ending or "The run is over"
-        return self.story(self._result, Verdict(BAD, headline, notes, [judgement, *others], ending))
+        headline, ending = reason[:1].upper() + reason[1:], own.outcome_text or "The run is over"
+        return self.story(
+            self._result, RunVerdict(BAD, headline, notes, [judgement, *others], ending)
+        )
 
 
 def data_of(story: Story, is_playable: bool = True) -> dict[str, Any]:
@@ -163,6 +167,6 @@ def data_of(story: Story, is_playable: bool = True) -> dict[str, Any]:
 def about_run(config: RunConfig, seed: int) -> str:
     """Return in a few words which run a page shows."""
     is_script = config.lecture == NO_LECTURE and not config.exercises.is_file()
-    title = "" if is_script else f"{config.declaration.title}, "
-    kind = OWN_CLOCKS if config.has_own_clocks else f"{config.type} network"
+    title = "" if is_script else f"{config.declared_lecture.title}, "
+    kind = OWN_CLOCKS_LABEL if config.has_own_clocks else f"{config.type} network"
     return f"{title}{config.devices} devices, {kind}, seed {seed}"

@@ -17,7 +17,7 @@ import msgspec
 from msgspec.structs import replace
 
 from emulators.base.files import temporary_folder
-from emulators.base.input_limits import LINE_BYTES
+from emulators.base.input_limits import MAX_LINE_BYTES
 from emulators.base.usage_error import UsageError, warn
 from emulators.page.repeated_run import repeated, replayed
 from emulators.page.run_data import MOST_SEEN, about_run
@@ -26,12 +26,16 @@ from emulators.picture.description import Step
 from emulators.picture.story import Caption, Story, story_from
 from emulators.picture.telling.batch import LONGEST
 from emulators.runs.config import RunConfig
-from emulators.runs.prepared_run import Result, open_for_writing, prepared
-from emulators.runs.stepping.bookmark_file import Bookmarked, read_bookmarks, with_bookmarks
+from emulators.runs.prepared_run import Result, open_recording_for_writing, prepared
+from emulators.runs.stepping.bookmark_file import (
+    BookmarkedRecording,
+    add_bookmarks_to_header,
+    read_bookmarks,
+)
 from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.runs.stepping.run_in_steps import config_of_branch, open_recording, save_recording
 from emulators.runs.stepping.stepper import Stepper
-from emulators.stdlib.output_capture import capture_output, without_output
+from emulators.stdlib.output_capture import capture_output, suppress_output
 
 
 def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) -> None:
@@ -59,30 +63,32 @@ def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) 
                     program=stepper.branch.program,
                 ) as run,
             ):
-                run.save()
-            with plain.open("rb") as source, open_for_writing(path) as target:
-                header = with_bookmarks(source.readline(), stepper.branch, bookmarks, content)
+                run.run_and_record()
+            with plain.open("rb") as source, open_recording_for_writing(path) as target:
+                header = add_bookmarks_to_header(
+                    source.readline(), stepper.branch, bookmarks, content
+                )
                 target.file.write(header)
                 shutil.copyfileobj(source, target.file)
-                target.finish()
+                target.commit()
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
-    bookmarks.note_saved()
+    bookmarks.mark_saved()
 
 
 def left_out_of_watch(stepper: Stepper) -> str:
     """Return in words that `watch` would not play some bookmarks, or an empty text."""
-    count = len(stepper.bookmarks) - len(stepper.bookmarks.on(stepper.branch))
+    count = len(stepper.bookmarks) - len(stepper.bookmarks.on_branch(stepper.branch))
     which = "1 bookmark is" if count == 1 else f"{count} bookmarks are"
     return f"{which} on other branches: kept in the file, but not played by watch" * (count > 0)
 
 
 def _whole(config: RunConfig, stepper: Stepper) -> RunConfig:
     """Return the configuration that repeats the present branch to its furthest step."""
-    with without_output():
-        emulator = stepper.copy()
+    with suppress_output():
+        emulator = stepper.new_emulator()
         try:
-            emulator.advance(stepper.furthest)
+            emulator.advance(stepper.furthest_position)
             return config_of_branch(config, stepper, emulator)
         finally:
             emulator.close()
@@ -98,9 +104,9 @@ def story_of_branch(config: RunConfig, stepper: Stepper) -> Story:
 
     That of a long run ends with its last bookmark.
     """
-    bookmarks = stepper.bookmarks.on(stepper.branch)
+    bookmarks = stepper.bookmarks.on_branch(stepper.branch)
     marked = [bookmark.step for bookmark in bookmarks]
-    last = min(stepper.furthest, max([MOST_SEEN, *marked]))
+    last = min(stepper.furthest_position, max([MOST_SEEN, *marked]))
     ahead = last + LONGEST + 1  # a step shows what its device does next
     further = dataclasses.replace(config_of_branch(config, stepper), steps=ahead)
     with repeated(further, None, True, wanted=marked, program=stepper.branch.program) as (
@@ -155,10 +161,10 @@ def _about(result: Result) -> str:
     return about_run(config, result.seed)
 
 
-def _story_in(saved: Bookmarked, path: Path) -> Story:
+def _story_in(saved: BookmarkedRecording, path: Path) -> Story:
     try:
         unpacker = zlib.decompressobj()
-        content = unpacker.decompress(saved.story, LINE_BYTES)
+        content = unpacker.decompress(saved.story, MAX_LINE_BYTES)
         if unpacker.eof:
             return restored(msgspec.json.decode(content))
     except (zlib.error, msgspec.MsgspecError, *DAMAGE):

@@ -76,7 +76,7 @@ def _sender(history: EventIndex, row: int) -> tuple[int, int]:
 def device_of_step(history: EventIndex, row: int) -> int | None:
     """Return the device at which an event is a step, or None."""
     event = history.rows[row] if 0 <= row < len(history) else None
-    return event.device if event is not None and event.kind in causality.STEPS else None
+    return event.device if event is not None and event.kind in causality.CLOCKED_KINDS else None
 
 
 def pasts(history: EventIndex) -> Iterator[tuple[int, ...]]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec import Struct
 
-from emulators.network.actions import groups_of
+from emulators.network.actions import combine_partitions
 from emulators.picture.description import DeviceView, RequestView, Step
 
 
@@ -56,7 +56,7 @@ def _requests(step: Step, view: DeviceView) -> Iterator[Offer]:
 
 
 def _sides(step: Step, index: int) -> Iterator[Offer]:
-    groups, labels = groups_of(step.network.splits), [view.label for view in step.devices]
+    groups, labels = combine_partitions(step.network.splits), [view.label for view in step.devices]
     if len({*labels}) < len(labels):
         labels = [str(view.index) for view in step.devices]
     if [index] not in groups or sum(map(len, groups)) < len(step.devices):

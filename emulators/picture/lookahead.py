@@ -30,8 +30,8 @@ from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result, Run
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.stdlib.output_capture import without_output
-from emulators.trace.events import Trace, is_step
+from emulators.stdlib.output_capture import suppress_output
+from emulators.trace.events import Trace, is_step_event
 
 _BEFORE = 24
 """Steps before the one asked for that are described too, for who goes back from there."""
@@ -79,7 +79,7 @@ class Lookahead:
         if self._follower is not None and is_present:
             return self._as_it_stands(config, stepper)
         if number not in self._known:
-            with without_output():
+            with suppress_output():
                 self._look(config, stepper, number, 1 if hurried else _BEFORE)
         step = self._known.get(number) or self._known[max(self._known)]
         if is_present and not self._agrees(step, stepper):
@@ -102,7 +102,7 @@ class Lookahead:
         trace, emulator = stepper.trace, stepper.emulator
         if self._follower is None or self._follower[0] is not trace:
             narrator = Narrator(self.student_calls, explains=False)
-            narrator.watch(emulator, config.declaration.picture)
+            narrator.watch(emulator, config.declared_lecture.picture)
             narrator.wanted = lambda step: step >= stepper.position
             self._follower = trace, narrator, 0
         _, narrator, heard = self._follower
@@ -155,9 +155,9 @@ class Lookahead:
             self._begin_at(stepper, number - before)
             narrator = Narrator(self.student_calls)
             narrator.wanted = lambda step: step >= self._first_seen
-            emulator = stepper.copy(narrator)
+            emulator = stepper.new_emulator(narrator)
             self._narrator, self._emulator = narrator, emulator
-            narrator.watch(emulator, config.declaration.picture)
+            narrator.watch(emulator, config.declared_lecture.picture)
             narrator.scene.selected = self._selected
             if any(action.step == 0 for action in stepper.branch.actions):
                 narrator.begin_with(partial(emulator.advance, 0, once=True))
@@ -200,7 +200,7 @@ class Lookahead:
         emulator, self._emulator, self._narrator = self._emulator, None, None
         self._is_over = False
         if emulator is not None:
-            with without_output():
+            with suppress_output():
                 emulator.close()
 
 
@@ -210,7 +210,7 @@ def _before_batch(stepper: Stepper, number: int) -> int:
     if number > step + LONGEST:
         return number - LONGEST
     events = (trace[place] for place in range(len(trace) - 1, -1, -1))
-    steps = islice((event for event in events if is_step(event)), max(0, step - number), None)
+    steps = islice((event for event in events if is_step_event(event)), max(0, step - number), None)
     own = next(groupby(steps, key=lambda event: (event.device, event.time)), (None, ()))[1]
     are_sends = [event.kind != "receive" for event in own]
     sends = len([*takewhile(bool, are_sends)])

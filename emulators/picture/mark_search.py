@@ -12,7 +12,7 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.picture.description import EventRow, Mark, Step
 from emulators.picture.lookahead import Lookahead
 from emulators.runs.config import RunConfig
-from emulators.runs.stepping.breakpoints import EXAMPLE, NAMES, mark_named
+from emulators.runs.stepping.breakpoints import CONDITION_EXAMPLES, CONDITION_NAMES, parse_mark_name
 from emulators.runs.stepping.stepper import Stepper
 
 _MOST_STEPS = 3000
@@ -64,11 +64,11 @@ def seek_mark(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | 
         count += 1
         yield None
     reach = f"in the next {count:,} steps" if count == _MOST_STEPS else "from here on"
-    words = [other for other in seen if mark_named(other)]
+    words = [other for other in seen if parse_mark_name(other)]
     if word in known:
         advice = "it does not change"
-    elif hint := closest_match(word, [*known, "failure", *NAMES], 0.75):
+    elif hint := closest_match(word, [*known, "failure", *CONDITION_NAMES], 0.75):
         advice = f"did you mean {hint}?"
     else:
-        advice = f"try {', '.join(words)}" if words else f"write a condition, {EXAMPLE}"
+        advice = f"try {', '.join(words)}" if words else f"write a condition, {CONDITION_EXAMPLES}"
     raise UsageError(f"no device gets a role or annotation {word!r} {reach}; {advice}")

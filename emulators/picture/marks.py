@@ -8,7 +8,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from emulators.base.errors import legible, safe_str
+from emulators.base.errors import replace_unprintable, safe_str
 from emulators.base.usage_error import closest_match
 from emulators.picture.description import Cell, Mark
 
@@ -74,7 +74,7 @@ def short(value: object) -> str:
     if isinstance(value, Enum):
         value = value.name.lower().replace("_", " ")
     text = f"{value:.10g}" if type(value) is float else " ".join(safe_str(value).split())
-    return legible(text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…")
+    return replace_unprintable(text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…")
 
 
 def _several(said: Any) -> list[Any]:

@@ -16,7 +16,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import astuple
 
-from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
+from emulators.simulation.watchdog import GC_THRESHOLD_MANY_RUNS, rare_garbage_collection
 
 _TUPLE = -1
 _DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz"
@@ -28,7 +28,7 @@ _Kind = tuple[int, Callable[[Any], Iterable[Any]], list[Any]]
 def packed(value: object) -> dict[str, Any]:
     """Return a description as JSON values."""
     packer = _Packer()
-    with rare_garbage_collection(OBJECTS_OF_MANY_RUNS):
+    with rare_garbage_collection(GC_THRESHOLD_MANY_RUNS):
         packer.item(value)
     return {"types": packer.types, "pool": packer.pool}
 

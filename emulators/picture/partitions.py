@@ -8,7 +8,7 @@ from functools import lru_cache
 
 from msgspec import Struct
 
-from emulators.network.actions import groups_of
+from emulators.network.actions import combine_partitions
 from emulators.picture.tiles import room_for
 
 Groups = tuple[tuple[int, ...], ...]
@@ -59,7 +59,7 @@ def partition_of(splits: tuple[Groups, ...], devices: int) -> Partition:
 
     Groups of consecutive devices keep their order; of others the smallest comes first.
     """
-    groups = groups_of(splits)
+    groups = combine_partitions(splits)
     if len(groups) < 2 or sum(map(len, groups)) == 2 < devices:
         groups = []
     if any(group[-1] - group[0] >= len(group) for group in groups):

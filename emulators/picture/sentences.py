@@ -9,10 +9,10 @@ from functools import lru_cache
 from string import Formatter
 from typing import Any
 
-from emulators.base.errors import Failure, legible, listed, safe_str
+from emulators.base.errors import Failure, listed, replace_unprintable, safe_str
 from emulators.picture.description import DeviceView, EventRow, Part, Sentence
-from emulators.trace.console_and_log_files import LIAR, groups_as_text
-from emulators.trace.events import is_of_framework
+from emulators.trace.console_and_log_files import BYZANTINE_LABEL, format_groups
+from emulators.trace.events import is_framework_class
 
 Names = Mapping[int, str]
 """What devices are called that have a name of their own, or lie."""
@@ -81,7 +81,7 @@ def event_text(kind: str, subject: Any) -> str:
     if isinstance(subject, Failure):
         return safe_str(subject.problem)
     if kind in ("partition", "heal"):
-        return groups_as_text(subject)
+        return format_groups(subject)
     if kind == "live":
         return "the automatic clients are off" if subject else "the run continues to its end"
     if kind == "todo":
@@ -94,13 +94,13 @@ def event_text(kind: str, subject: Any) -> str:
 
 def shown(text: str) -> str:
     """Return a text as a picture has it: not too long, and without what cannot be seen."""
-    return legible(text if len(text) <= _MOST else f"{text[: _MOST - 1]}…")
+    return replace_unprintable(text if len(text) <= _MOST else f"{text[: _MOST - 1]}…")
 
 
 def names_of(devices: Iterable[DeviceView]) -> dict[int, str]:
     """Return what devices are called in a sentence, where that is not just their number."""
     return {
-        view.index: f"{view.name or f'device {view.index}'}{f' {LIAR}' * ('liar' in view.flags)}"
+        view.index: f"{view.name or f'device {view.index}'}{f' {BYZANTINE_LABEL}' * ('liar' in view.flags)}"
         for view in devices
         if view.name or "liar" in view.flags
     }
@@ -202,6 +202,6 @@ def rule_of(devices: Iterable[object]) -> str:
     """Return the first sentence of the class of all devices, if there is only one."""
     kinds = {type(device) for device in devices}
     lineage = kinds.pop().__mro__[:-1] if len(kinds) == 1 else ()
-    texts = (kind.__doc__ for kind in lineage if kind.__doc__ and not is_of_framework(kind))
+    texts = (kind.__doc__ for kind in lineage if kind.__doc__ and not is_framework_class(kind))
     paragraph = inspect.cleandoc(next(texts, "")).partition("\n\n")[0]
     return " ".join(paragraph.split()).partition(". ")[0].removesuffix(".")

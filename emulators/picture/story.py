@@ -9,7 +9,7 @@ from functools import cache
 from msgspec import Struct
 from msgspec.structs import replace
 
-from emulators.inspection.source import lines_of
+from emulators.inspection.source import cached_source_lines
 from emulators.picture.causes import pasts
 from emulators.picture.description import EventRow, Step
 from emulators.picture.failure.findings import Findings, judged
@@ -146,6 +146,6 @@ def _excerpts(steps: Iterable[Step], files: Mapping[str, str]) -> tuple[Excerpt,
     found = []
     for name, seen in sorted(lines.items()):
         first = max(1, min(seen) - _AROUND)
-        text = lines_of(files[name])[first - 1 : max(seen) + _AROUND]
+        text = cached_source_lines(files[name])[first - 1 : max(seen) + _AROUND]
         found.append(Excerpt(name, first, tuple(shown(line.rstrip("\n")) for line in text)))
     return tuple(found)

@@ -24,9 +24,9 @@ from typing import IO, Any, BinaryIO
 import msgspec
 
 from emulators.base.errors import Failure
-from emulators.start.bootstrap import calling_main
+from emulators.start.bootstrap import child_main_code
 from emulators.start.file_locations import IN_BROWSER
-from emulators.stdlib.loader import PROJECT
+from emulators.stdlib.loader import PROJECT_ROOT
 
 _HEAD = 4
 """Bytes before each message, with its length."""
@@ -39,14 +39,14 @@ class RendezvousOptions(msgspec.Struct):
 
     addresses: dict[int, str]
     keys: tuple[str, list[str]] | None
-    program: str
+    program_digest: str
 
 
-class Job(msgspec.Struct, tag="job"):
+class DeviceJob(msgspec.Struct, tag="job"):
     """First order to a process: which device to run, with which exercise, network and transport.
 
-    `folder` is for sockets that are files. With `keeps` the process reports its stable storage.
-    `life` counts restarts; `kept` is the stable storage from before the last crash.
+    `socket_folder` is for sockets that are files. With `reports_storage` the process reports its stable storage.
+    `life` counts restarts; `stable_storage` is the stable storage from before the last crash.
     """
 
     index: int
@@ -54,41 +54,41 @@ class Job(msgspec.Struct, tag="job"):
     seed: int
     devices: int
     secret: bytes
-    folder: str | None
+    socket_folder: str | None
     transport: str
     network: dict[str, Any]
     quiet: bool
-    recorded: bool
+    is_recorded: bool
     color: bool = False
-    keeps: bool = False
-    kept: bytes = b""
-    life: int = 0
-    began: float | None = None
-    most_messages: int | None = None
-    meeting: RendezvousOptions | None = None
+    reports_storage: bool = False
+    stable_storage: bytes = b""
+    incarnation: int = 0
+    start_time: float | None = None
+    max_messages: int | None = None
+    rendezvous: RendezvousOptions | None = None
 
 
-class Go(msgspec.Struct, tag="go"):
+class ConnectOrder(msgspec.Struct, tag="go"):
     """Order to connect to the other devices and construct the device."""
 
     addresses: dict[int, str]
 
 
-class Begin(msgspec.Struct, tag="begin"):
-    """Order to call `run` of the device. `began` is the start of the run on this machine's
+class BeginOrder(msgspec.Struct, tag="begin"):
+    """Order to call `run` of the device. `start_time` is the start of the run on this machine's
     performance counter.
     """
 
-    began: float
+    start_time: float
 
 
-class Stop(msgspec.Struct, tag="stop"):
+class StopOrder(msgspec.Struct, tag="stop"):
     """Order to stop the device at once, and to report its statistics."""
 
     reason: str
 
 
-class PrintResult(msgspec.Struct, tag="result"):
+class PrintResultOrder(msgspec.Struct, tag="result"):
     """Order to call `print_result` of the device."""
 
 
@@ -98,48 +98,48 @@ class Ping(msgspec.Struct, tag="ping"):
     number: int
 
 
-Order = Job | Go | Begin | Stop | PrintResult | Ping
+SupervisorOrder = DeviceJob | ConnectOrder | BeginOrder | StopOrder | PrintResultOrder | Ping
 
 
 # -- reports of the process
 
 
-class Ready(msgspec.Struct, tag="ready"):
+class ReadyReport(msgspec.Struct, tag="ready"):
     """Report that the exercise is loaded, with the address for messages to this device."""
 
     address: str
 
 
-class Refused(msgspec.Struct, tag="refused"):
+class RefusedReport(msgspec.Struct, tag="refused"):
     """Report that the exercise or its options are wrong, so that nothing runs."""
 
     problem: str
 
 
-class Built(msgspec.Struct, tag="built"):
+class BuiltReport(msgspec.Struct, tag="built"):
     """Report that the device is constructed; a server says for how many seconds it `lingers`."""
 
     lingers: float | None = None
 
 
-class Met(msgspec.Struct, tag="met"):
+class RendezvousReport(msgspec.Struct, tag="met"):
     """Report that the devices on other machines are connected, or did not come in time."""
 
 
-class Output(msgspec.Struct, tag="output"):
+class OutputReport(msgspec.Struct, tag="output"):
     """Report of text that the device printed."""
 
     text: str
     is_error: bool
 
 
-class Failed(msgspec.Struct, tag="failed"):
+class FailedReport(msgspec.Struct, tag="failed"):
     """Report that the device failed."""
 
     failure: Failure
 
 
-class Todo(msgspec.Struct, tag="todo"):
+class TodoReport(msgspec.Struct, tag="todo"):
     """Report that a part of the exercise is not implemented yet."""
 
     text: str
@@ -147,23 +147,23 @@ class Todo(msgspec.Struct, tag="todo"):
     line: int
 
 
-class Ended(msgspec.Struct, tag="ended"):
+class EndedReport(msgspec.Struct, tag="ended"):
     """Report that `run` of the device has returned or failed."""
 
 
-class History(msgspec.Struct, tag="history"):
+class HistoryReport(msgspec.Struct, tag="history"):
     """Report with the next records of the device's history."""
 
     records: bytes
 
 
-class Kept(msgspec.Struct, tag="kept"):
+class StorageReport(msgspec.Struct, tag="kept"):
     """Report with the stable storage of the device, as bytes; it replaces the previous one."""
 
     values: bytes
 
 
-class Logged(msgspec.Struct, tag="logged"):
+class LogReport(msgspec.Struct, tag="logged"):
     """Report of a line that the device logged, with its `time` in ticks and its log file."""
 
     time: int
@@ -171,57 +171,57 @@ class Logged(msgspec.Struct, tag="logged"):
     name: str
 
 
-class Stopped(msgspec.Struct, tag="stopped"):
-    """Report that the device has stopped, with its statistics. `counted` are its statistics,
+class StoppedReport(msgspec.Struct, tag="stopped"):
+    """Report that the device has stopped, with its statistics. `statistics` are its statistics,
     `dropped` counts frames by reason.
     """
 
     time: int
     ended: bool
     reason: str
-    counted: dict[str, Any]
+    statistics: dict[str, Any]
     dropped: dict[str, int]
 
 
-class Note(msgspec.Struct, tag="note"):
+class NoteReport(msgspec.Struct, tag="note"):
     """Report of a line to print, such as that a connection is lost."""
 
     text: str
 
 
-class Printed(msgspec.Struct, tag="printed"):
+class PrintedReport(msgspec.Struct, tag="printed"):
     """Report that `print_result` has returned."""
 
 
 class Pong(msgspec.Struct, tag="pong"):
     """The answer to a `Ping`, with the statistics so far and the time, in seconds.
 
-    `idle`: only a message can wake the device. Then `standing` says what it waits for, and where,
+    `idle`: only a message can wake the device. Then `status` says what it waits for, and where,
     unless it has ended.
     """
 
     number: int
-    counted: dict[str, Any]
+    statistics: dict[str, Any]
     idle: bool
-    standing: str
-    at: float = 0.0
+    status: str
+    timestamp: float = 0.0
 
 
-Report = (
-    Ready
-    | Refused
-    | Built
-    | Met
-    | Output
-    | Failed
-    | Kept
-    | Logged
-    | Todo
-    | Ended
-    | History
-    | Stopped
-    | Note
-    | Printed
+ChildReport = (
+    ReadyReport
+    | RefusedReport
+    | BuiltReport
+    | RendezvousReport
+    | OutputReport
+    | FailedReport
+    | StorageReport
+    | LogReport
+    | TodoReport
+    | EndedReport
+    | HistoryReport
+    | StoppedReport
+    | NoteReport
+    | PrintedReport
     | Pong
 )
 
@@ -236,7 +236,7 @@ class PipeWriter:
         self._pipe = pipe
         self._lock = threading.Lock()
 
-    def write(self, one: Order | Report) -> bool:
+    def write(self, one: SupervisorOrder | ChildReport) -> bool:
         """Write a message; return False if the other process has closed the pipe."""
         data = msgspec.msgpack.encode(one)
         try:
@@ -273,62 +273,62 @@ _FLAGS = getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0)
 class ChildProcess:
     """Process of one device, as its supervisor sees it: its state, updated by its reports.
 
-    `life` counts restarts of the device; `kept` is its stable storage. `gone`: the process has
+    `life` counts restarts of the device; `stable_storage` is its stable storage. `has_exited`: the process has
     ended; `killed`: the supervisor has ended it.
     """
 
     index: int
-    life: int
+    incarnation: int
     process: subprocess.Popen[bytes]
     orders: PipeWriter
-    kept: bytes = b""
+    stable_storage: bytes = b""
     address: str = ""
-    refused: str = ""
+    refusal: str = ""
     built: bool = False
     lingers: float | None = None
     failed: bool = False
     ended: bool = False
-    stopped: Stopped | None = None
-    printed: bool = False
-    gone: bool = False
+    stop_report: StoppedReport | None = None
+    has_printed_result: bool = False
+    has_exited: bool = False
     killed: bool = False
-    heard: float = field(default_factory=time.monotonic)
-    counted: dict[str, Any] = field(default_factory=dict)
+    last_report_time: float = field(default_factory=time.monotonic)
+    statistics: dict[str, Any] = field(default_factory=dict)
     pongs: list[Pong] = field(default_factory=list)
 
-    def read(self, reports: Reports) -> None:
+    def read_reports(self, reports: ReportQueue) -> None:
         """Read the reports of the process into a queue, in a thread; put None at the end."""
         assert self.process.stdout is not None
-        while (report := read_message(self.process.stdout, Report)) is not None:
+        while (report := read_message(self.process.stdout, ChildReport)) is not None:
             reports.put((self, report))
         self.process.wait()
         reports.put((self, None))
 
-    def update(self, report: Report) -> None:
+    def update(self, report: ChildReport) -> None:
         """Update the known state of the device from a report."""
         match report:
-            case Ready():
+            case ReadyReport():
                 self.address = report.address
-            case Refused():
-                self.refused = report.problem
-            case Built():
+            case RefusedReport():
+                self.refusal = report.problem
+            case BuiltReport():
                 self.built, self.lingers = True, report.lingers
-            case Failed():
+            case FailedReport():
                 self.failed = self.failed or report.failure.fatal
-            case Ended():
+            case EndedReport():
                 self.ended = True
-            case Kept():
-                self.kept = report.values
-            case Stopped():
-                self.stopped, self.counted = report, report.counted
+            case StorageReport():
+                self.stable_storage = report.values
+            case StoppedReport():
+                self.stop_report, self.statistics = report, report.statistics
                 self.ended = self.ended or report.ended
-            case Printed():
-                self.printed = True
+            case PrintedReport():
+                self.has_printed_result = True
             case Pong():
                 self.pongs = [*self.pongs[-1:], report]
-                self.counted = report.counted or self.counted
+                self.statistics = report.statistics or self.statistics
 
-    def stands_still(self, number: int, seconds: float) -> bool:
+    def is_quiescent(self, number: int, seconds: float) -> bool:
         """Return whether the device waits for a message and did nothing between two pings.
 
         `number` is that of the last ping. A process that was held answers all of them at once; so
@@ -337,12 +337,12 @@ class ChildProcess:
         if [pong.number for pong in self.pongs] != [number - 1, number]:
             return False
         before, now = self.pongs
-        same = all(before.counted.get(name) == now.counted.get(name) for name in _EXCHANGED)
-        return before.idle and now.idle and same and now.at - before.at >= seconds
+        same = all(before.statistics.get(name) == now.statistics.get(name) for name in _EXCHANGED)
+        return before.idle and now.idle and same and now.timestamp - before.timestamp >= seconds
 
-    def how_it_ended(self) -> str:
+    def describe_exit(self) -> str:
         """Return how the process ended, as a sentence for a failure report."""
-        return how_it_ended(self.process.returncode)
+        return describe_exit_status(self.process.returncode)
 
     def kill(self) -> None:
         """Kill the process on purpose, so that its end is not reported as a failure."""
@@ -357,12 +357,12 @@ class ChildProcess:
                     pipe.close()
 
 
-Reports = queue.SimpleQueue["tuple[ChildProcess | None, Any]"]
+ReportQueue = queue.SimpleQueue["tuple[ChildProcess | None, Any]"]
 """Reports that were not handled yet, with their senders; None stands for the end of a process, and
 without a process for Ctrl-C."""
 
 
-def how_it_ended(status: int) -> str:
+def describe_exit_status(status: int) -> str:
     """Return in words what the exit status of a process means."""
     if status < 0:
         with contextlib.suppress(ValueError):
@@ -370,7 +370,7 @@ def how_it_ended(status: int) -> str:
     return f"its process exited with status {status}"
 
 
-def cores() -> int:
+def available_cores() -> int:
     """Return the number of processor cores that this process may use."""
     if IN_BROWSER:  # it starts no processes
         return 1
@@ -378,7 +378,7 @@ def cores() -> int:
     return len(affinity(0)) if affinity else os.cpu_count() or 1
 
 
-def allow_many_files() -> None:
+def raise_open_file_limit() -> None:
     """Raise the limit on open files for this process and its children: macOS begins with 256."""
     if sys.platform != "win32":
         import resource
@@ -390,13 +390,13 @@ def allow_many_files() -> None:
                 resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
 
 
-def start(module: str) -> subprocess.Popen[bytes]:
+def start_process(module: str) -> subprocess.Popen[bytes]:
     """Start a process that calls `main` of a module, with pipes to and from it."""
-    allow_many_files()
+    raise_open_file_limit()
     environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8"}
-    with without_ctrl_c():
+    with blocking_ctrl_c():
         return subprocess.Popen(
-            [sys.executable, "-c", calling_main(module), str(PROJECT)],
+            [sys.executable, "-c", child_main_code(module), str(PROJECT_ROOT)],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env=environment,
@@ -404,20 +404,20 @@ def start(module: str) -> subprocess.Popen[bytes]:
         )
 
 
-def launch(module: str, index: int, life: int, reports: Reports) -> ChildProcess:
-    """Start the process of a device: `main` of `module`, which waits for its `Job`.
+def launch_device_process(module: str, index: int, life: int, reports: ReportQueue) -> ChildProcess:
+    """Start the process of a device: `main` of `module`, which waits for its `DeviceJob`.
 
     A thread reads its reports.
     """
-    process = start(module)
+    process = start_process(module)
     assert process.stdin is not None
     child = ChildProcess(index, life, process, PipeWriter(process.stdin))
-    threading.Thread(target=child.read, args=(reports,), daemon=True).start()
+    threading.Thread(target=child.read_reports, args=(reports,), daemon=True).start()
     return child
 
 
 @contextlib.contextmanager
-def without_ctrl_c() -> Iterator[None]:
+def blocking_ctrl_c() -> Iterator[None]:
     """Context manager: processes that are started in it ignore Ctrl-C at first.
 
     Ctrl-C is for the supervisor, which stops the devices in good order.

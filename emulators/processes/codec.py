@@ -20,8 +20,8 @@ from msgspec.msgpack import Ext
 
 from emulators.base.errors import StudentError
 from emulators.Device import Device
-from emulators.inspection.attributes import IMMUTABLE, attributes_of, set_attributes, slots
-from emulators.inspection.legacy_syntax import PLAIN_TYPES
+from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, set_attributes, slots_of
+from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
 from emulators.MessageStub import MessageStub
 from emulators.trace.copies import all_immutable
 
@@ -45,7 +45,7 @@ class NotSerializable(Exception):
     """Raised for a value that cannot be converted to bytes; the text says what it is."""
 
 
-class Malformed(Exception):
+class MalformedMessage(Exception):
     """Raised for received bytes that are no message of this exercise; the text says why."""
 
 
@@ -73,14 +73,14 @@ class ClassRegistry:
             )
         return name
 
-    def named(self, name: str) -> type:
-        """Return the class with a name from a message; raises `Malformed` for an unknown name."""
+    def class_named(self, name: str) -> type:
+        """Return the class with a name from a message; raises `MalformedMessage` for an unknown name."""
         cls = self._classes.get(name)
         if cls is None:
             self._look()
             cls = self._classes.get(name)
         if cls is None:
-            raise Malformed(f"no class {name[:80]!r} in the exercise file")
+            raise MalformedMessage(f"no class {name[:80]!r} in the exercise file")
         return cls
 
     def _look(self) -> None:
@@ -165,13 +165,13 @@ class Codec:
     def _packed(self, value: Any, depth: int) -> Any:
         """Convert a value to types that MessagePack can write."""
         kind = type(value)
-        if kind in IMMUTABLE:
+        if kind in IMMUTABLE_TYPES:
             return self._plain(value)
         if depth > _MOST_DEPTH:
             raise NotSerializable(f"a {kind.__name__} that contains itself or is nested too deeply")
         depth += 1
-        if kind in PLAIN_TYPES:
-            return self._packed(PLAIN_TYPES[kind](value), depth)
+        if kind in BUILTIN_BY_LEGACY_TYPE:
+            return self._packed(BUILTIN_BY_LEGACY_TYPE[kind](value), depth)
         if kind is list:
             return [self._packed(item, depth) for item in value]
         if kind is dict:
@@ -234,16 +234,16 @@ class Codec:
     # -- and back
 
     def decode(self, data: bytes | memoryview) -> tuple[type[MessageStub], dict[str, Any]]:
-        """Convert bytes to the class and the fields of a message; raises `Malformed`."""
+        """Convert bytes to the class and the fields of a message; raises `MalformedMessage`."""
         try:
             name, fields = self._decode_message(data)
-            cls = self._classes.named(name)
+            cls = self._classes.class_named(name)
             if not issubclass(cls, MessageStub):
                 _refuse(f"{name[:80]!r} is not a message")
             for field in fields:
                 if field[:2] == "__":
                     _check_name(field)
-        except Malformed:
+        except MalformedMessage:
             raise
         except (
             ValueError,
@@ -252,7 +252,7 @@ class Codec:
             RecursionError,
             msgspec.MsgspecError,
         ) as error:
-            raise Malformed(f"not a message: {error}") from None
+            raise MalformedMessage(f"not a message: {error}") from None
         return cls, fields
 
     def decode_value(self, data: bytes) -> Any:
@@ -271,7 +271,7 @@ class Codec:
 
     def _enum(self, data: memoryview) -> Any:
         name, member = self._list(data)
-        cls = self._classes.named(name)
+        cls = self._classes.class_named(name)
         if issubclass(cls, Flag) and type(member) is int:
             return cls(member)  # several flags together
         if not issubclass(cls, Enum) or member not in cls.__members__:
@@ -280,7 +280,7 @@ class Codec:
 
     def _record(self, data: memoryview) -> Any:
         name, items, *fields = self._list(data)
-        cls = self._classes.named(name)
+        cls = self._classes.class_named(name)
         if not issubclass(cls, tuple) or len(items) != len(getattr(cls, "_fields", items)):
             _refuse(f"{name} is a different tuple")
         return _with_attributes(tuple.__new__(cls, items), fields[0] if fields else {})
@@ -300,7 +300,7 @@ class Codec:
 
     def _object(self, data: memoryview) -> Any:
         name, fields = self._list(data)
-        cls = self._classes.named(name)
+        cls = self._classes.class_named(name)
         if not _is_plain(cls):
             _refuse(f"{name} is not a plain class")
         return _with_attributes(_new(cls), fields)
@@ -323,7 +323,7 @@ _READERS: dict[int, Callable[[Codec, memoryview], Any]] = {
 
 
 def _refuse(text: str) -> NoReturn:
-    raise Malformed(text)
+    raise MalformedMessage(text)
 
 
 def _check_name(field: Any) -> None:
@@ -340,11 +340,11 @@ def _is_plain(cls: type) -> bool:
 
 
 def _with_attributes(value: Any, fields: Any) -> Any:
-    """Return a new object with its attributes; raises `Malformed` for those it cannot have."""
+    """Return a new object with its attributes; raises `MalformedMessage` for those it cannot have."""
     if type(fields) is not dict:
         _refuse("the fields are missing")
     kind: Any = type(value)
-    for name in fields.keys() - slots(kind).keys():  # pydantic's have special names
+    for name in fields.keys() - slots_of(kind).keys():  # pydantic's have special names
         _check_name(name)
         if not kind.__dictoffset__:
             _refuse(f"a {kind.__name__} has no {name!r:.80}")
@@ -352,15 +352,15 @@ def _with_attributes(value: Any, fields: Any) -> Any:
     return value
 
 
-MOST_BYTES = 16 << 20
+MAX_FRAME_BYTES = 16 << 20
 """Bytes of the largest frame that is sent or accepted."""
-MOST_WAITING = 64 << 20
+MAX_BUFFERED_BYTES = 64 << 20
 """Bytes that may wait for a device; to send it more takes until it has read some of them."""
-PATIENCE = 10.0
+SEND_TIMEOUT = 10.0
 """Seconds without reading, more than a device may compute, after which messages are dropped."""
 
 
-class Frame(msgspec.Struct, array_like=True, gc=False):
+class MessageFrame(msgspec.Struct, array_like=True, gc=False):
     """A message between two processes: its bytes, its number and its times.
 
     `number` counts the messages of the sender; below 1 it is a greeting of `rendezvous`. `sent` is
@@ -375,7 +375,7 @@ class Frame(msgspec.Struct, array_like=True, gc=False):
     clock: list[int] | None = None
 
 
-class Transport(Protocol):
+class FrameTransport(Protocol):
     """Interface of a transport: carries frames from one device to all others and back, in order.
     Only one thread may use it.
 

@@ -19,19 +19,19 @@ from typing import Any, BinaryIO
 import msgspec
 
 from emulators.base import input_limits
-from emulators.base.files import Replacement
+from emulators.base.files import AtomicWriter
 from emulators.base.usage_error import UsageError
 from emulators.kernel.decisions import Decision
 from emulators.kernel.time_units import seconds
 from emulators.processes.real_time_scheduler import NEVER
-from emulators.trace.causality import STEPS
+from emulators.trace.causality import CLOCKED_KINDS
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
 from emulators.trace.recording import (
-    Header,
-    Line,
+    RecordingHeader,
+    RecordingLine,
     encode_lines,
-    first_line,
-    line_of_event,
+    event_to_line,
+    read_header_line,
     write_recording,
 )
 
@@ -127,16 +127,16 @@ class DeviceHistory(Observer):
             message = (subject[2], subject[1] + (0 if kind == "receive" else self._first))
         if kind == "receive" and message in self._clocks:
             self.clock = list(map(max, self.clock, self._clocks.pop(message)))
-        if device is not None and kind in STEPS:
+        if device is not None and kind in CLOCKED_KINDS:
             self.clock[self._index] += 1
-        line = encode_lines([line_of_event(event)])
+        line = encode_lines([event_to_line(event)])
         self._records.append((RecordKind.EVENT, time, line, message, tuple(self.clock)))
 
 
 _OTHERS = ("todo", "lose", "duplicate")
 """Events that are not counted as those of a device."""
 _SENDING = ("send", "undeliverable", "duplicate")
-Message = tuple[int, int]
+MessageId = tuple[int, int]
 """Its sender, and its number there."""
 
 
@@ -146,11 +146,11 @@ class HistoryEntry:
 
     time: int
     device: int
-    life: int
-    place: float
+    incarnation: int
+    position: float
     decision: Decision | None = None
-    line: Line | None = None
-    message: Message | None = None
+    line: RecordingLine | None = None
+    message_id: MessageId | None = None
     clock: Sequence[int] = ()
 
 
@@ -158,24 +158,31 @@ class HistoryEntry:
 class Incarnation:
     """One life of a device, from its start to its crash or end, with all its events.
 
-    `built` is how many items its constructor had; `kept` is the stable storage it began with.
+    `constructor_entry_count` is how many items its constructor had; `kept` is the stable storage it began with.
     `arrivals` are when messages came to it, or were to come.
     """
 
     device: int
     number: int
-    items: list[HistoryEntry] = field(default_factory=list)
-    began: int = 0
-    built: int = 0
-    killed: int | None = None
-    kept: bytes = b""
-    arrivals: dict[Message, int] = field(default_factory=dict)
+    entries: list[HistoryEntry] = field(default_factory=list)
+    start_time: int = 0
+    constructor_entry_count: int = 0
+    kill_time: int | None = None
+    stable_storage: bytes = b""
+    arrivals: dict[MessageId, int] = field(default_factory=dict)
 
     def as_list(self) -> list[Any]:
         """Return this life as plain values for the recording, such as its times."""
-        others = [item for item in self.items if item.line is not None and item.line.e in _OTHERS]
-        own = len(self.items) - len(others)
-        return [self.device, self.number, self.began, self.killed, own, self.kept.hex()]
+        others = [item for item in self.entries if item.line is not None and item.line.e in _OTHERS]
+        own = len(self.entries) - len(others)
+        return [
+            self.device,
+            self.number,
+            self.start_time,
+            self.kill_time,
+            own,
+            self.stable_storage.hex(),
+        ]
 
 
 class GlobalHistory:
@@ -194,15 +201,15 @@ class GlobalHistory:
         for device, number, time in kills:
             for life in lives:
                 if (life.device, life.number) == (device, number):
-                    life.killed = self._after(life, time)
-        self.lives = sorted(lives, key=attrgetter("number", "began", "device"))
+                    life.kill_time = self._after(life, time)
+        self.incarnations = sorted(lives, key=attrgetter("number", "start_time", "device"))
         self._settle_flights()
-        self.items = self._in_order()
-        self.end = max((item.time for item in self.items), default=0) + number_of_devices
+        self.entries = self._in_order()
+        self.end_time = max((item.time for item in self.entries), default=0) + number_of_devices
 
     def _after(self, life: Incarnation, time: int) -> int:
         """Return a time for the crash of a device, later than all its events."""
-        last = max((item.time for item in life.items), default=0)
+        last = max((item.time for item in life.entries), default=0)
         time = max(time, last + 1)
         return time + (life.device - time) % self._many
 
@@ -213,38 +220,38 @@ class GlobalHistory:
         """
         arrivals = {
             message: time
-            for life in self.lives
+            for life in self.incarnations
             for message, time in life.arrivals.items()
-            if life.killed is None or time < life.killed
+            if life.kill_time is None or time < life.kill_time
         }
-        for life in self.lives:
-            for item in life.items:
-                if item.message is not None and item.line is None:
-                    arrived = arrivals.get(item.message)
+        for life in self.incarnations:
+            for item in life.entries:
+                if item.message_id is not None and item.line is None:
+                    arrived = arrivals.get(item.message_id)
                     item.decision = NEVER if arrived is None else arrived - item.time
 
     # -- the order
 
     def _in_order(self) -> list[HistoryEntry]:
-        items = [item for life in self.lives for item in life.items]
+        items = [item for life in self.incarnations for item in life.entries]
         items += self._crashes_and_restarts()
-        items.sort(key=attrgetter("time", "device", "life", "place"))
+        items.sort(key=attrgetter("time", "device", "incarnation", "position"))
         return list(_once(self._until_all_ended(items)))
 
     def _crashes_and_restarts(self) -> Iterator[HistoryEntry]:
-        for life in self.lives:
-            if life.killed is not None:
-                place: float = len(life.items)
-                line = Line("crash", life.killed, life.device)
-                yield HistoryEntry(life.killed, life.device, life.number, place, line=line)
+        for life in self.incarnations:
+            if life.kill_time is not None:
+                place: float = len(life.entries)
+                line = RecordingLine("crash", life.kill_time, life.device)
+                yield HistoryEntry(life.kill_time, life.device, life.number, place, line=line)
             if life.number:
-                place = life.built - 0.5  # after what its constructor did
-                line = Line("restart", life.began, life.device)
-                yield HistoryEntry(life.began, life.device, life.number, place, line=line)
+                place = life.constructor_entry_count - 0.5  # after what its constructor did
+                line = RecordingLine("restart", life.start_time, life.device)
+                yield HistoryEntry(life.start_time, life.device, life.number, place, line=line)
 
     def _until_all_ended(self, items: list[HistoryEntry]) -> list[HistoryEntry]:
         """Return the history up to the end of the last device, without later events of threads."""
-        going = {life.device for life in self.lives}
+        going = {life.device for life in self.incarnations}
         for number, item in enumerate(items):
             kind = item.line.e if item.line is not None else ""
             if kind in ("end", "crash"):
@@ -257,26 +264,26 @@ class GlobalHistory:
 
     # -- the lines of a recording
 
-    def lines(self, ended: str) -> Iterator[Line]:
+    def recording_lines(self, ended: str) -> Iterator[RecordingLine]:
         """Return the lines of the recording after its header."""
-        numbers: dict[Message, int] = {}
+        numbers: dict[MessageId, int] = {}
         decisions: list[Decision] = []
         written = 0
-        for item in self.items:
+        for item in self.entries:
             if item.line is None:
                 assert item.decision is not None
                 decisions.append(item.decision)
                 continue
             line = item.line
-            if line.e in _SENDING and item.message is not None:
-                numbers[item.message] = len(numbers) + 1
-            if item.message is not None:
-                line.m = numbers[item.message]
+            if line.e in _SENDING and item.message_id is not None:
+                numbers[item.message_id] = len(numbers) + 1
+            if item.message_id is not None:
+                line.m = numbers[item.message_id]
             line.c = decisions or None
             decisions = []
             written += 1
             yield line
-        yield Line("finish", self.end, s=[ended, written], c=decisions or None)
+        yield RecordingLine("finish", self.end_time, s=[ended, written], c=decisions or None)
 
     def find_inconsistency(self) -> str:
         """Return in words where the order contradicts the vector clocks, or an empty text.
@@ -284,11 +291,11 @@ class GlobalHistory:
         A cut of the run before any event must be consistent: of each device, what the event knows
         of has come before it (Mattern 1989).
         """
-        if any(life.number for life in self.lives):
+        if any(life.number for life in self.incarnations):
             return ""  # who begins anew counts anew
         seen = [0] * self._many
-        for number, item in enumerate(self.items, start=1):
-            if item.line is None or item.line.e not in STEPS or not item.clock:
+        for number, item in enumerate(self.entries, start=1):
+            if item.line is None or item.line.e not in CLOCKED_KINDS or not item.clock:
                 continue
             seen[item.device] += 1
             known = enumerate(item.clock)
@@ -299,22 +306,22 @@ class GlobalHistory:
                 )
         return ""
 
-    def end_before_gap(self) -> str:
+    def truncate_at_missing_send(self) -> str:
         """Cut the history off at the first message whose send event is missing.
 
         A process that is killed cannot tell its last events. Return in words where it is, or an
         empty text.
         """
-        sent: set[Message] = set()
-        for number, item in enumerate(self.items):
-            if item.line is None or item.message is None:
+        sent: set[MessageId] = set()
+        for number, item in enumerate(self.entries):
+            if item.line is None or item.message_id is None:
                 continue
             if item.line.e in _SENDING:
-                sent.add(item.message)
-            elif item.message not in sent:
-                del self.items[number:]
+                sent.add(item.message_id)
+            elif item.message_id not in sent:
+                del self.entries[number:]
                 when = f"{seconds(item.time):.2f} s"
-                return f"{when}: what device {item.message[0]} did last is lost with its process"
+                return f"{when}: what device {item.message_id[0]} did last is lost with its process"
         return ""
 
 
@@ -341,15 +348,15 @@ def _life(device: int, number: int, pieces: list[bytes]) -> Incarnation:
     for piece in pieces:
         for kind, *rest in msgspec.msgpack.decode(piece):
             if kind == RecordKind.BEGAN:
-                life.began, life.kept = rest
-                life.built = len(life.items)
+                life.start_time, life.stable_storage = rest
+                life.constructor_entry_count = len(life.entries)
             elif kind == RecordKind.FILLED:
                 open_decisions[rest[0]].decision = rest[1]
             elif kind == RecordKind.ARRIVAL:
                 life.arrivals[rest[0], rest[1]] = rest[2]
             else:
-                item = HistoryEntry(rest[0], device, number, len(life.items))
-                life.items.append(item)
+                item = HistoryEntry(rest[0], device, number, len(life.entries))
+                life.entries.append(item)
                 _READERS[kind](item, rest[1:], open_decisions)
     return life
 
@@ -370,14 +377,14 @@ def _undecided(
 
 
 def _flight(item: HistoryEntry, rest: list[Any], open_decisions: dict[int, HistoryEntry]) -> None:
-    item.message = (item.device, rest[0])
+    item.message_id = (item.device, rest[0])
 
 
 def _event(item: HistoryEntry, rest: list[Any], open_decisions: dict[int, HistoryEntry]) -> None:
     line, message, clock = rest
     item.clock = array("I", clock)  # of many devices, lists would fill the memory
-    item.line = msgspec.json.decode(line, type=Line)
-    item.message = None if message is None else (message[0], message[1])
+    item.line = msgspec.json.decode(line, type=RecordingLine)
+    item.message_id = None if message is None else (message[0], message[1])
 
 
 _READERS = {
@@ -393,13 +400,13 @@ _PIECES = "pieces"
 """In the header of a file that has pieces of histories in the place of events."""
 
 
-class Journal:
+class HistoryJournal:
     """File with the histories of all devices while a run goes on, in case the run is killed.
 
-    They stay there only if the process that records is killed; `restore` makes a recording of them.
+    They stay there only if the process that records is killed; `recover_journal` makes a recording of them.
     """
 
-    def __init__(self, file: BinaryIO, header: Header) -> None:
+    def __init__(self, file: BinaryIO, header: RecordingHeader) -> None:
         self._file: Any = getattr(file, "raw", file)  # a buffer keeps what finds no room
         self._is_full = False
         header.options[_PIECES] = True
@@ -416,27 +423,27 @@ class Journal:
             self._is_full = True
 
 
-def restore(path: Path) -> None:
+def recover_journal(path: Path) -> None:
     """Convert the journal of a run that was killed to a recording, if the file contains one."""
     try:
         with path.open("rb") as file:
-            first = first_line(file)
+            first = read_header_line(file)
             if f'"{_PIECES}":true'.encode() not in first:
                 return
-            header = msgspec.json.decode(first, type=Header)
+            header = msgspec.json.decode(first, type=RecordingHeader)
             if header.options.get(_PIECES) is not True:  # the words stand in a setting
                 return
             merged = _from_journal(header, list(_pieces(file)))
     except OSError as error:
         raise UsageError(f"cannot read the recording {path}: {error.strerror}") from None
-    except DAMAGE:
+    except CORRUPTION_ERRORS:
         raise UsageError(f"{path} is damaged: record the run again") from None
     try:
         if not os.access(path.parent, os.W_OK):  # the journal is all there is
             raise PermissionError(0, "its folder cannot be written")
-        with Replacement(path) as whole:
-            write_recording(whole.file, header, merged.lines("interrupted"))
-            whole.finish()
+        with AtomicWriter(path) as whole:
+            write_recording(whole.file, header, merged.recording_lines("interrupted"))
+            whole.commit()
     except OSError as error:
         raise UsageError(
             f"{path} is from a run that was killed, and cannot be repaired in place: "
@@ -444,11 +451,18 @@ def restore(path: Path) -> None:
         ) from None
 
 
-DAMAGE = (msgspec.MsgspecError, ArithmeticError, LookupError, RecursionError, TypeError, ValueError)
+CORRUPTION_ERRORS = (
+    msgspec.MsgspecError,
+    ArithmeticError,
+    LookupError,
+    RecursionError,
+    TypeError,
+    ValueError,
+)
 """What putting histories together raises if their bytes were changed."""
 
 
-def _from_journal(header: Header, pieces: list[Any]) -> GlobalHistory:
+def _from_journal(header: RecordingHeader, pieces: list[Any]) -> GlobalHistory:
     """Return the history in the pieces of a journal, and make its header that of a recording."""
     _check_devices(header)
     histories: dict[tuple[int, int], list[bytes]] = {}
@@ -457,20 +471,23 @@ def _from_journal(header: Header, pieces: list[Any]) -> GlobalHistory:
             histories.setdefault((device, life), []).append(piece)
     kills = [piece for piece in pieces if isinstance(piece[2], int)]
     merged = GlobalHistory(histories, header.devices, kills)
-    merged.end_before_gap()
+    merged.truncate_at_missing_send()
     del header.options[_PIECES]
-    header.options |= {"lives": [life.as_list() for life in merged.lives], "end": merged.end}
+    header.options |= {
+        "lives": [life.as_list() for life in merged.incarnations],
+        "end": merged.end_time,
+    }
     return merged
 
 
-def _check_devices(header: Header) -> None:
+def _check_devices(header: RecordingHeader) -> None:
     """Raise `UsageError` if a header names more devices than a run can have."""
-    input_limits.at_most(header.devices, input_limits.DEVICES, "devices")
+    input_limits.check_limit(header.devices, input_limits.MAX_DEVICES, "devices")
 
 
 def _pieces(file: BinaryIO) -> Iterator[Any]:
     while len(head := file.read(4)) == 4:
-        data = file.read(min(int.from_bytes(head, "big"), input_limits.LINE_BYTES))
+        data = file.read(min(int.from_bytes(head, "big"), input_limits.MAX_LINE_BYTES))
         if len(data) == int.from_bytes(head, "big"):  # else the last one, cut off
             yield msgspec.msgpack.decode(data)
 
@@ -483,23 +500,23 @@ class HistoryPart(msgspec.Struct):
     """File with the history of one device on one machine, and the options of its run."""
 
     index: int
-    header: Header
+    header: RecordingHeader
     ended: str
     pieces: list[bytes]
     format: str = ""
     version: int = 0
 
 
-def write_part(file: BinaryIO, part: HistoryPart) -> None:
+def write_history_part(file: BinaryIO, part: HistoryPart) -> None:
     """Write the history of the device on this machine to a file."""
     part.format, part.version = _FORMAT, _VERSION
     file.write(msgspec.msgpack.encode(part))
     file.flush()
 
 
-def read_part(path: Path) -> HistoryPart:
-    """Read a file written by `write_part`; raises `UsageError` for any other."""
-    content = input_limits.read_bytes(path, "part", input_limits.LINE_BYTES)
+def read_history_part(path: Path) -> HistoryPart:
+    """Read a file written by `write_history_part`; raises `UsageError` for any other."""
+    content = input_limits.read_bytes(path, "part", input_limits.MAX_LINE_BYTES)
     try:
         part = msgspec.msgpack.decode(content, type=HistoryPart)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
@@ -512,12 +529,14 @@ def read_part(path: Path) -> HistoryPart:
     return part
 
 
-def join_parts(paths: list[Path]) -> tuple[Header, str, dict[tuple[int, int], list[bytes]]]:
+def join_history_parts(
+    paths: list[Path],
+) -> tuple[RecordingHeader, str, dict[tuple[int, int], list[bytes]]]:
     """Return options, end and histories of a run, read from the files of all machines.
 
     Raises `UsageError` where parts are missing, double, or of different runs.
     """
-    parts = [read_part(path) for path in paths]
+    parts = [read_history_part(path) for path in paths]
     first = parts[0]
     found: dict[int, Path] = {}
     for path, part in zip(paths, parts, strict=True):
@@ -533,7 +552,7 @@ def join_parts(paths: list[Path]) -> tuple[Header, str, dict[tuple[int, int], li
     return first.header, ended, {(part.index, 0): part.pieces for part in parts}
 
 
-def _what(header: Header) -> tuple[Any, ...]:
+def _what(header: RecordingHeader) -> tuple[Any, ...]:
     return (
         *(header.lecture, header.algorithm, header.devices, header.seed, header.program),
         header.settings,

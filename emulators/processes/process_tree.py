@@ -17,10 +17,10 @@ if TYPE_CHECKING:
     from psutil import Process
 
 
-class Usage(NamedTuple):
+class ResourceUsage(NamedTuple):
     """Seconds of processor time, and bytes of memory."""
 
-    seconds: float
+    cpu_seconds: float
     memory: int
 
 
@@ -42,7 +42,7 @@ class ProcessTree:
             with contextlib.suppress(*self._gone):
                 self._members = [*dict.fromkeys([*self._members, *root.children(recursive=True)])]
 
-    def usage(self) -> Usage:
+    def usage(self) -> ResourceUsage:
         """Return what the known processes use together."""
         seconds, memory = 0.0, 0
         for member in self._members:
@@ -51,7 +51,7 @@ class ProcessTree:
                 taken = member.memory_info()
                 # On Windows `vms` is what is committed; elsewhere it counts mere addresses.
                 memory += max(taken.rss, taken.vms if os.name == "nt" else 0)
-        return Usage(seconds, memory)
+        return ResourceUsage(seconds, memory)
 
     def kill(self, patience: float = 0.0) -> None:
         """Kill the first process, and the others if they outlive it by `patience` seconds."""

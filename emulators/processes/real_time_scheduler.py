@@ -13,8 +13,8 @@ from collections.abc import Callable
 from heapq import heappop
 from typing import Protocol
 
-from emulators.kernel.decisions import Decision, DecisionSource, Intercepted
-from emulators.kernel.scheduler import Resumable, Scheduler, Task, Timer, _nothing
+from emulators.kernel.decisions import Decision, DecisionSource, InterceptedDecisions
+from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle, _do_nothing
 from emulators.kernel.time_units import TICKS_PER_SECOND, seconds
 
 NEVER = 1 << 52
@@ -43,7 +43,7 @@ class _Pause:
     def __init__(self, task: Task, began: int, number: int) -> None:
         self.task, self.began, self.number = task, began, number
         self.until = NEVER
-        self.timer: Timer | None = None
+        self.timer: TimerHandle | None = None
 
 
 class RealTimeScheduler(Scheduler):
@@ -62,14 +62,14 @@ class RealTimeScheduler(Scheduler):
         log: DecisionLog | None = None,
     ) -> None:
         super().__init__(choices)
-        self.began = time.perf_counter()
-        self.ahead = 0
+        self.start_time = time.perf_counter()
+        self.clock_offset = 0
         self.waiting = self.waits_forever = False
         self.wait: Callable[[float | None], object] = lambda seconds: None
         self.actual_duration = self._measured_duration
         self._log = log
         if log is not None:
-            self.choices = Intercepted(choices, self._logged)
+            self.choices = InterceptedDecisions(choices, self._logged)
         self._index, self._step = index, number_of_devices
         self._taken: set[int] = set()
         self._most_taken = _MANY
@@ -91,13 +91,13 @@ class RealTimeScheduler(Scheduler):
 
     def clock(self) -> int:
         """Return the real time of the run in ticks."""
-        return int((time.perf_counter() - self.began) * TICKS_PER_SECOND) + self.ahead
+        return int((time.perf_counter() - self.start_time) * TICKS_PER_SECOND) + self.clock_offset
 
     def catch_up(self, time: int) -> int:
         """Set the clock forward to `time` if it is behind; return the new time."""
         now = self.clock()
         if now < time:
-            self.ahead += time - now
+            self.clock_offset += time - now
         return max(now, time)
 
     def unique_time(self, time: int) -> int:
@@ -128,7 +128,9 @@ class RealTimeScheduler(Scheduler):
 
     def advance_to(self, time: int) -> bool:
         """Set the present time to `time`; return False if another event is due before."""
-        if self.task() is not None:  # it sends to its own device, and its clock stands still
+        if (
+            self.current_task() is not None
+        ):  # it sends to its own device, and its clock stands still
             return False
         timers = self.timers
         if self.ready or (timers and timers[0][0] < time) or time > self.clock() + self._step:
@@ -178,7 +180,7 @@ class RealTimeScheduler(Scheduler):
 
     def run(self, once: bool = False) -> bool:
         """Resume tasks and timers in real time until the scheduler is stopped."""
-        self._halt = bool(self.stopped)
+        self._halt = bool(self.stop_reason)
         while not self._halt:
             item = self.ready.popleft() if self.ready else self._next()
             if item is not None:
@@ -195,7 +197,7 @@ class RealTimeScheduler(Scheduler):
         timers = self.timers
         looked = False
         while not self._halt:
-            while timers and timers[0][2].resume is _nothing:
+            while timers and timers[0][2].resume is _do_nothing:
                 heappop(timers)
             due = min(timers[0][0] if timers else NEVER, self.deadline)
             left = due - self.clock()

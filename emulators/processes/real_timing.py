@@ -17,21 +17,32 @@ from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import seconds
 from emulators.network.scenario import Network, only_clocks
-from emulators.processes.codec import Codec, Frame, Malformed, NotSerializable, Transport
+from emulators.processes.codec import (
+    Codec,
+    FrameTransport,
+    MalformedMessage,
+    MessageFrame,
+    NotSerializable,
+)
 from emulators.processes.history import DeviceHistory
 from emulators.processes.real_time_scheduler import NEVER, RealTimeScheduler
-from emulators.processes.rendezvous import Greeting, Rendezvous
-from emulators.processes.separate_memory import LOST, IsolatedDevices, ProcessTiming, derive_seed
-from emulators.simulation.device_lifecycle import not_storable, stable_attributes
+from emulators.processes.rendezvous import GreetingKind, Rendezvous
+from emulators.processes.separate_memory import (
+    LOST_LATENCY,
+    IsolatedDeviceFactory,
+    ProcessTiming,
+    derive_seed,
+)
+from emulators.simulation.device_lifecycle import stable_attributes, unstorable_attribute_error
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.simulation.timing.event_timing import PAUSE, POLL
+from emulators.simulation.timing.event_timing import POLL_DELAY_RANGE, ROUND_WAIT_RANGE
 from emulators.trace.events import RawEnvelope
 
 _LIFE = 32
 """Bits of a message's number within one life of its sender; the others count the lives."""
 _encode = msgspec.msgpack.Encoder().encode
-_decode = msgspec.msgpack.Decoder(Frame).decode
+_decode = msgspec.msgpack.Decoder(MessageFrame).decode
 
 
 def first_message_number(life: int) -> int:
@@ -45,19 +56,19 @@ class ProcessSetup:
 
     `faults` has the loss, duplication and latency that the sender adds to each message. `history`
     records the run, so that the simulator can execute it again. A device that was restarted has a
-    `life` above 0, the start of the run in `began` (by this machine's performance counter), and its
+    `life` above 0, the start of the run in `start_time` (by this machine's performance counter), and its
     `stable` storage as bytes. `save_stable` keeps that storage for the next restart; None if there
     is none. `on_storage_failure` takes the report of an attribute that cannot be stored.
     `on_end` is called when `run` of the device has ended, `before_waiting` before each wait.
     """
 
     index: int
-    transport: Transport
+    transport: FrameTransport
     seed: int
-    life: int = 0
-    began: float | None = None
+    incarnation: int = 0
+    start_time: float | None = None
     history: DeviceHistory | None = None
-    stable: bytes = b""
+    stable_storage: bytes = b""
     save_stable: Callable[[bytes], object] | None = None
     on_storage_failure: Callable[[Failure], object] = lambda failure: None
     faults: Network = field(default_factory=Network)
@@ -65,12 +76,14 @@ class ProcessSetup:
     on_end: Callable[[], object] = lambda: None
     before_waiting: Callable[[], object] = lambda: None
 
-    def build(self, number_of_devices: int, kind: IsolatedDevices, **options: Any) -> RealTiming:
+    def build(
+        self, number_of_devices: int, kind: IsolatedDeviceFactory, **options: Any
+    ) -> RealTiming:
         """Construct the device in a `Simulation` with these options; return its timing."""
         choices = Seeded(derive_seed(self.seed, self.index))
         scheduler = RealTimeScheduler(choices, self.index, number_of_devices, self.history)
-        if self.began is not None:
-            scheduler.began = self.began
+        if self.start_time is not None:
+            scheduler.start_time = self.start_time
             scheduler.now = scheduler.unique_time(scheduler.clock())
         if self.history is not None:
             options["observers"] = [*options.get("observers", ()), self.history]
@@ -93,17 +106,19 @@ class RealTiming(ProcessTiming):
 
     scheduler: RealTimeScheduler
 
-    def __init__(self, simulation: Simulation, kind: IsolatedDevices, setup: ProcessSetup) -> None:
+    def __init__(
+        self, simulation: Simulation, kind: IsolatedDeviceFactory, setup: ProcessSetup
+    ) -> None:
         super().__init__(simulation, kind)
         self._setup = setup
         self.index, self.transport, self.history = setup.index, setup.transport, setup.history
         self.largest_inbox = 0
-        self.hurried = False  # code that ran on after the end of the run was interrupted
+        self.was_interrupted = False  # code that ran on after the end of the run was interrupted
         self._storage: StableStorage | None = None
-        self._first = first_message_number(setup.life)
+        self._first = first_message_number(setup.incarnation)
         self.faults = SenderFaults(setup.faults, setup.index, setup.seed)
         self.latency = self._log_flight
-        scheduler, pause = self.scheduler, self.faults.between(*PAUSE)
+        scheduler, pause = self.scheduler, self.faults.between(*ROUND_WAIT_RANGE)
         self.round_duration = lambda: scheduler.actual_duration(pause())
         scheduler.wait = self._wait
         self._report_task_end, scheduler.on_task_end = scheduler.on_task_end, self._task_ended
@@ -118,12 +133,14 @@ class RealTiming(ProcessTiming):
         """Give a restarted device its stable storage, and start it."""
         setup, codec = self._setup, self.codecs[self.index]
         if self.history is not None:
-            self.history.log_start(self.scheduler.now, setup.stable)
-        restore_stable(self.simulation.ports[self.index].device, codec, setup.stable)
+            self.history.log_start(self.scheduler.now, setup.stable_storage)
+        restore_stable_storage(
+            self.simulation.ports[self.index].device, codec, setup.stable_storage
+        )
         if setup.save_stable is not None:
             self._storage = StableStorage(codec, setup.save_stable)
         self._update_storage()
-        if not setup.life:
+        if not setup.incarnation:
             super().begin()
 
     def _update_storage(self) -> None:
@@ -135,36 +152,36 @@ class RealTiming(ProcessTiming):
             self._storage.update(device)
         except StudentError as error:
             place = location_of_function(type(device).run)
-            failure = Failure(self.index, self.when(), str(error), place, hint=error.hint)
+            failure = Failure(self.index, self.describe_time(), str(error), place, hint=error.hint)
             self._setup.on_storage_failure(failure)
 
-    def all_ended(self) -> None:
+    def finish_run(self) -> None:
         """Report the end of the device; its threads go on until all devices have ended."""
         self._setup.on_end()
 
     def _task_ended(self, task: Task, error: BaseException | None) -> None:
-        if not self.hurried:
+        if not self.was_interrupted:
             self._report_task_end(task, error)
             self._setup.before_waiting()
 
-    def when(self) -> str:
+    def describe_time(self) -> str:
         """Return the present time in words."""
         return f"at {seconds(self.scheduler.now):.4f} seconds"
 
-    def blocked_at(self) -> tuple[bool, str]:
+    def wait_status(self) -> tuple[bool, str]:
         """Return whether the device only waits for messages, and in words for what and where.
 
         May be called from another thread.
         """
         port = self.simulation.ports[self.index]
-        idle, main = self.scheduler.waits_forever, port.main
+        idle, main = self.scheduler.waits_forever, port.main_task
         if not idle or main is None or port.ended:
             return idle, ""
-        place = self.simulation.place(port)
+        place = self.simulation.waiting_location(port)
         where = f" at {place}" if place else ""
-        return idle, f"waits for {main.waiting or 'the next round'}{where}"
+        return idle, f"waits for {main.wait_reason or 'the next round'}{where}"
 
-    def counted(self) -> dict[str, Any]:
+    def collect_statistics(self) -> dict[str, Any]:
         """Return the statistics of this device, such as the number of messages sent."""
         counted = self.simulation.statistics
         counted.largest_inbox = self.largest_inbox
@@ -174,30 +191,30 @@ class RealTiming(ProcessTiming):
     # -- sending
 
     def _log_flight(self) -> int:
-        """Draw whether the next message is lost, and log that; return `LOST` or latency 0.
+        """Draw whether the next message is lost, and log that; return `LOST_LATENCY` or latency 0.
 
         How long a message really takes is known to its receiver, which logs its arrival.
         """
-        is_lost = self.faults.loses()
+        is_lost = self.faults.draw_loss()
         if self.history is not None:
             if is_lost:
-                self.history.log_decision(self.scheduler.now, LOST)
+                self.history.log_decision(self.scheduler.now, LOST_LATENCY)
             else:
                 self.history.log_flight(self.scheduler.now, self._first + self.simulation.sent)
-        return LOST if is_lost else 0
+        return LOST_LATENCY if is_lost else 0
 
-    def is_duplicated(self) -> bool:
+    def should_duplicate(self) -> bool:
         """Draw whether the message that is being sent arrives twice, and log that."""
-        if not self.faults.duplicates:
+        if not self.faults.can_duplicate:
             return False
-        duplicated = self.faults.duplicated()
+        duplicated = self.faults.draw_duplicate()
         if self.history is not None:
             self.history.log_decision(self.scheduler.now, int(duplicated))
         return duplicated
 
-    def carry(self, target: Port, envelope: RawEnvelope) -> None:
+    def send_packed(self, target: Port, envelope: RawEnvelope) -> None:
         """Hand the bytes of a message to the transport."""
-        delay = self.faults.delay(target.index)
+        delay = self.faults.draw_delay(target.index)
         self._update_storage()
         clock = None
         if self.history is not None:
@@ -205,9 +222,9 @@ class RealTiming(ProcessTiming):
             self.history.publish()  # before another device can know of it
         number, now = self._first + envelope[1], envelope[7]
         if target.index == self.index:
-            self._deliver(self.index, number, now, delay, self.data, clock)
+            self._deliver(self.index, number, now, delay, self.outgoing_bytes, clock)
             return
-        frame = _encode((number, now, delay, msgspec.Raw(self.data), clock))
+        frame = _encode((number, now, delay, msgspec.Raw(self.outgoing_bytes), clock))
         self.scheduler.waiting = True  # perhaps for the other device to read
         self.transport.send(target.index, frame)
         self.scheduler.waiting = False
@@ -219,11 +236,11 @@ class RealTiming(ProcessTiming):
         rendezvous = self._setup.rendezvous
         if rendezvous is None:
             return
-        rendezvous.greet(Greeting.HELLO)
+        rendezvous.greet(GreetingKind.HELLO)
         end = time.monotonic() + patience
         while (
             rendezvous.absent
-            and not self.scheduler.stopped
+            and not self.scheduler.stop_reason
             and (left := end - time.monotonic()) > 0
         ):
             self._wait(left)
@@ -232,14 +249,14 @@ class RealTiming(ProcessTiming):
     def say_goodbye(self) -> None:
         """Tell the devices on other machines that this device has ended regularly."""
         if self._setup.rendezvous is not None:
-            self._setup.rendezvous.greet(Greeting.BYE)
+            self._setup.rendezvous.greet(GreetingKind.BYE)
 
     # -- receiving
 
-    def poll(self, port: Port) -> None:
+    def pause_between_polls(self, port: Port) -> None:
         """Suspend the running task for a moment, or until a message arrives."""
         later = (one[0] for one in port.inbox if one[0] > self.scheduler.now)
-        self.scheduler.pause_until_message(*POLL, min(later, default=None))
+        self.scheduler.pause_until_message(*POLL_DELAY_RANGE, min(later, default=None))
 
     def wake_at(self, port: Port, time: int) -> None:
         """Wake the tasks that wait for a message when it arrives."""
@@ -264,20 +281,20 @@ class RealTiming(ProcessTiming):
                 message = frame.message
                 self._deliver(sender, frame.number, frame.sent, frame.delay, message, frame.clock)
             elif self._setup.rendezvous is None:
-                raise Malformed("a greeting, but all devices are on this machine")
+                raise MalformedMessage("a greeting, but all devices are on this machine")
             else:
                 self.scheduler.catch_up(frame.sent)
                 self._setup.rendezvous.receive_greeting(sender, frame)
-        except (Malformed, msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+        except (MalformedMessage, msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
             self.transport.dropped["frames that are not messages of this exercise"] += 1
 
-    def _check(self, sender: int, frame: Frame) -> None:
+    def _check(self, sender: int, frame: MessageFrame) -> None:
         number_of_devices, clock = self.simulation.statistics.devices, frame.clock
         times_are_possible = 0 <= frame.sent < NEVER and 0 <= frame.delay < NEVER
         if not (0 <= sender < number_of_devices and times_are_possible):
-            raise Malformed("numbers out of range")
+            raise MalformedMessage("numbers out of range")
         if clock is not None and len(clock) != number_of_devices:
-            raise Malformed("a different number of devices")
+            raise MalformedMessage("a different number of devices")
 
     def _deliver(
         self,
@@ -296,8 +313,8 @@ class RealTiming(ProcessTiming):
         cls, fields, plain = self.unpack(self.index, data)
         port = self.simulation.ports[self.index]
         arrives = self.scheduler.arrival_time(sent, delay)
-        if self.fifo and arrives <= port.latest.get(sender, 0):
-            arrives = self.scheduler.unique_time(port.latest[sender] + 1)
+        if self.fifo and arrives <= port.last_arrival_from.get(sender, 0):
+            arrives = self.scheduler.unique_time(port.last_arrival_from[sender] + 1)
         if self.history is not None:
             self.history.log_arrival(sender, number, arrives, clock)
         self.put(port, (arrives, number, sender, self.index, cls, fields, plain, sent))
@@ -315,21 +332,21 @@ class SenderFaults:
     def __init__(self, network: Network, index: int, seed: int) -> None:
         random = Seeded(derive_seed(seed, f"fate {index}"))
         self.between = random.between
-        self.duplicates = network.duplicate > 0
+        self.can_duplicate = network.duplicate > 0
         self._random = random.random
         self._network, self._index = network, index
         latency = network.latency
-        self._latency = latency.sampler(random, False) if latency else None
+        self._latency = latency.make_sampler(random, False) if latency else None
 
-    def loses(self) -> bool:
+    def draw_loss(self) -> bool:
         """Draw whether the next message is lost."""
         return self._network.loss > 0 and self._random() < self._network.loss
 
-    def duplicated(self) -> bool:
+    def draw_duplicate(self) -> bool:
         """Draw whether the next message is sent twice."""
         return self._random() < self._network.duplicate
 
-    def delay(self, destination: Any) -> int:
+    def draw_delay(self, destination: Any) -> int:
         """Draw the additional latency of the next message, in ticks."""
         if self._latency is None:
             return 0
@@ -365,7 +382,7 @@ class StableStorage:
             except NotSerializable:
                 if name not in self._not_storable:
                     self._not_storable.add(name)
-                    problem = not_storable(device, name)
+                    problem = unstorable_attribute_error(device, name)
         if values:
             data = self._codec.encode_value(values)
             if data != self._saved:
@@ -375,7 +392,7 @@ class StableStorage:
             raise problem
 
 
-def restore_stable(device: Any, codec: Codec, stable: bytes) -> None:
+def restore_stable_storage(device: Any, codec: Codec, stable: bytes) -> None:
     """Set the attributes of a restarted device to those in its stable storage."""
     if stable:
         for name, value in codec.decode_value(stable).items():

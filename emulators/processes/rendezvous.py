@@ -19,12 +19,12 @@ import msgspec
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.kernel.time_units import seconds
-from emulators.processes.codec import Frame, Malformed, Transport
+from emulators.processes.codec import FrameTransport, MalformedMessage, MessageFrame
 from emulators.start.file_locations import command
-from emulators.start.virtualenv import pip_install
+from emulators.start.virtualenv import format_pip_command
 
 _KEYS = ("devices", "keys")
-EXAMPLE = 'devices = ["192.168.0.10:5550", "192.168.0.11:5550"]'
+HOSTS_EXAMPLE = 'devices = ["192.168.0.10:5550", "192.168.0.11:5550"]'
 
 
 @dataclass(frozen=True)
@@ -32,7 +32,7 @@ class Hosts:
     """The addresses of all devices, as ``tcp://host:port``, and the folder with their keys."""
 
     addresses: tuple[str, ...]
-    keys: Path | None = None
+    key_folder: Path | None = None
 
     @classmethod
     def load(cls, path: Path) -> Hosts:
@@ -51,20 +51,24 @@ class Hosts:
         keys = None if folder is None else path.parent / folder
         return cls(tuple(_addresses(path, given.get("devices"))), keys)
 
-    def secret(self, index: int) -> tuple[str, list[str]]:
+    def read_keys(self, index: int) -> tuple[str, list[str]]:
         """Return the secret key of a device and the public keys of all.
 
         Raises `UsageError` where one is missing or is no key.
         """
-        assert self.keys is not None
-        public = [_key(public_file(self.keys, other)) for other in range(len(self.addresses))]
-        return _key(secret_file(self.keys, index)), public
+        assert self.key_folder is not None
+        public = [
+            _key(public_key_file(self.key_folder, other)) for other in range(len(self.addresses))
+        ]
+        return _key(secret_key_file(self.key_folder, index)), public
 
 
 def _addresses(path: Path, given: Any) -> list[str]:
     if not isinstance(given, list) or len(given) < 2:
-        raise UsageError(f"{path}: devices must be a list of at least 2 addresses, as in {EXAMPLE}")
-    input_limits.at_most(len(given), input_limits.PROCESSES, f"devices in {path}")
+        raise UsageError(
+            f"{path}: devices must be a list of at least 2 addresses, as in {HOSTS_EXAMPLE}"
+        )
+    input_limits.check_limit(len(given), input_limits.MAX_PROCESSES, f"devices in {path}")
     found = [_address(path, one) for one in given]
     twice = [one for number, one in enumerate(found) if one in found[:number]]
     if twice:
@@ -75,16 +79,18 @@ def _addresses(path: Path, given: Any) -> list[str]:
 def _address(path: Path, given: Any) -> str:
     host, _, port = str(given).rpartition(":")
     if not isinstance(given, str) or not host or not port.isdecimal() or not 0 < int(port) < 65536:
-        raise UsageError(f"{path}: {given!r} is not an address; write HOST:PORT, as in {EXAMPLE}")
+        raise UsageError(
+            f"{path}: {given!r} is not an address; write HOST:PORT, as in {HOSTS_EXAMPLE}"
+        )
     return f"tcp://{given}"
 
 
-def public_file(folder: Path, index: int) -> Path:
+def public_key_file(folder: Path, index: int) -> Path:
     """Return the path of the file with the public key of a device."""
     return folder / f"device-{index}.public"
 
 
-def secret_file(folder: Path, index: int) -> Path:
+def secret_key_file(folder: Path, index: int) -> Path:
     """Return the path of the file with the secret key of a device."""
     return folder / f"device-{index}.secret"
 
@@ -110,8 +116,12 @@ def write_keys(folder: Path, devices: int) -> list[Path]:
     try:
         import zmq
     except ImportError:
-        raise UsageError(f"keys need the package pyzmq: {pip_install('pyzmq')}") from None
-    files = [name(folder, index) for index in range(devices) for name in (public_file, secret_file)]
+        raise UsageError(f"keys need the package pyzmq: {format_pip_command('pyzmq')}") from None
+    files = [
+        name(folder, index)
+        for index in range(devices)
+        for name in (public_key_file, secret_key_file)
+    ]
     there = [file for file in files if file.exists()]
     if there:
         raise UsageError(f"{there[0]} already exists: choose another folder, or remove it")
@@ -119,8 +129,8 @@ def write_keys(folder: Path, devices: int) -> list[Path]:
         folder.mkdir(parents=True, exist_ok=True)
         for index in range(devices):
             public, secret = zmq.curve_keypair()
-            public_file(folder, index).write_text(public.decode("ascii") + "\n")
-            _write_secret(secret_file(folder, index), secret.decode("ascii") + "\n")
+            public_key_file(folder, index).write_text(public.decode("ascii") + "\n")
+            _write_secret(secret_key_file(folder, index), secret.decode("ascii") + "\n")
     except OSError as error:
         raise UsageError(f"cannot write keys into {folder}: {error.strerror}") from None
     return files
@@ -132,7 +142,7 @@ def _write_secret(path: Path, text: str) -> None:
         file.write(text)
 
 
-class Greeting(IntEnum):
+class GreetingKind(IntEnum):
     """Kinds of greetings between devices on different machines, such as a goodbye."""
 
     HELLO = 0  # I am here: answer me
@@ -161,7 +171,7 @@ class Rendezvous:
         note: Callable[[str], object],
     ) -> None:
         self.absent = set(range(number_of_devices)) - {index}
-        self.transport: Transport | None = None
+        self.transport: FrameTransport | None = None
         self._began = False
         self._others = sorted(self.absent)
         self._digest = digest
@@ -171,32 +181,32 @@ class Rendezvous:
         self._strangers: set[str] = set()
         self._noted: set[object] = set()  # what is noted only once
 
-    def greet(self, greeting: Greeting, others: list[int] | None = None) -> None:
+    def greet(self, greeting: GreetingKind, others: list[int] | None = None) -> None:
         """Send a greeting to some devices, or to all."""
         assert self.transport is not None
         digest = msgspec.Raw(_encode(self._digest))
         for other in self._others if others is None else others:
-            self.transport.send(other, _encode(Frame(0, self._clock(), greeting, digest)))
+            self.transport.send(other, _encode(MessageFrame(0, self._clock(), greeting, digest)))
 
-    def receive_greeting(self, sender: int, frame: Frame) -> None:
-        """Note that a device is present or has ended, and answer it. Raises `Malformed`."""
+    def receive_greeting(self, sender: int, frame: MessageFrame) -> None:
+        """Note that a device is present or has ended, and answer it. Raises `MalformedMessage`."""
         try:
-            greeting, digest = Greeting(frame.delay), _decode_digest(frame.message)
+            greeting, digest = GreetingKind(frame.delay), _decode_digest(frame.message)
         except ValueError as error:
-            raise Malformed(str(error)) from None
+            raise MalformedMessage(str(error)) from None
         if digest != self._digest:
             self._note_once(
                 sender, f"Device {sender} runs a different version of the exercise file"
             )
-        elif greeting is Greeting.BYE:
+        elif greeting is GreetingKind.BYE:
             self._ended.add(sender)
         else:
             self._ended.discard(sender)
             if sender in self.absent and self._began:
                 self._note(f"Device {sender} connected at {self._now()}")
             self.absent.discard(sender)
-        if greeting is Greeting.HELLO:
-            self.greet(Greeting.ANSWER, [sender])
+        if greeting is GreetingKind.HELLO:
+            self.greet(GreetingKind.ANSWER, [sender])
 
     def begin(self) -> None:
         """Start the run, and report which devices are missing."""
@@ -214,19 +224,19 @@ class Rendezvous:
 
     # -- called by the transport, from a thread of its own
 
-    def connection_changed(self, index: int, lost: bool) -> None:
+    def on_connection_changed(self, index: int, lost: bool) -> None:
         """Report that the connection to a device is lost or restored."""
         if index not in self._ended and index not in self.absent:
             how = "has been missing since" if lost else "is back at"
             self._note(f"Device {index} {how} {self._now()}")
 
-    def stranger_refused(self, address: str) -> None:
+    def on_peer_refused(self, address: str) -> None:
         """Report an address that was refused because its key is unknown."""
         if address not in self._strangers and len(self._strangers) < _MOST_STRANGERS:
             self._strangers.add(address)
             self._note(f"Refused an unknown peer from {address}: its key is not known here")
 
-    def keys_differ(self, index: int) -> None:
+    def on_key_mismatch(self, index: int) -> None:
         """Report that another device refuses the key of this one."""
         if index in self.absent:
             text = f"Device {index} has different keys: copy the same keys to all machines"

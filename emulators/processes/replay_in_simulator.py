@@ -11,26 +11,26 @@ from functools import partial
 from heapq import heapify
 from typing import Any
 
-from emulators.kernel.decisions import Decision, Intercepted, Seeded
-from emulators.kernel.time_units import LATENCY, ticks
+from emulators.kernel.decisions import Decision, InterceptedDecisions, Seeded
+from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network, only_clocks
 from emulators.processes.real_time_scheduler import NEVER
-from emulators.processes.real_timing import restore_stable
-from emulators.processes.separate_memory import LOST, IsolatedDevices, ProcessTiming
+from emulators.processes.real_timing import restore_stable_storage
+from emulators.processes.separate_memory import LOST_LATENCY, IsolatedDeviceFactory, ProcessTiming
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.simulation.timing.event_timing import POLL
+from emulators.simulation.timing.event_timing import POLL_DELAY_RANGE
 from emulators.trace.events import CALL, RawEnvelope, RawEvent
 
 _NOT_LOGGED = frozenset({"todo", "crash", "restart", "lose", "duplicate"})
 """Kinds of events that are not counted as entries in the log of a device."""
 
 
-def replaying_emulator(
+def make_replay_emulator(
     number_of_devices: int,
-    kind: IsolatedDevices,
+    kind: IsolatedDeviceFactory,
     *,
     in_steps: bool,
     lives: list[list[Any]],
@@ -63,23 +63,25 @@ class ReplayedTiming(ProcessTiming):
     def __init__(
         self,
         simulation: Simulation,
-        devices: IsolatedDevices,
+        devices: IsolatedDeviceFactory,
         lives: list[list[Any]],
         end: int,
         duplicates: bool,
         fifo: bool,
     ) -> None:
         scheduler = simulation.scheduler
-        scheduler.choices = Intercepted(scheduler.choices, self._count_decision)
+        scheduler.choices = InterceptedDecisions(scheduler.choices, self._count_decision)
         super().__init__(simulation, devices)
         self._lives, self._end = lives, end
         self._duplicates, self._was_fifo = duplicates, fifo
         self._remaining = {life[0]: life[4] for life in lives if not life[1]}
         self._departed = False
-        recorded = scheduler.choices.between(LOST, NEVER + 1)
+        recorded = scheduler.choices.between(LOST_LATENCY, NEVER + 1)
         self.latency = self.round_duration = self.poll_duration = recorded
         scheduler.actual_duration = lambda requested: recorded()
-        simulation.findings.grace = NEVER  # a failure does not end the run before the recording
+        simulation.diagnostics.grace_period = (
+            NEVER  # a failure does not end the run before the recording
+        )
         for kind, listeners in simulation.observers.listeners.items():
             if kind not in _NOT_LOGGED:
                 listeners.insert(0, self._count_event)
@@ -97,12 +99,12 @@ class ReplayedTiming(ProcessTiming):
                 scheduler.call_at(began, partial(self._restart, port, *rest))
         scheduler.deadline = self._end
         scheduler.call_at(self._end + 1, lambda: None)  # tasks that wait for ever wait until then
-        if simulation.servers.indices:
+        if simulation.server_monitor.indices:
             scheduler.call_at(self._end, self._end_with_servers)
 
     def _end_with_servers(self) -> None:
-        if self.simulation.servers.are_alone and not self._departed:
-            self.all_ended()
+        if self.simulation.server_monitor.only_servers_remain and not self._departed:
+            self.finish_run()
 
     def _crash(self, port: Port) -> None:
         if self._departed:
@@ -112,7 +114,7 @@ class ReplayedTiming(ProcessTiming):
             self.simulation.lifecycle.crash(port)
         port.inbox[:] = [one for one in port.inbox if one[0] > self.scheduler.now]
         heapify(port.inbox)
-        self.simulation.lifecycle.stop_when_all_ended()
+        self.simulation.lifecycle.stop_if_all_ended()
 
     def _restart(self, port: Port, items: int, kept: str = "") -> None:
         self.simulation.lifecycle.stop_expecting_restart()
@@ -121,9 +123,9 @@ class ReplayedTiming(ProcessTiming):
         self._remaining[port.index] = items
         self.simulation.lifecycle.restart(port, stable=False)
         if not port.ended:
-            restore_stable(port.device, self.codecs[port.index], bytes.fromhex(kept))
+            restore_stable_storage(port.device, self.codecs[port.index], bytes.fromhex(kept))
 
-    def person_acted(self, step: int) -> None:
+    def handle_user_action(self, step: int) -> None:
         """Depart from the recording: all further decisions are random."""
         if self._departed:
             return
@@ -131,8 +133,8 @@ class ReplayedTiming(ProcessTiming):
         scheduler, simulation = self.scheduler, self.simulation
         choices = scheduler.choices = Seeded(simulation.seed + step)
         scheduler.actual_duration = self.round_duration = int
-        self.latency = choices.between(*map(ticks, LATENCY))
-        self.poll_duration = choices.between(*POLL)
+        self.latency = choices.between(*map(ticks, DEFAULT_LATENCY))
+        self.poll_duration = choices.between(*POLL_DELAY_RANGE)
         self.fifo = self._was_fifo
         limit = simulation.limits.time
         scheduler.deadline = max(scheduler.now, self._end if limit is None else ticks(limit))
@@ -143,7 +145,7 @@ class ReplayedTiming(ProcessTiming):
     def _stop_at_end_of_log(self, device: int) -> None:
         """Suspend the running task for ever if its device did nothing more in the recording."""
         is_over = self._remaining.get(device, 0) <= 0 and not self._departed
-        if is_over and self.scheduler.task() is not None:
+        if is_over and self.scheduler.current_task() is not None:
             self.scheduler.suspend()
 
     def _count_event(self, event: RawEvent) -> None:
@@ -156,7 +158,7 @@ class ReplayedTiming(ProcessTiming):
 
     def _count_decision(self, draw: Callable[[], Decision]) -> Decision:
         """Return a decision of the running device, and count it as an entry in its log."""
-        port = self.scheduler.owner()
+        port = self.scheduler.current_owner()
         if port is not None:
             self._stop_at_end_of_log(port.index)
             self._remaining[port.index] = self._remaining.get(port.index, 0) - 1
@@ -171,15 +173,15 @@ class ReplayedTiming(ProcessTiming):
     def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
         """Convert a message to bytes; return a copy of its fields, which observers keep."""
         super().pack(index, message)
-        return self.unpack(index, self.data)[1]
+        return self.unpack(index, self.outgoing_bytes)[1]
 
-    def is_duplicated(self) -> bool:
+    def should_duplicate(self) -> bool:
         """Return whether the recording has a duplicate of the message that is being sent."""
         return self._duplicates and bool(self.scheduler.choices.below(2))
 
-    def carry(self, target: Port, envelope: RawEnvelope) -> None:
+    def send_packed(self, target: Port, envelope: RawEnvelope) -> None:
         """Send a message on, as an object of the receiver's own classes."""
-        content = self.unpack(target.index, self.data)
+        content = self.unpack(target.index, self.outgoing_bytes)
         self.simulation.transmit(target, (*envelope[:4], *content, envelope[7]))
 
     def take(self, port: Port) -> RawEnvelope | None:

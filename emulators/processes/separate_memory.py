@@ -14,19 +14,19 @@ from functools import partial
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from emulators.base.blame import calls_program, is_ours
+from emulators.base.blame import calls_program, is_framework_fault
 from emulators.base.errors import StudentError, Unresponsive
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
-from emulators.inspection.attributes import has_slots
-from emulators.inspection.legacy_syntax import factory_uses_calls
+from emulators.inspection.attributes import has_slots_or_is_frozen
+from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active_scheduler
 from emulators.kernel.time_units import ticks
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
-from emulators.network.topology import Graph
-from emulators.processes.codec import MOST_BYTES, ClassRegistry, Codec
+from emulators.network.topology import TopologyGraph
+from emulators.processes.codec import MAX_FRAME_BYTES, ClassRegistry, Codec
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import EventTiming
@@ -37,7 +37,7 @@ from emulators.trace.events import RawEnvelope
 class LoadedExercise(NamedTuple):
     """A separate copy of the exercise: the class of its devices, and its modules."""
 
-    kind: Callable[[int, int, Medium], Any]
+    device_factory: Callable[[int, int, Medium], Any]
     modules: Callable[[], list[ModuleType]]
 
 
@@ -47,7 +47,7 @@ def derive_seed(seed: int, index: int | str) -> int:
     return int.from_bytes(digest[:8], "big")
 
 
-class IsolatedDevices:
+class IsolatedDeviceFactory:
     """Constructs each device from its own copy of the exercise, so that they share no variables.
 
     `load` makes a copy. `codecs` serialize the messages of each device, by index. `graph` has the
@@ -55,17 +55,17 @@ class IsolatedDevices:
     """
 
     def __init__(
-        self, load: Callable[[], LoadedExercise], seed: int, graph: Graph | None = None
+        self, load: Callable[[], LoadedExercise], seed: int, graph: TopologyGraph | None = None
     ) -> None:
         self.graph = graph
         self._load = load
         self._seed = seed
         self._first: LoadedExercise | None = load()
-        self.__wrapped__ = self._first.kind
+        self.__wrapped__ = self._first.device_factory
         self._prepare: Callable[[list[ModuleType]], object] = lambda modules: None
         self.codecs: dict[int, Codec] = {}
 
-    def prepare(self, each: Callable[[list[ModuleType]], object]) -> None:
+    def set_prepare_hook(self, each: Callable[[list[ModuleType]], object]) -> None:
         """Set a function to call with the modules of each copy before its device is constructed."""
         self._prepare = each
 
@@ -78,9 +78,9 @@ class IsolatedDevices:
         device = None
         for other in range(number_of_devices):
             if other == index:
-                device = exercise.kind(index, number_of_devices, medium)
+                device = exercise.device_factory(index, number_of_devices, medium)
             else:
-                self._build_placeholder(exercise.kind, other, number_of_devices)
+                self._build_placeholder(exercise.device_factory, other, number_of_devices)
         return device
 
     @calls_program
@@ -92,7 +92,7 @@ class IsolatedDevices:
         Its own errors are ignored here: the process of the real device reports them.
         """
         world = _PlaceholderEmulator(number_of_devices, derive_seed(self._seed, index), self.graph)
-        style = CallMedium if factory_uses_calls(kind) else Medium
+        style = CallMedium if factory_uses_legacy_syntax(kind) else Medium
         scheduler = active_scheduler()
         assert scheduler is not None
         known = set(scheduler.tasks)
@@ -101,7 +101,7 @@ class IsolatedDevices:
         try:
             kind(index, number_of_devices, style(index, world))
         except (Exception, Unresponsive) as error:
-            if is_ours(error):
+            if is_framework_fault(error):
                 raise
         finally:
             scheduler.choices = choices
@@ -115,7 +115,7 @@ class IsolatedDevices:
 class _PlaceholderEmulator(EmulatorStub):
     """Emulator of a placeholder device, which never runs: it sends and receives nothing."""
 
-    def __init__(self, number_of_devices: int, seed: int, graph: Graph | None) -> None:
+    def __init__(self, number_of_devices: int, seed: int, graph: TopologyGraph | None) -> None:
         self._ids = list(range(number_of_devices))
         self._graph = graph
         self.scheduler = active_scheduler()
@@ -187,24 +187,24 @@ class _PlaceholderEmulator(EmulatorStub):
 
 # -- messages as bytes
 
-LOST = -1
+LOST_LATENCY = -1
 """Latency that stands for a message that is lost."""
 
 
-_MOST_MESSAGE = MOST_BYTES - (1 << 20)
+_MOST_MESSAGE = MAX_FRAME_BYTES - (1 << 20)
 """Bytes of the largest message: its frame has some more."""
 
 
 class ProcessTiming(EventTiming):
     """Base class of the timings of real processes, live and replayed; also their serializer.
 
-    A message is lost if its latency is `LOST`.
+    A message is lost if its latency is `LOST_LATENCY`.
     """
 
-    def __init__(self, simulation: Simulation, devices: IsolatedDevices) -> None:
+    def __init__(self, simulation: Simulation, devices: IsolatedDeviceFactory) -> None:
         super().__init__(simulation)
         self.codecs = devices.codecs
-        self.data = b""  # of the message that is being sent
+        self.outgoing_bytes = b""  # of the message that is being sent
         self.scheduler.clock_read_duration = ticks(0.0001)
         simulation.graph, simulation.serializer = devices.graph, self
 
@@ -226,10 +226,10 @@ class ProcessTiming(EventTiming):
         fields = message_fields(message)
         if not all_immutable(map(type, fields.values())):
             copy_fields(fields)  # what its receiver cannot copy, its sender is told
-        self.data = self.codecs[index].encode(cls, fields)
-        if len(self.data) > _MOST_MESSAGE:
+        self.outgoing_bytes = self.codecs[index].encode(cls, fields)
+        if len(self.outgoing_bytes) > _MOST_MESSAGE:
             raise StudentError(
-                f"the message is too large for real processes: {len(self.data):,} bytes; the "
+                f"the message is too large for real processes: {len(self.outgoing_bytes):,} bytes; the "
                 f"limit is {_MOST_MESSAGE:,}",
                 "send it in several messages",
             )
@@ -238,33 +238,41 @@ class ProcessTiming(EventTiming):
     def unpack(self, index: int, data: Any) -> tuple[type[MessageStub], dict[str, Any], bool]:
         """Return class and fields of a message to a device, and whether they are immutable."""
         cls, fields = self.codecs[index].decode(data)
-        return cls, fields, all_immutable(map(type, fields.values())) and not has_slots(cls)
+        return (
+            cls,
+            fields,
+            all_immutable(map(type, fields.values())) and not has_slots_or_is_frozen(cls),
+        )
 
     def transmit(self, target: Port, envelope: RawEnvelope) -> None:
         """Send the message that was packed last, and perhaps a duplicate; either may be lost."""
         simulation = self.simulation
-        copy = simulation.duplicate(target.index, envelope) if self.is_duplicated() else None
+        copy = (
+            simulation.duplicate_message(target.index, envelope)
+            if self.should_duplicate()
+            else None
+        )
         self._travel(target, envelope)
         if copy is not None:
             self._travel(target, (envelope[7] + simulation.timing.latency(), *copy[1:]))
 
     def _travel(self, target: Port, envelope: RawEnvelope) -> None:
-        if envelope[0] - envelope[7] == LOST:
-            self.simulation.lose(target.index, envelope, "loss")
+        if envelope[0] - envelope[7] == LOST_LATENCY:
+            self.simulation.record_loss(target.index, envelope, "loss")
         else:
-            self.carry(target, envelope)
+            self.send_packed(target, envelope)
 
-    def is_duplicated(self) -> bool:
+    def should_duplicate(self) -> bool:
         """Decide whether the message that is being sent arrives twice."""
         raise NotImplementedError
 
-    def carry(self, target: Port, envelope: RawEnvelope) -> None:
+    def send_packed(self, target: Port, envelope: RawEnvelope) -> None:
         """Take the bytes of the message that is being sent to their device."""
         raise NotImplementedError
 
 
-def draw_topology(network: Network | None, devices: int, seed: int) -> Graph | None:
+def draw_topology(network: Network | None, devices: int, seed: int) -> TopologyGraph | None:
     """Return the channels of a run, equal in each process; None if all devices are neighbors."""
     if network is None or network.topology is None:
         return None
-    return network.topology.graph(devices, Seeded(derive_seed(seed, "topology")))
+    return network.topology.build_graph(devices, Seeded(derive_seed(seed, "topology")))

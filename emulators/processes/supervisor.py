@@ -22,12 +22,17 @@ from typing import Any
 from emulators.base.errors import Failure, UsageError
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.time_units import seconds, ticks
-from emulators.network.checked_fields import DeviceChoice, in_ticks
+from emulators.network.checked_fields import DeviceChoice, to_ticks
 from emulators.network.scenario import Network
 from emulators.processes import child_process as pipes
-from emulators.processes.child_process import ChildProcess, Reports, launch, make_socket_folder
+from emulators.processes.child_process import (
+    ChildProcess,
+    ReportQueue,
+    launch_device_process,
+    make_socket_folder,
+)
 from emulators.processes.separate_memory import derive_seed
-from emulators.trace.console_and_log_files import log_line
+from emulators.trace.console_and_log_files import make_log_line
 from emulators.trace.events import RawEvent
 
 _START = 60.0
@@ -73,19 +78,19 @@ def check_scenario_for_processes(network: Network) -> Network:
 class PlannedCrash:
     """A crash that the supervisor causes: it kills the process of device `index` at `time`.
 
-    At `recovery` it starts the device again, with its stable storage if that `keeps`. Times are
+    At `recovery_time` it starts the device again, with its stable storage if that `keeps_storage`. Times are
     seconds since the run began.
     """
 
     index: int
     time: float
-    recovery: float | None = None
-    keeps: bool = True
+    recovery_time: float | None = None
+    keeps_storage: bool = True
 
 
 def plan_crashes(network: Network, devices: int, seed: int) -> Iterator[PlannedCrash]:
     """Return the crashes of a scenario; raise `UsageError` for a device that does not exist."""
-    network.check(devices)
+    network.validate(devices)
     random = Seeded(derive_seed(seed, "crashes"))
 
     def choose(device: DeviceChoice) -> int:
@@ -94,10 +99,10 @@ def plan_crashes(network: Network, devices: int, seed: int) -> Iterator[PlannedC
         return devices - 1 if device == "last" else int(device)
 
     for crash in network.crashes:
-        at = seconds(in_ticks(crash.at, False))
+        at = seconds(to_ticks(crash.at, False))
         recovery = None
         if crash.recovery is not None:
-            recovery = at + seconds(in_ticks(crash.recovery, False))
+            recovery = at + seconds(to_ticks(crash.recovery, False))
         yield PlannedCrash(choose(crash.device), at, recovery, crash.storage == "stable")
 
 
@@ -117,7 +122,7 @@ class Supervisor:
     def __init__(
         self,
         module: str,
-        job: Callable[[int], pipes.Job],
+        job: Callable[[int], pipes.DeviceJob],
         indices: list[int],
         *,
         planned: Iterable[PlannedCrash] = (),
@@ -127,7 +132,7 @@ class Supervisor:
         most_messages: int | None = None,
     ) -> None:
         self.children: dict[int, ChildProcess] = {}
-        self.former: list[ChildProcess] = []
+        self.replaced_children: list[ChildProcess] = []
         self.failures: list[Failure] = []
         self.todos: list[str] = []
         self.notes: list[str] = []
@@ -136,7 +141,7 @@ class Supervisor:
         self.histories: dict[tuple[int, int], list[bytes]] = {}
         self.crashes: list[tuple[int, int, int]] = []
         self.secret = secrets.token_bytes(16)
-        self.folder = make_socket_folder()
+        self.socket_folder = make_socket_folder()
         self._module = module
         self._job = job
         self._logged = logged
@@ -145,11 +150,11 @@ class Supervisor:
         self._plan: list[tuple[float, PlannedCrash, bool]] = []  # …, whether the device recovers
         for one in planned:
             self._plan.append((one.time, one, False))
-            if one.recovery is not None:
-                self._plan.append((one.recovery, one, True))
+            if one.recovery_time is not None:
+                self._plan.append((one.recovery_time, one, True))
         self._plan.sort(key=itemgetter(0))
         self._most_time, self._most_messages = most_time, most_messages
-        self._reports: Reports = queue.SimpleQueue()
+        self._reports: ReportQueue = queue.SimpleQueue()
         self._began = 0.0
         self._deadline = float("inf")
         self._at_deadline = "time"  # what the run is stopped by then
@@ -164,10 +169,10 @@ class Supervisor:
         """Start all processes; raises `UsageError` when the exercise cannot be loaded."""
         for index in self._indices:
             self._start(index)
-        self._wait_for(lambda one: one.address or one.refused, _START, "loading the exercise")
+        self._wait_for(lambda one: one.address or one.refusal, _START, "loading the exercise")
         for child in self.children.values():
-            if child.refused:
-                raise UsageError(child.refused)
+            if child.refusal:
+                raise UsageError(child.refusal)
 
     def run(self) -> None:
         """Run all devices until they have ended or a limit is reached.
@@ -181,17 +186,19 @@ class Supervisor:
             return
         self._began = time.perf_counter()
         try:
-            self._order_all(pipes.Begin(self._began))
+            self._order_all(pipes.BeginOrder(self._began))
             self._watch()
         finally:
             self.elapsed = time.perf_counter() - self._began
 
     def _start(self, index: int, life: int = 0, kept: bytes = b"") -> None:
-        child = self.children[index] = launch(self._module, index, life, self._reports)
-        child.kept = kept
+        child = self.children[index] = launch_device_process(
+            self._module, index, life, self._reports
+        )
+        child.stable_storage = kept
         job = self._job(index)
         if life:
-            job.life, job.began, job.kept = life, self._began, kept
+            job.incarnation, job.start_time, job.stable_storage = life, self._began, kept
         child.orders.write(job)
 
     def _introduce(self, newcomers: Collection[int]) -> None:
@@ -199,9 +206,9 @@ class Supervisor:
         addresses = {index: child.address for index, child in self.children.items()}
         new = {index: addresses[index] for index in newcomers}
         for index, child in self.children.items():
-            child.orders.write(pipes.Go(addresses if index in new else new))
+            child.orders.write(pipes.ConnectOrder(addresses if index in new else new))
 
-    def _order_all(self, order: pipes.Order) -> None:
+    def _order_all(self, order: pipes.SupervisorOrder) -> None:
         for child in self.children.values():
             child.orders.write(order)
 
@@ -213,7 +220,9 @@ class Supervisor:
         """
         patience *= -(-len(self.children) // 10)
         end = time.monotonic() + patience
-        while waiting := [one for one in self.children.values() if not (done(one) or one.gone)]:
+        while waiting := [
+            one for one in self.children.values() if not (done(one) or one.has_exited)
+        ]:
             if time.monotonic() > end:
                 for child in waiting:
                     child.kill()
@@ -245,13 +254,13 @@ class Supervisor:
 
     def _is_over(self) -> bool:
         """Return whether all devices have ended or a limit is reached; store which limit."""
-        living = [child for child in self.children.values() if not child.gone]
+        living = [child for child in self.children.values() if not child.has_exited]
         if all(child.ended for child in living) and not any(step[2] for step in self._plan):
             return True
         if self._servers_are_done(living):
             return True
         if not self.stopped_by:
-            sent = sum(child.counted.get("messages", 0) for child in self.children.values())
+            sent = sum(child.statistics.get("messages", 0) for child in self.children.values())
             if self.now() >= self._deadline:
                 self.stopped_by = self._at_deadline
             elif self._most_messages is not None and sent >= self._most_messages:
@@ -273,8 +282,8 @@ class Supervisor:
         self._pings += 1
         self._order_all(pipes.Ping(self._pings))
         for child in self.children.values():
-            silent = time.monotonic() - child.heard
-            if silent > _SILENCE and not child.gone and child.index not in self._missing:
+            silent = time.monotonic() - child.last_report_time
+            if silent > _SILENCE and not child.has_exited and child.index not in self._missing:
                 self._missing[child.index] = now - silent
 
     def _is_deadlocked(self) -> bool:
@@ -284,11 +293,11 @@ class Supervisor:
         """
         if len(self._indices) < 2 or self._plan or self._missing:
             return False
-        living = [child for child in self.children.values() if not child.gone]
-        return all(child.stands_still(self._pings, _PING / 2) for child in living)
+        living = [child for child in self.children.values() if not child.has_exited]
+        return all(child.is_quiescent(self._pings, _PING / 2) for child in living)
 
     def _report_deadlock(self) -> None:
-        standing = {child.index: child.pongs[-1].standing for child in self.children.values()}
+        standing = {child.index: child.pongs[-1].status for child in self.children.values()}
         details = [f"device {index} {what}" for index, what in standing.items() if what]
         self.failures.append(
             Failure(
@@ -304,7 +313,7 @@ class Supervisor:
         )
 
     def _crash(self, crash: PlannedCrash) -> None:
-        if not self.children[crash.index].gone:
+        if not self.children[crash.index].has_exited:
             self.children[crash.index].kill()
             _print(f"\tCrash device {crash.index}")
 
@@ -312,16 +321,18 @@ class Supervisor:
         child = self.children[crash.index]
         if not child.killed:
             return
-        while not child.gone:  # it was killed just now
+        while not child.has_exited:  # it was killed just now
             self._handle_next(1.0)
-        self.former.append(child)
-        self._start(crash.index, child.life + 1, child.kept if crash.keeps else b"")
+        self.replaced_children.append(child)
+        self._start(
+            crash.index, child.incarnation + 1, child.stable_storage if crash.keeps_storage else b""
+        )
         _print(f"\tRestart device {crash.index}")
 
     # -- reports
 
     @contextlib.contextmanager
-    def between_reports(self) -> Iterator[None]:
+    def deferring_interrupts(self) -> Iterator[None]:
         """Context manager: delay Ctrl-C until the current report of a process is handled.
 
         Otherwise the recording would miss the events in that report.
@@ -349,11 +360,11 @@ class Supervisor:
             return
         if child is None:
             raise KeyboardInterrupt
-        child.heard = time.monotonic()
+        child.last_report_time = time.monotonic()
         if report is None:
             self._process_ended(child)
             return
-        if child.index in self._missing and not child.gone:
+        if child.index in self._missing and not child.has_exited:
             since = self._missing.pop(child.index)
             self.notes.append(
                 f"Device {child.index} did not answer from {since:.1f} s to {self.now():.1f} s"
@@ -362,43 +373,47 @@ class Supervisor:
         self._advance(child, report)
         self._show(child, report)
 
-    def _advance(self, child: ChildProcess, report: pipes.Report) -> None:
+    def _advance(self, child: ChildProcess, report: pipes.ChildReport) -> None:
         """Send the order that follows from a report, such as to begin when a device is ready."""
         match report:
-            case pipes.Ready() if child.life:
+            case pipes.ReadyReport() if child.incarnation:
                 self._introduce([child.index])
-            case pipes.Built() if child.life:
-                child.orders.write(pipes.Begin(self._began))
-            case pipes.Met() if len(self._indices) == 1 and self._most_time is not None:
+            case pipes.BuiltReport() if child.incarnation:
+                child.orders.write(pipes.BeginOrder(self._began))
+            case pipes.RendezvousReport() if (
+                len(self._indices) == 1 and self._most_time is not None
+            ):
                 self._deadline = self.now() + self._most_time  # the run begins only now
-            case pipes.Failed() if child.failed and self.now() + _GRACE < self._deadline:
+            case pipes.FailedReport() if child.failed and self.now() + _GRACE < self._deadline:
                 self._deadline = self.now() + _GRACE
                 self._at_deadline = "failure"
-            case pipes.Stopped() if not self._stopping:
+            case pipes.StoppedReport() if not self._stopping:
                 self.stopped_by = self.stopped_by or report.reason
-            case pipes.History():
-                self.histories.setdefault((child.index, child.life), []).append(report.records)
-                self._noted(child.index, child.life, report.records)
+            case pipes.HistoryReport():
+                self.histories.setdefault((child.index, child.incarnation), []).append(
+                    report.records
+                )
+                self._noted(child.index, child.incarnation, report.records)
 
-    def _show(self, child: ChildProcess, report: pipes.Report) -> None:
+    def _show(self, child: ChildProcess, report: pipes.ChildReport) -> None:
         """Print the output or note that a process reports, or store its failure or log line."""
         match report:
-            case pipes.Output():
+            case pipes.OutputReport():
                 stream, other = sys.stdout, sys.stderr
                 if report.is_error:
                     stream, other = other, stream
                 other.flush()
                 stream.write(report.text)
                 stream.flush()
-            case pipes.Failed():
+            case pipes.FailedReport():
                 self.failures.append(report.failure)
-            case pipes.Todo() if report.text not in self.todos:
+            case pipes.TodoReport() if report.text not in self.todos:
                 self.todos.append(report.text)
                 _print(f"Not implemented yet: {report.text} ({report.file}, line {report.line})")
-            case pipes.Logged():
-                line = log_line(report.text, report.name)
+            case pipes.LogReport():
+                line = make_log_line(report.text, report.name)
                 self._logged(("log", report.time, child.index, line))
-            case pipes.Note():
+            case pipes.NoteReport():
                 self.notes.append(report.text)
                 _print(f"\t{report.text}")
 
@@ -406,13 +421,13 @@ class Supervisor:
 
     def _process_ended(self, child: ChildProcess) -> None:
         """Handle the end of a process: report a failure if it was unexpected."""
-        child.gone = True
+        child.has_exited = True
         child.close()
-        if self._began and not (self._stopping or child.stopped):
-            self.crashes.append((child.index, child.life, ticks(self.now())))
+        if self._began and not (self._stopping or child.stop_report):
+            self.crashes.append((child.index, child.incarnation, ticks(self.now())))
             self._noted(*self.crashes[-1])
-        if not (child.printed or child.refused or child.killed or child.failed):
-            self._report_loss(child, child.how_it_ended())
+        if not (child.has_printed_result or child.refusal or child.killed or child.failed):
+            self._report_loss(child, child.describe_exit())
 
     def _report_loss(self, child: ChildProcess, why: str) -> None:
         when = f"after {self.now():.1f} seconds" if self._began else "before the run began"
@@ -438,11 +453,11 @@ class Supervisor:
         self.stopped_by = self.stopped_by or ("" if reason == "ended" else reason)
         self._stopping = True
         for child in self.children.values():
-            if not (child.built or child.gone):  # it has nothing to say yet
+            if not (child.built or child.has_exited):  # it has nothing to say yet
                 child.kill()
-        self._order_all(pipes.Stop(reason))
+        self._order_all(pipes.StopOrder(reason))
         end = time.monotonic() + _STOP
-        while late := [c for c in self.children.values() if not (c.gone or c.stopped)]:
+        while late := [c for c in self.children.values() if not (c.has_exited or c.stop_report)]:
             if time.monotonic() > end:
                 for child in late:
                     child.kill()
@@ -467,12 +482,12 @@ class Supervisor:
             child = self.children[index]
             if not (self._began or child.built):
                 continue
-            if child.gone:
+            if child.has_exited:
                 _print(f"Device {index}: no result, its process is gone")
                 continue
-            child.orders.write(pipes.PrintResult())
+            child.orders.write(pipes.PrintResultOrder())
             end = time.monotonic() + _RESULT
-            while not (child.printed or child.gone):
+            while not (child.has_printed_result or child.has_exited):
                 if time.monotonic() > end:
                     child.kill()
                 self._handle_next(end - time.monotonic())
@@ -480,7 +495,7 @@ class Supervisor:
     def close(self) -> None:
         """End all remaining processes, and remove the folder of their sockets."""
         for child in self.children.values():
-            if child.process.poll() is None and not child.printed:
+            if child.process.poll() is None and not child.has_printed_result:
                 child.kill()
         for child in self.children.values():
             with contextlib.suppress(subprocess.TimeoutExpired):
@@ -489,8 +504,8 @@ class Supervisor:
                 child.kill()
                 child.process.wait()
             child.close()
-        if self.folder is not None:
-            shutil.rmtree(self.folder, ignore_errors=True)
+        if self.socket_folder is not None:
+            shutil.rmtree(self.socket_folder, ignore_errors=True)
 
 
 def _print(line: str) -> None:

@@ -20,7 +20,7 @@ from typing import Any
 
 import msgspec
 
-from emulators.processes.codec import MOST_BYTES, MOST_WAITING, PATIENCE
+from emulators.processes.codec import MAX_BUFFERED_BYTES, MAX_FRAME_BYTES, SEND_TIMEOUT
 
 _HEAD = 4
 _CHUNK = 1 << 16
@@ -54,13 +54,13 @@ class _Incoming:
         held = self._held
         if not held:  # nearly always: one frame, and all of it
             length = int.from_bytes(data[:_HEAD], "big")
-            if len(data) == length + _HEAD and length <= MOST_BYTES:
+            if len(data) == length + _HEAD and length <= MAX_FRAME_BYTES:
                 return [data[_HEAD:]]
         held += data
         found, start = [], 0
         while len(held) - start >= _HEAD:
             length = int.from_bytes(held[start : start + _HEAD], "big")
-            if length > MOST_BYTES:
+            if length > MAX_FRAME_BYTES:
                 raise ValueError("frames over the size limit")
             if len(held) - start - _HEAD < length:
                 break
@@ -117,11 +117,11 @@ class SocketTransport:
 
         Bytes that the socket does not take at once are buffered.
         """
-        if len(data) > MOST_BYTES:
+        if len(data) > MAX_FRAME_BYTES:
             return self._drop("messages over the size limit")
         channel = self._outgoing.get(destination)
-        if channel is not None and len(channel.waiting) + len(data) > MOST_WAITING:
-            if not self._has_read(channel, MOST_WAITING - len(data)):
+        if channel is not None and len(channel.waiting) + len(data) > MAX_BUFFERED_BYTES:
+            if not self._has_read(channel, MAX_BUFFERED_BYTES - len(data)):
                 return self._drop("messages to a device that does not read")
             channel = self._outgoing.get(destination)  # it may be gone
         if channel is None or not channel.waiting:
@@ -137,11 +137,11 @@ class SocketTransport:
     def _has_read(self, channel: _Outgoing, most: int) -> bool:
         """Wait until the send buffer has at most `most` bytes; return False after a timeout."""
         left = len(channel.waiting)
-        end = time.monotonic() + (0 if channel.is_stuck else PATIENCE)
+        end = time.monotonic() + (0 if channel.is_stuck else SEND_TIMEOUT)
         while left > most:
             self._exchange(_LOOK if time.monotonic() < end else 0)
             if len(channel.waiting) < left:
-                left, end = len(channel.waiting), time.monotonic() + PATIENCE
+                left, end = len(channel.waiting), time.monotonic() + SEND_TIMEOUT
             elif time.monotonic() >= end:
                 channel.is_stuck = True
                 return False

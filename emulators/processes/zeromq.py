@@ -20,7 +20,7 @@ import zmq.utils.monitor
 from zmq.utils import z85
 
 from emulators.base.errors import UsageError
-from emulators.processes.codec import MOST_BYTES, PATIENCE
+from emulators.processes.codec import MAX_FRAME_BYTES, SEND_TIMEOUT
 from emulators.start.file_locations import command
 
 _HEAD = 4
@@ -84,7 +84,7 @@ class ZeroMQTransport:
         self._context = zmq.Context()
         self._porter = _Gatekeeper(self._context, keys, missing, refused, shut_out)
         self._incoming = self._socket(zmq.PULL, bind)
-        self._incoming.maxmsgsize = MOST_BYTES + _HEAD
+        self._incoming.maxmsgsize = MAX_FRAME_BYTES + _HEAD
         self._incoming.rcvhwm = 0  # no limit: who stops reading gives no signs of life either
         if keys is not None:
             self._incoming.curve_server = True
@@ -149,9 +149,9 @@ class ZeroMQTransport:
     def send(self, destination: int, data: bytes) -> bool:
         """Send the bytes of a message to a device; return False if they were dropped.
 
-        If the send queue is full, this waits up to `PATIENCE` seconds for room.
+        If the send queue is full, this waits up to `SEND_TIMEOUT` seconds for room.
         """
-        if len(data) > MOST_BYTES:
+        if len(data) > MAX_FRAME_BYTES:
             return self._drop("messages over the size limit")
         out = self._outgoing.get(destination)
         if out is None:
@@ -167,7 +167,7 @@ class ZeroMQTransport:
 
     def _has_read(self, destination: int, out: zmq.Socket[bytes]) -> bool:
         """Wait until the send queue to a device has room; return False after a timeout."""
-        end = time.monotonic() + (0 if destination in self._stuck else PATIENCE)
+        end = time.monotonic() + (0 if destination in self._stuck else SEND_TIMEOUT)
         while not out.poll(0, zmq.POLLOUT):
             if time.monotonic() >= end:
                 self._stuck.add(destination)
@@ -275,7 +275,9 @@ class _Gatekeeper:
     def watch(self, index: int, out: zmq.Socket[bytes]) -> None:
         """Begin to watch the connection to a device."""
         name = f"inproc://monitor-{index}-{id(out)}"
-        out.monitor(name, zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _FAILED)
+        out.monitor(
+            name, zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _FAILED
+        )
         self._here.send_multipart([b"watch", str(index).encode(), name.encode()])
         self._here.recv()
 

@@ -9,30 +9,34 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
-from emulators.base.errors import UsageError, shown_path
-from emulators.base.positions import allow_by_position
-from emulators.base.remembered import remembered
-from emulators.base.usage_error import closest_match, missing_folder
-from emulators.course.catalog import current_course, default_exercises
+from emulators.base.errors import UsageError, display_path
+from emulators.base.positions import allow_positional_fields
+from emulators.base.remembered import cached_while_files_unchanged
+from emulators.base.usage_error import closest_match, missing_folder_error
+from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
-from emulators.course.property_registry import choose_properties, declared, properties_of
-from emulators.inspection.device_classes import title_of
+from emulators.course.property_registry import (
+    algorithm_declaration,
+    available_properties,
+    choose_properties,
+)
+from emulators.inspection.device_classes import docstring_title
 from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenRandom
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ROUND, Limits, seconds
 from emulators.network.scenario import Network
 from emulators.options.declaration import Option, options_of
-from emulators.options.run_options import PROCESSES, ConfigOptions
+from emulators.options.run_options import REAL_PROCESSES, ConfigOptions
 from emulators.runs.schedule import (
-    SIMULATED,
-    Constructor,
-    OnOwnClocks,
-    RealRunRecord,
-    Schedule,
-    Timed,
-    Untimed,
+    SIMULATED_TYPES,
+    EmulatorFactory,
+    OwnClocksSchedule,
+    RealRunSchedule,
+    RunSchedule,
+    TimedSchedule,
+    UntimedSchedule,
 )
-from emulators.stdlib.loader import PROJECT
+from emulators.stdlib.loader import PROJECT_ROOT
 
 if TYPE_CHECKING:
     from emulators.check.factories import ChosenProperty, PropertyFactory
@@ -40,19 +44,19 @@ if TYPE_CHECKING:
     from emulators.network.attack import Attack
     from emulators.network.workload import Workload
     from emulators.simulation.timing.untimed import ScheduleOptions
-    from emulators.trace.header_shape import Finding
+    from emulators.trace.header_shape import StoredViolation
 
-REAL = ("process", "zeromq")
+REAL_PROCESS_TYPES = ("process", "zeromq")
 """Types of networks whose devices are real processes."""
-EXERCISES = PROJECT / "exercises"
-"""The folder of the project's exercise files; `default_exercises` has that of the course."""
+EXERCISES = PROJECT_ROOT / "exercises"
+"""The folder of the project's exercise files; `default_exercises_folder` has that of the course."""
 NO_CHECKS = "none"
 """As the only one of `RunConfig.checks`: a run is not judged, not even by a command."""
-UNASKED = "(promises)"
+DEFAULT_CHECKS = "(promises)"
 """As the only one of `RunConfig.checks`: a run is judged by its promises, though nobody asked."""
-OWN_CLOCKS = "each with its own clock"
+OWN_CLOCKS_LABEL = "each with its own clock"
 """What a heading says of the devices, in place of the type of the network."""
-RELEASES = ("first_release", "second_release", "third_release")
+RELEASE_OPTIONS = ("first_release", "second_release", "third_release")
 """Options for recordings that need the rules of an earlier release; `EmulatorStub` has those."""
 
 
@@ -76,7 +80,7 @@ class RunConfig(ConfigOptions):
     """The number of devices."""
     seed: int | None = None
     """The seed. If it is None, a random seed is chosen."""
-    exercises: Path = field(default_factory=default_exercises)
+    exercises: Path = field(default_factory=default_exercises_folder)
     """The folder that contains the exercise file, or the file itself."""
     _: KW_ONLY
     settings: dict[str, Any] = field(default_factory=dict)
@@ -90,7 +94,7 @@ class RunConfig(ConfigOptions):
     """The names of the properties to check. They do not affect the run."""
     network: Network | None = None
     """The scenario, if there is one."""
-    real_run: RealRunRecord | None = None
+    real_run: RealRunSchedule | None = None
     plan: ScheduleOptions | None = None
     """With a plan, a run of the type `"stepping"` is untimed."""
     decisions: tuple[Decision, ...] = ()
@@ -105,7 +109,7 @@ class RunConfig(ConfigOptions):
     attack: Attack | None = None
     """What an adversary did to the run."""
     third_release: bool = False
-    finding: Finding | None = None
+    finding: StoredViolation | None = None
     """What a case or a search found wrong with exactly this run."""
     operation_steps: bool | None = None
     """Whether an operation of a client is a step. By default it is, unless `actions` or `steps` are
@@ -113,25 +117,25 @@ class RunConfig(ConfigOptions):
     """
 
     @property
-    def declaration(self) -> Lecture:
+    def declared_lecture(self) -> Lecture:
         """The lecture of this run. Raises `UsageError` if it does not exist."""
         return _declaration(self.lecture, self.exercises)
 
     @property
-    def declared(self) -> Algorithm:
+    def declared_algorithm(self) -> Algorithm:
         """What the lecture says about the algorithm."""
-        return declared(*self._subject)
+        return algorithm_declaration(*self._subject)
 
     @property
     def promises(self) -> tuple[str, ...]:
         """The names of the properties that the algorithm must satisfy."""
-        return self.declared.promises or ()
+        return self.declared_algorithm.promises or ()
 
     def workload(self) -> Workload:
         """Return the requests and the automatic clients that the lecture declares."""
-        from emulators.course.workloads import workload_of
+        from emulators.course.workloads import load_workload
 
-        return workload_of(self.declared)
+        return load_workload(self.declared_algorithm)
 
     @property
     def is_live(self) -> bool:
@@ -146,17 +150,17 @@ class RunConfig(ConfigOptions):
         return self.operation_steps
 
     @property
-    def is_unasked(self) -> bool:
+    def uses_default_checks(self) -> bool:
         """Whether the run is judged by its promises only because nothing else was said."""
-        return self.checks == (UNASKED,)
+        return self.checks == (DEFAULT_CHECKS,)
 
     def known_properties(self) -> dict[str, PropertyFactory]:
         """Return all properties that can be checked for the algorithm, by their names."""
-        return properties_of(*self._subject, self.template)
+        return available_properties(*self._subject, self.template)
 
     def chosen_properties(self, names: Iterable[str]) -> list[ChosenProperty]:
         """Return the properties that some names of ``--check`` mean. Raises `UsageError`."""
-        wanted = [name for name in names if name != UNASKED]
+        wanted = [name for name in names if name != DEFAULT_CHECKS]
         if any(NO_CHECKS in map(str.strip, text.split(",")) for text in wanted):
             if {*wanted} != {NO_CHECKS}:
                 raise UsageError(f"--check {NO_CHECKS} cannot be combined with a property")
@@ -181,7 +185,7 @@ class RunConfig(ConfigOptions):
         in_rounds = self.type == "sync" or (self.type == "stepping" and self.synchronous)
         rounds = default.rounds if in_rounds and self.max_time is None else None
         time = None if in_rounds else default.time
-        if self.type in ("async", *REAL) and self.max_rounds is not None:
+        if self.type in ("async", *REAL_PROCESS_TYPES) and self.max_rounds is not None:
             time = self.max_rounds * seconds(ROUND)  # a round is only a measure of time there
         return Limits(
             rounds=rounds if self.max_rounds is None else self.max_rounds,
@@ -189,55 +193,57 @@ class RunConfig(ConfigOptions):
             messages=default.messages if self.max_messages is None else self.max_messages,
         )
 
-    def in_steps(self) -> RunConfig:
+    def for_stepping(self) -> RunConfig:
         """Return the configuration of the same run, seen step by step."""
         synchronous = self.synchronous if self.type == "stepping" else self.type == "sync"
         counts = self.counts_operations
         return replace(self, type="stepping", synchronous=synchronous, operation_steps=counts)
 
-    def options(self) -> dict[str, Any]:
+    def emulator_options(self) -> dict[str, Any]:
         """Return the arguments for the constructor of the emulator."""
         options: dict[str, Any] = {"fifo": self.fifo}
         if self.type != "sync":
             options["latency"] = self.latency
         if self.type == "stepping":
             options |= {"synchronous": self.synchronous, "steps": self.steps}
-        options |= {name: True for name in RELEASES if getattr(self, name)}
+        options |= {name: True for name in RELEASE_OPTIONS if getattr(self, name)}
         if self.real_run is not None:
-            options |= {"lives": self.real_run.lives, "end": self.real_run.end}
+            options |= {"lives": self.real_run.incarnations, "end": self.real_run.end}
         return options
 
     @property
-    def schedule(self) -> Schedule:
+    def schedule(self) -> RunSchedule:
         """What decides when things happen: a real run, a plan, an attack, or else the clock."""
         if self.real_run is not None:
             return self.real_run
         if self.plan is not None:
-            return Untimed(self.plan)
+            return UntimedSchedule(self.plan)
         if self.attack is not None and self.attack.steps is not None:
-            return OnOwnClocks(self.attack.steps)
-        return Timed(self.attack)
+            return OwnClocksSchedule(self.attack.steps)
+        return TimedSchedule(self.attack)
 
     @property
     def has_own_clocks(self) -> bool:
         """Whether each device has a clock of its own, and steps say what happens."""
-        return isinstance(self.schedule, OnOwnClocks)
+        return isinstance(self.schedule, OwnClocksSchedule)
 
-    def emulator(self) -> Constructor:
+    def emulator_factory(self) -> EmulatorFactory:
         """Return the constructor of an emulator with the timing and the options of this run."""
         actions = {"actions": self.actions} if self.type == "stepping" else {}
-        return partial(self.schedule.emulator(self.type), **self.options(), **actions)
+        return partial(
+            self.schedule.emulator_factory(self.type), **self.emulator_options(), **actions
+        )
 
-    def scheduler(self, choices: DecisionSource) -> Scheduler:
+    def create_scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a new scheduler for this type of run."""
-        return self.schedule.scheduler(choices)
+        return self.schedule.create_scheduler(choices)
 
-    def choices(self, drawn: DecisionSource) -> DecisionSource:
+    def decision_source(self, drawn: DecisionSource) -> DecisionSource:
         """Return the source of decisions: first the given ones, then random ones."""
         return PrescribedThenRandom(self.decisions, drawn) if self.decisions else drawn
 
 
-allow_by_position(  # as programs of earlier releases may give them
+allow_positional_fields(  # as programs of earlier releases may give them
     RunConfig,
     "max_rounds max_time max_messages latency fifo settings actions synchronous steps "
     "first_release checks network real_run plan decisions second_release must_end stands_for "
@@ -261,13 +267,13 @@ def exercise_file(config: RunConfig) -> Path:
     return _exercise_file(config.lecture, config.exercises)
 
 
-@remembered
+@cached_while_files_unchanged
 def _finder(lecture: int, exercises: Path) -> Callable[[], Path]:
     """Return a function that finds an exercise file; the same one, for those who remember it."""
     return partial(_exercise_file, lecture, exercises)
 
 
-@remembered
+@cached_while_files_unchanged
 def _exercise_file(lecture: int, exercises: Path) -> Path:
     if exercises.suffix == ".py" and exercises.is_file():
         if lecture != NO_LECTURE:
@@ -278,26 +284,26 @@ def _exercise_file(lecture: int, exercises: Path) -> Path:
     if path.is_file():
         return path
     if not exercises.is_dir():
-        raise missing_folder(exercises)
+        raise missing_folder_error(exercises)
     raise UsageError(f"there is no file {path}, which lecture {lecture} needs")
 
 
 def _declaration(lecture: int, exercises: Path) -> Lecture:
     if lecture == NO_LECTURE and exercises.is_file():
-        return Lecture(title_of(exercises) or exercises.name, file=exercises.stem)
+        return Lecture(docstring_title(exercises) or exercises.name, file=exercises.stem)
     return current_course().lecture(lecture, exercises)
 
 
-def options_for(exercises: Path) -> list[str]:
+def exercise_arguments(exercises: Path) -> list[str]:
     """Return the options that name a folder of exercise files or one file, for a hint."""
-    if exercises == default_exercises():
+    if exercises == default_exercises_folder():
         return []
-    return ["--file" if exercises.is_file() else "--exercises", shown_path(str(exercises))]
+    return ["--file" if exercises.is_file() else "--exercises", display_path(str(exercises))]
 
 
-def check_options(config: RunConfig) -> None:
+def validate_options(config: RunConfig) -> None:
     """Raise `UsageError` for the mistakes in a configuration that no exercise file can cause."""
-    if config.type not in (types := (*SIMULATED, *REAL)):
+    if config.type not in (types := (*SIMULATED_TYPES, *REAL_PROCESS_TYPES)):
         hint = closest_match(config.type, types)
         raise UsageError(
             f"there is no network type {config.type!r}; choose from {', '.join(types)}"
@@ -305,30 +311,34 @@ def check_options(config: RunConfig) -> None:
         )
     if config.devices < 2:
         raise UsageError(f"a network needs at least 2 devices, not {config.devices}")
-    if config.devices > input_limits.DEVICES:
+    if config.devices > input_limits.MAX_DEVICES:
         raise UsageError(
-            f"a network has at most {input_limits.DEVICES:,} devices, not {config.devices}"
+            f"a network has at most {input_limits.MAX_DEVICES:,} devices, not {config.devices}"
         )
     input_limits.check_memory(config.devices)
     for option in options_of(ConfigOptions).values():
         _check_declared(config, option)
     if config.network is not None:
-        config.network.check(config.devices)
+        config.network.validate(config.devices)
 
 
 def _check_declared(config: RunConfig, option: Option) -> None:
     """Raise `UsageError` if an option is not for this type of network, or fails its own check."""
     if option.is_default(value := getattr(config, option.name)):
         return
-    if (kind := PROCESSES if config.type in REAL else config.type) in option.not_for:
+    if (
+        kind := REAL_PROCESSES if config.type in REAL_PROCESS_TYPES else config.type
+    ) in option.not_for:
         fitting = " or ".join(other for other in ("sync", "async") if other not in option.not_for)
-        needed = "a simulated network" if kind == PROCESSES else "another type of network"
-        raise UsageError(f"{' '.join(option.words(value))} needs {needed}: choose --type {fitting}")
+        needed = "a simulated network" if kind == REAL_PROCESSES else "another type of network"
+        raise UsageError(
+            f"{' '.join(option.to_arguments(value))} needs {needed}: choose --type {fitting}"
+        )
     if option.check and (problem := option.check(value, config)):
         raise UsageError(f"{option.flag}: {problem}")
 
 
-def digest(config: RunConfig) -> str:
+def program_digest(config: RunConfig) -> str:
     """Return a hash of the exercise file, equal on every platform."""
     text = input_limits.read_bytes(exercise_file(config), "exercise file").replace(b"\r\n", b"\n")
     from hashlib import sha256

@@ -8,7 +8,7 @@ from typing import Any
 
 from emulators.base.errors import UsageError
 from emulators.base.usage_error import closest_match
-from emulators.course.roles import count_roles_anew
+from emulators.course.roles import reevaluate_roles
 
 
 def apply_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> None:
@@ -16,18 +16,27 @@ def apply_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> No
     for name, value in settings.items():
         _set(modules, name, value)
     if settings:
-        count_roles_anew(modules)
+        reevaluate_roles(modules)
 
 
-def apply_where_defined(settings: Mapping[str, Any], modules: list[ModuleType]) -> None:
+def apply_known_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> None:
     """Do the same for those of some constants that the exercise has."""
-    known = (name for name in settings if any(any(owners_of(module, name)) for module in modules))
+    known = (
+        name
+        for name in settings
+        if any(any(find_constant_owners(module, name)) for module in modules)
+    )
     apply_settings({name: settings[name] for name in known}, modules)
 
 
 def _set(modules: list[ModuleType], name: str, value: Any) -> None:
     """Change a constant of the exercise, in all modules and classes that define it."""
-    owners = [owner for module in modules for owner in owners_of(module, name) if name[:2] != "__"]
+    owners = [
+        owner
+        for module in modules
+        for owner in find_constant_owners(module, name)
+        if name[:2] != "__"
+    ]
     if not owners:
         constants = [
             known
@@ -69,7 +78,7 @@ def _like(before: Any, name: str, value: Any) -> Any:
         ) from None
 
 
-def owners_of(module: ModuleType, name: str) -> Iterator[Any]:
+def find_constant_owners(module: ModuleType, name: str) -> Iterator[Any]:
     """Return the module and those of its classes that define a constant with this name."""
     for made in list(vars(module).values()):
         if isinstance(made, type) and made.__module__ == module.__name__ and name in vars(made):

@@ -8,22 +8,22 @@ from dataclasses import replace
 from types import ModuleType
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.check.describe_violations import SourceLocations
+from emulators.check.describe_violations import EventLocator
 from emulators.check.factories import make_properties
-from emulators.check.guard import SafeProperty
+from emulators.check.guard import PropertyGuard
 from emulators.check.property import Property
-from emulators.runs.config import UNASKED, RunConfig
+from emulators.runs.config import DEFAULT_CHECKS, RunConfig
 from emulators.trace.events import RawEvent
 
-PATIENCE = 3.0
+DEFAULT_CHECK_TIMEOUT = 3.0
 """Seconds of processor time that a promise may add to a run, and once more to its end."""
 _MOST_PLACES = 2_000
 """Events of each kind whose lines of code are kept: to find a line takes as long as the event."""
 
 
-def with_promises(config: RunConfig) -> RunConfig:
+def with_default_checks(config: RunConfig) -> RunConfig:
     """Return a configuration that is judged by its promises, unless it names what to check."""
-    return replace(config, checks=config.checks or (UNASKED,))
+    return replace(config, checks=config.checks or (DEFAULT_CHECKS,))
 
 
 def promised_properties(config: RunConfig, modules: list[ModuleType]) -> Iterator[Property]:
@@ -39,11 +39,11 @@ def promised_properties(config: RunConfig, modules: list[ModuleType]) -> Iterato
             yield _Unmade(name, error)
 
 
-def undecided(name: str, reason: str, hint: str) -> SafeProperty:
+def uncheckable_property(name: str, reason: str, hint: str) -> PropertyGuard:
     """Return what stands for a promise that cannot be judged at all."""
     error = CannotTell(reason, hint)
-    guard = SafeProperty(_Unmade(name, error), patience=PATIENCE)
-    guard.fault = error
+    guard = PropertyGuard(_Unmade(name, error), patience=DEFAULT_CHECK_TIMEOUT)
+    guard.error = error
     return guard
 
 
@@ -59,10 +59,10 @@ class _Unmade(Property):
         raise self._error
 
 
-class FirstSourceLocations(SourceLocations):
+class FirstSourceLocations(EventLocator):
     """Observer that notes the lines of code of a run's first events, and never fails."""
 
-    def _listener(self) -> Callable[[RawEvent], None]:
+    def _make_listener(self) -> Callable[[RawEvent], None]:
         left = _MOST_PLACES
 
         def remember(event: RawEvent) -> None:
@@ -71,6 +71,6 @@ class FirstSourceLocations(SourceLocations):
                 left -= 1
                 self.is_complete &= left > 0
                 with contextlib.suppress(Exception):  # of the `__repr__` of a student's value
-                    self._remember(event)
+                    self._record_call_stack(event)
 
         return remember

@@ -17,9 +17,9 @@ import time
 from pathlib import Path
 from typing import Any, BinaryIO
 
-from emulators.base.blame import fault
+from emulators.base.blame import framework_failure
 from emulators.base.errors import Failure, SourceLocation, UsageError, location_of_frame
-from emulators.course.given_code import GivenCode
+from emulators.course.given_code import UnchangedCode
 from emulators.Device import lingers, serves
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
@@ -32,16 +32,16 @@ from emulators.processes.child_process import (
     take_standard_input,
     take_standard_output,
 )
-from emulators.processes.codec import Transport
+from emulators.processes.codec import FrameTransport
 from emulators.processes.history import DeviceHistory
 from emulators.processes.real_timing import ProcessSetup, RealTiming, first_message_number
 from emulators.processes.rendezvous import Rendezvous
-from emulators.processes.separate_memory import IsolatedDevices, LoadedExercise, draw_topology
+from emulators.processes.separate_memory import IsolatedDeviceFactory, LoadedExercise, draw_topology
 from emulators.runs.config import RunConfig
 from emulators.runs.program import load
 from emulators.simulation import watchdog
 from emulators.stdlib.output_capture import TextCapture
-from emulators.trace.console_and_log_files import Console
+from emulators.trace.console_and_log_files import ConsolePrinter
 from emulators.trace.events import Observer, RawEvent
 
 _BUSY = 0.5
@@ -59,7 +59,7 @@ class DeviceProcess:
         self._orders = orders
         self._reports = pipes.PipeWriter(reports)
         self._timing: RealTiming | None = None
-        self._wire: Transport | None = None
+        self._wire: FrameTransport | None = None
         self._meeting: Rendezvous | None = None
         self._came: list[Any] = []
         self._news = threading.Condition()
@@ -68,9 +68,9 @@ class DeviceProcess:
         self._stopped = ""
         self._moved: list[dict[int, str]] = []
 
-    def live(self) -> None:
+    def run(self) -> None:
         """Carry out the supervisor's `Job`: connect the device, run it, and report its end."""
-        job = self._received(pipes.Job)
+        job = self._received(pipes.DeviceJob)
         self._folder, self._index = job.folder, job.index
         threading.Thread(target=self._listen, name="orders", daemon=True).start()
         self._redirect(job)
@@ -79,42 +79,44 @@ class DeviceProcess:
             self._wire = self._transport(job)
             network = Network.parse(job.network)
             graph = draw_topology(network, job.devices, job.seed)
-            apart = IsolatedDevices(lambda: _namespace(job), job.seed, graph)
+            apart = IsolatedDeviceFactory(lambda: _namespace(job), job.seed, graph)
         except UsageError as error:
-            self._reports.write(pipes.Refused(str(error)))
+            self._reports.write(pipes.RefusedReport(str(error)))
             return
-        self._reports.write(pipes.Ready(self._wire.address))
-        go = self._wait_for_order(pipes.Go)
+        self._reports.write(pipes.ReadyReport(self._wire.address))
+        go = self._wait_for_order(pipes.ConnectOrder)
         self._wire.connect(go.addresses if go is not None else {})
         self._timing = timing = self._built(job, network, apart, self._wire)
         device = timing.simulation.device_at(job.index)
-        self._reports.write(pipes.Built(float(lingers(device)) if serves(device) else None))
-        begin = self._wait_for_order(pipes.Begin)
+        self._reports.write(pipes.BuiltReport(float(lingers(device)) if serves(device) else None))
+        begin = self._wait_for_order(pipes.BeginOrder)
         if begin is not None:
             if job.began is None:
-                timing.scheduler.began = begin.began
+                timing.scheduler.start_time = begin.began
             timing.wait_for_others(_PATIENCE)
-            self._reports.write(pipes.Met())
+            self._reports.write(pipes.RendezvousReport())
             timing.simulation.run()
         self._finish(timing, self._wire)
 
     # -- the run
 
-    def _transport(self, job: pipes.Job) -> Transport:
+    def _transport(self, job: pipes.DeviceJob) -> FrameTransport:
         """Return the transport that the job names. Raises `UsageError` if it cannot be opened."""
         if job.transport == "process":
             from emulators.processes.unix_sockets import SocketTransport
 
             return SocketTransport(
-                job.index, job.secret, None if job.folder is None else Path(job.folder)
+                job.index,
+                job.secret,
+                None if job.socket_folder is None else Path(job.socket_folder),
             )
         from emulators.processes.zeromq import CurveKeys, ZeroMQTransport
 
-        if job.meeting is None:
+        if job.rendezvous is None:
             return ZeroMQTransport(job.index, "tcp://127.0.0.1:*")
-        found = job.meeting
+        found = job.rendezvous
         self._meeting = meeting = Rendezvous(
-            job.index, job.devices, found.program, self._clock, self._note
+            job.index, job.devices, found.program_digest, self._clock, self._note
         )
         keys = None if found.keys is None else CurveKeys(*found.keys)
         bind = found.addresses[job.index]
@@ -122,9 +124,9 @@ class DeviceProcess:
             job.index,
             bind,
             keys,
-            meeting.connection_changed,
-            meeting.stranger_refused,
-            meeting.keys_differ,
+            meeting.on_connection_changed,
+            meeting.on_peer_refused,
+            meeting.on_key_mismatch,
         )
         wire.connect(found.addresses)
         return wire
@@ -133,31 +135,38 @@ class DeviceProcess:
         return self._timing.scheduler.clock() if self._timing is not None else 0
 
     def _note(self, text: str) -> None:
-        self._reports.write(pipes.Note(text))
+        self._reports.write(pipes.NoteReport(text))
 
-    def _redirect(self, job: pipes.Job) -> None:
-        out, error = Text(self._reports, False, job.color), Text(self._reports, True, job.color)
-        out.other, error.other = error, out
+    def _redirect(self, job: pipes.DeviceJob) -> None:
+        out, error = (
+            ForwardedOutput(self._reports, False, job.color),
+            ForwardedOutput(self._reports, True, job.color),
+        )
+        out.other_stream, error.other_stream = error, out
         sys.stdout, sys.stderr = out, error
 
     def _built(
-        self, job: pipes.Job, network: Network, apart: IsolatedDevices, wire: Transport
+        self,
+        job: pipes.DeviceJob,
+        network: Network,
+        apart: IsolatedDeviceFactory,
+        wire: FrameTransport,
     ) -> RealTiming:
         history = None
-        if job.recorded:
+        if job.is_recorded:
             history = DeviceHistory(
-                job.index, job.devices, self._publish, first=first_message_number(job.life)
+                job.index, job.devices, self._publish, first=first_message_number(job.incarnation)
             )
         return ProcessSetup(
             index=job.index,
             transport=wire,
             seed=job.seed,
-            life=job.life,
-            began=job.began,
+            incarnation=job.incarnation,
+            start_time=job.start_time,
             history=history,
-            stable=job.kept,
-            save_stable=self._keep if job.keeps else None,
-            on_storage_failure=lambda failure: self._reports.write(pipes.Failed(failure)),
+            stable_storage=job.stable_storage,
+            save_stable=self._keep if job.reports_storage else None,
+            on_storage_failure=lambda failure: self._reports.write(pipes.FailedReport(failure)),
             faults=network,
             rendezvous=self._meeting,
             on_end=self._ended,
@@ -165,17 +174,17 @@ class DeviceProcess:
         ).build(
             job.devices,
             apart,
-            observers=[Reporter(self._reports)],
+            observers=[SupervisorReporter(self._reports)],
             console=QuietConsole(not job.quiet, reports=False, logs=not job.quiet),
-            limits=Limits(messages=job.most_messages),
-            is_given=GivenCode(job.config["lecture"]).is_given,
+            limits=Limits(messages=job.max_messages),
+            is_given=UnchangedCode(job.config["lecture"]).is_provided,
         )
 
     def _publish(self, records: bytes) -> None:
-        self._reports.write(pipes.History(records))
+        self._reports.write(pipes.HistoryReport(records))
 
     def _keep(self, values: bytes) -> None:
-        self._reports.write(pipes.Kept(values))
+        self._reports.write(pipes.StorageReport(values))
 
     def _hand_on(self, history: DeviceHistory | None) -> None:
         sys.stdout.flush()
@@ -183,9 +192,9 @@ class DeviceProcess:
         if history is not None:
             history.publish()
 
-    def _send_news(self, history: DeviceHistory | None, wire: Transport) -> None:
+    def _send_news(self, history: DeviceHistory | None, wire: FrameTransport) -> None:
         """Send output and history to the supervisor, whenever the device waits."""
-        if Text.waiting:
+        if ForwardedOutput.has_pending_text:
             self._hand_on(None)
         if history is not None:
             history.publish()
@@ -194,25 +203,25 @@ class DeviceProcess:
 
     def _ended(self) -> None:
         self._hand_on(None)
-        self._reports.write(pipes.Ended())
+        self._reports.write(pipes.EndedReport())
 
-    def _finish(self, timing: RealTiming, wire: Transport) -> None:
+    def _finish(self, timing: RealTiming, wire: FrameTransport) -> None:
         self._hand_on(timing.history)
         timing.say_goodbye()
         wire.flush(_LINGER)
         self._reports.write(
-            pipes.Stopped(
+            pipes.StoppedReport(
                 timing.scheduler.now,
                 timing.simulation.lifecycle.all_ended(),
                 timing.simulation.stopped_by,
-                timing.counted(),
+                timing.collect_statistics(),
                 wire.dropped,
             )
         )
-        if self._wait_for_order(pipes.PrintResult) is not None:
+        if self._wait_for_order(pipes.PrintResultOrder) is not None:
             timing.simulation.print_result()
             self._hand_on(None)
-            self._reports.write(pipes.Printed())
+            self._reports.write(pipes.PrintedReport())
         wire.close()
 
     # -- orders
@@ -226,12 +235,12 @@ class DeviceProcess:
     def _listen(self) -> None:
         """Read the orders of the supervisor, in a thread of its own, until the pipe is closed."""
         while True:
-            order = self._received(pipes.Order)
+            order = self._received(pipes.SupervisorOrder)
             if isinstance(order, pipes.Ping):
                 self._reports.write(self._pong(order.number))
-            elif isinstance(order, pipes.Stop):
+            elif isinstance(order, pipes.StopOrder):
                 self._stop(order.reason)
-            elif isinstance(order, pipes.Go) and self._timing is not None:
+            elif isinstance(order, pipes.ConnectOrder) and self._timing is not None:
                 self._moved.append(order.addresses)  # a device was started again
             else:
                 with self._news:
@@ -243,8 +252,10 @@ class DeviceProcess:
         if self._timing is None:
             return pipes.Pong(number, {}, False, "")
         try:
-            idle, standing = self._timing.blocked_at()
-            return pipes.Pong(number, self._timing.counted(), idle, standing, time.monotonic())
+            idle, standing = self._timing.wait_status()
+            return pipes.Pong(
+                number, self._timing.collect_statistics(), idle, standing, time.monotonic()
+            )
         except RuntimeError:  # it counted at the same moment
             return pipes.Pong(number, {}, False, "")
 
@@ -256,7 +267,7 @@ class DeviceProcess:
                     if isinstance(order, kind):
                         self._came.remove(order)
                         return order
-                if self._stopped and kind is not pipes.PrintResult:
+                if self._stopped and kind is not pipes.PrintResultOrder:
                     return None
                 self._news.wait()
 
@@ -273,12 +284,12 @@ class DeviceProcess:
 
     def _hurry(self, timing: RealTiming) -> None:
         """Interrupt student code that continues after the end of the run."""
-        thread = timing.scheduler.thread
+        thread = timing.scheduler.thread_id
         while not timing.simulation.closed:
             time.sleep(_BUSY)
             place = location_of_frame(watchdog.frame_of_thread(thread))
             if place is not None and isinstance(timing.scheduler.current, Task):
-                timing.hurried = True
+                timing.was_interrupted = True
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(
                     ctypes.c_ulong(thread), ctypes.py_object(Killed)
                 )
@@ -289,15 +300,17 @@ class DeviceProcess:
             shutil.rmtree(self._folder, ignore_errors=True)
         os._exit(1)
 
-    def own_fault(self, error: Exception) -> None:
+    def report_internal_error(self, error: Exception) -> None:
         """Report an exception of the framework itself as a failure, with its line."""
-        self._reports.write(pipes.Failed(fault(error, f"in the process of device {self._index}")))
+        self._reports.write(
+            pipes.FailedReport(framework_failure(error, f"in the process of device {self._index}"))
+        )
 
     def _give_up(self, place: SourceLocation) -> None:
         """Report that the student's code cannot be interrupted, before the process ends."""
-        when = self._timing.when() if self._timing is not None else "in its constructor"
+        when = self._timing.describe_time() if self._timing is not None else "in its constructor"
         self._reports.write(
-            pipes.Failed(
+            pipes.FailedReport(
                 Failure(
                     device=self._index,
                     when=when,
@@ -314,7 +327,7 @@ _shown = contextlib.ExitStack()
 """What is shown to pickle for as long as the process lives."""
 
 
-def _namespace(job: pipes.Job) -> LoadedExercise:
+def _namespace(job: pipes.DeviceJob) -> LoadedExercise:
     values = {
         **job.config,
         "type": "async",
@@ -332,22 +345,22 @@ def main() -> None:
     die_with_parent()
     process = DeviceProcess(take_standard_input(), take_standard_output())
     try:
-        process.live()
+        process.run()
     except Exception as error:
-        process.own_fault(error)
+        process.report_internal_error(error)
     os._exit(0)
 
 
 _MOST_TEXT = 1 << 13
 
 
-class Text(TextCapture):
+class ForwardedOutput(TextCapture):
     """Replaces standard output or error of a device: sends the text to the supervisor.
 
-    `waiting` tells whether any of them has something to hand on.
+    `has_pending_text` tells whether any of them has something to hand on.
     """
 
-    waiting = False
+    has_pending_text = False
 
     def __init__(self, reports: pipes.PipeWriter, is_error: bool, color: bool) -> None:
         super().__init__()
@@ -356,7 +369,7 @@ class Text(TextCapture):
         self._color = color
         self._parts: list[str] = []
         self._length = 0
-        self.other: Text | None = None
+        self.other_stream: ForwardedOutput | None = None
 
     def isatty(self) -> bool:
         """Return whether the supervisor writes to a terminal."""
@@ -364,10 +377,10 @@ class Text(TextCapture):
 
     def write(self, text: str) -> int:
         """Store a text until the device waits next."""
-        if self.other is not None and self.other._parts:
-            self.other.flush()
+        if self.other_stream is not None and self.other_stream._parts:
+            self.other_stream.flush()
         self._parts.append(text)
-        Text.waiting = True
+        ForwardedOutput.has_pending_text = True
         self._length += len(text)
         if self._length >= _MOST_TEXT:
             self.flush()
@@ -375,14 +388,14 @@ class Text(TextCapture):
 
     def flush(self) -> None:
         """Send the stored text to the supervisor."""
-        Text.waiting = False
+        ForwardedOutput.has_pending_text = False
         if self._parts:
             text, self._parts, self._length = "".join(self._parts), [], 0
             text = text.encode("utf-8", "backslashreplace").decode()
-            self._reports.write(pipes.Output(text, self._is_error))
+            self._reports.write(pipes.OutputReport(text, self._is_error))
 
 
-class Reporter(Observer):
+class SupervisorReporter(Observer):
     """Observer that sends failures, log lines and missing parts to the supervisor."""
 
     def __init__(self, reports: pipes.PipeWriter) -> None:
@@ -390,21 +403,21 @@ class Reporter(Observer):
 
     def on_fail(self, event: RawEvent) -> None:
         """Send a failure to the supervisor."""
-        self._reports.write(pipes.Failed(event[3]))
+        self._reports.write(pipes.FailedReport(event[3]))
 
     on_fault = on_fail
 
     def on_log(self, event: RawEvent) -> None:
         """Send a line for a log file to the supervisor."""
         _, time, _, text = event
-        self._reports.write(pipes.Logged(time, str(text), getattr(text, "name", "")))
+        self._reports.write(pipes.LogReport(time, str(text), getattr(text, "name", "")))
 
     def on_todo(self, event: RawEvent) -> None:
         """Report a part of the exercise that is not implemented yet."""
-        self._reports.write(pipes.Todo(*event[3]))
+        self._reports.write(pipes.TodoReport(*event[3]))
 
 
-class QuietConsole(Console):
+class QuietConsole(ConsolePrinter):
     """Console of a device that leaves out what the supervisor prints for all devices."""
 
     on_todo = None  # type: ignore[assignment]

@@ -6,21 +6,21 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from emulators.course.declaration import Assumptions, Count
+from emulators.course.declaration import Assumptions, FaultCount
 from emulators.course.roles import devices_with_roles
-from emulators.network.corners import Corner, drawn_mix
+from emulators.network.corners import Corner, draw_mix
 from emulators.runs.config import RunConfig
 from emulators.runs.mixed_runs import with_mix
 from emulators.runs.program import constant_of
 
 
 @dataclass(frozen=True)
-class Model:
+class FailureModel:
     """A configuration, with the `faults` that may happen in its runs and their bounds.
 
     The bounds are those of `Assumptions`, worked out for this number of devices. A model with a
     lower `rank` has fewer devices, or constants that make shorter runs. Each run draws its mix of
-    the `corners`; `resized` has the model for each number of devices that one of them asks for.
+    the `corners`; `by_device_count` has the model for each number of devices that one of them asks for.
     """
 
     config: RunConfig
@@ -35,16 +35,16 @@ class Model:
     plausible_lies: bool = False
     rank: tuple[int, int] = (0, 0)
     corners: Mapping[str, Corner] = field(default_factory=dict)
-    resized: Mapping[int, Model] = field(default_factory=dict)
+    by_device_count: Mapping[int, FailureModel] = field(default_factory=dict)
     liars_keep_turn: bool = False
     cut_clients: bool = False
     capped_back_off: bool = False
 
-    def mixed(self, seed: int) -> Model:
+    def with_drawn_mix(self, seed: int) -> FailureModel:
         """Return the model of the run with a seed: its configuration has the mix of that run."""
-        if not (mix := drawn_mix(self.corners, seed)):
+        if not (mix := draw_mix(self.corners, seed)):
             return self
-        size = self.resized.get(max(self.corners[name].devices or 0 for name in mix), self)
+        size = self.by_device_count.get(max(self.corners[name].devices or 0 for name in mix), self)
         return replace(
             self,
             config=with_mix(replace(self.config, devices=size.config.devices), mix, self.corners),
@@ -62,13 +62,13 @@ class Model:
         return "delay" in self.faults and is_unbounded and self.config.type == "async"
 
 
-def model_of(
+def build_failure_model(
     config: RunConfig,
     kind: object,
     faults: frozenset[str],
     named: Collection[int] | None,
     assumes: Assumptions,
-) -> Model:
+) -> FailureModel:
     """Return the model of a run whose devices are of a `kind`, with victims that are `named`.
 
     Raises `UsageError` if no device has the role of the victims.
@@ -88,12 +88,12 @@ def model_of(
         named = devices_with_roles(kind, config.devices, map(str, named))
     victims = tuple(sorted({device for device in named if 0 <= device < config.devices}))
 
-    def counted(count: Count | None, usual: int) -> int:
+    def counted(count: FaultCount | None, usual: int) -> int:
         return usual if count is None else count if isinstance(count, int) else count(len(victims))
 
     bound = assumes.longest_delay
     longest_delay = bound(constant) if callable(bound) else bound
-    return Model(
+    return FailureModel(
         config,
         faults - {"delay"} if longest_delay == 0 else faults,
         victims,

@@ -7,27 +7,31 @@ from contextvars import ContextVar
 from dataclasses import replace
 from typing import Any
 
-from emulators.check.describe_violations import SourceLocations
+from emulators.check.describe_violations import EventLocator
 from emulators.check.factories import exempt_byzantine, make_properties
-from emulators.check.guard import SafeProperty
+from emulators.check.guard import PropertyGuard
 from emulators.check.method_calls import report_method_calls
 from emulators.check.property import Property
-from emulators.course.given_code import GivenCode
+from emulators.course.given_code import UnchangedCode
 from emulators.kernel.decisions import draw_seed
-from emulators.kernel.scheduler import Scheduler, active
-from emulators.network.scenario import byzantine_devices
-from emulators.runs.advice import FirstTodo
-from emulators.runs.config import RunConfig, digest
-from emulators.runs.default_checks import PATIENCE, FirstSourceLocations, promised_properties
+from emulators.kernel.scheduler import Scheduler, activate_scheduler
+from emulators.network.scenario import fixed_byzantine_devices
+from emulators.runs.advice import FirstTodoObserver
+from emulators.runs.config import RunConfig, program_digest
+from emulators.runs.default_checks import (
+    DEFAULT_CHECK_TIMEOUT,
+    FirstSourceLocations,
+    promised_properties,
+)
 from emulators.runs.program import load
-from emulators.runs.run_network import network_of
+from emulators.runs.run_network import build_network
 from emulators.simulation.simulation import Simulation
-from emulators.stdlib.loader import Loader, Program
-from emulators.trace.console_and_log_files import Console
+from emulators.stdlib.loader import Loader, ProgramCode
+from emulators.trace.console_and_log_files import ConsolePrinter
 
-Attach = Callable[[Simulation], None]
+AttachHook = Callable[[Simulation], None]
 """Connects something to a run whose devices have been constructed."""
-on_load: ContextVar[Callable[[Loader, RunConfig], Attach | None] | None] = ContextVar(
+on_load: ContextVar[Callable[[Loader, RunConfig], AttachHook | None] | None] = ContextVar(
     "on_load", default=None
 )
 """If set, it is called for each run that has been loaded, before any device is constructed."""
@@ -45,16 +49,16 @@ class LoadedRun:
         self,
         config: RunConfig,
         scheduler: Scheduler,
-        program: Program | None = None,
+        program: ProgramCode | None = None,
         properties: Iterable[Property] = (),
     ) -> None:
         self._config, self._scheduler = config, scheduler
         scheduler.attach()
-        with active(scheduler):
+        with activate_scheduler(scheduler):
             self._loader, self.module, self._kind = load(config, program)
-            self._network = network_of(config, self._loader)
+            self._network = build_network(config, self._loader)
             self._judges, self._witnesses = _judges(config, self._loader, self._kind, properties)
-        self._attachments: list[Attach] = []
+        self._attachments: list[AttachHook] = []
         watch = on_load.get()
         if watch and (attach := watch(self._loader, config)):
             self._attachments.append(attach)
@@ -64,12 +68,12 @@ class LoadedRun:
             memory = SeparateMemory(config.separate, self._loader, self._kind, scheduler)
             self._attachments.append(memory.attach_to)
 
-    def emulator(
+    def build_emulator(
         self,
         observers: Iterable[object],
         *,
         quiet: bool,
-        console: Console | None = None,
+        console: ConsolePrinter | None = None,
         source_lines: bool = True,
         **options: Any,
     ) -> Simulation:
@@ -78,16 +82,16 @@ class LoadedRun:
         Without `source_lines` a violation names no lines of code. `options` go to the emulator.
         """
         config = self._config
-        is_given = GivenCode(config.lecture).is_given
-        watching = [*observers, FirstTodo(), *(self._witnesses if source_lines else ())]
+        is_given = UnchangedCode(config.lecture).is_provided
+        watching = [*observers, FirstTodoObserver(), *(self._witnesses if source_lines else ())]
         if config.type == "stepping":
-            from emulators.runs.assumptions import SteppedEvents
+            from emulators.runs.assumptions import SteppedRunObserver
 
-            watching.append(SteppedEvents(self._kind))
+            watching.append(SteppedRunObserver(self._kind))
         for observer in watching:
-            if isinstance(observer, SourceLocations):
-                observer.is_given = is_given
-        emulator = config.emulator()(
+            if isinstance(observer, EventLocator):
+                observer.is_provided = is_given
+        emulator = config.emulator_factory()(
             config.devices,
             self._kind,
             seed=config.seed,
@@ -112,7 +116,7 @@ class LoadedRun:
         return emulator
 
 
-def with_seed(config: RunConfig) -> tuple[RunConfig, int]:
+def ensure_seed(config: RunConfig) -> tuple[RunConfig, int]:
     """Return a configuration that has a seed, drawn if it had none, and that seed."""
     seed = draw_seed() if config.seed is None else config.seed
     return replace(config, seed=seed), seed
@@ -120,11 +124,11 @@ def with_seed(config: RunConfig) -> tuple[RunConfig, int]:
 
 def _judges(
     config: RunConfig, loader: Loader, kind: Any, given: Iterable[Property] = ()
-) -> tuple[list[SafeProperty], list[SourceLocations]]:
+) -> tuple[list[PropertyGuard], list[EventLocator]]:
     """Return the properties to check in a run, and the observer for lines of code if it is
     needed.
     """
-    is_unasked, modules = config.is_unasked, loader.modules()
+    is_unasked, modules = config.uses_default_checks, loader.modules()
     if is_unasked:
         chosen = [*promised_properties(config, modules)]
     else:
@@ -132,16 +136,17 @@ def _judges(
     if config.finding is not None:
         from emulators.runs.recorded_violation import RecordedViolation
 
-        given = [RecordedViolation(config.finding, digest(config)), *given]
+        given = [RecordedViolation(config.finding, program_digest(config)), *given]
     judges = [*given, *chosen]
-    exempt_byzantine(judges, byzantine_devices(config.network, config.devices))
+    exempt_byzantine(judges, fixed_byzantine_devices(config.network, config.devices))
     report_method_calls(loader.modules(), judges)
     known = []
     if config.real_run is not None:  # each device has modules of its own
         kind.prepare(lambda modules: report_method_calls(modules, judges))
         known = loader.modules()
     guards = [
-        SafeProperty(judge, known, patience=PATIENCE if is_unasked else None) for judge in judges
+        PropertyGuard(judge, known, patience=DEFAULT_CHECK_TIMEOUT if is_unasked else None)
+        for judge in judges
     ]
-    witness = FirstSourceLocations if is_unasked else SourceLocations
+    witness = FirstSourceLocations if is_unasked else EventLocator
     return guards, [witness()] if chosen or config.finding else []

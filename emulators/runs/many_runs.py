@@ -6,20 +6,20 @@ import gc
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from emulators.base.remembered import files_unchanged
-from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
+from emulators.base.remembered import assume_files_unchanged
+from emulators.simulation.watchdog import GC_THRESHOLD_MANY_RUNS, rare_garbage_collection
 
 _OBJECTS_OF_SOME_RUNS = 25_000
 
 
 @contextmanager
-def many_runs() -> Iterator[None]:
+def optimized_for_many_runs() -> Iterator[None]:
     """Context manager: look for files only once, and leave the garbage to the end of a run."""
-    with files_unchanged(), rare_garbage_collection(OBJECTS_OF_MANY_RUNS):
+    with assume_files_unchanged(), rare_garbage_collection(GC_THRESHOLD_MANY_RUNS):
         yield
 
 
-def collect_earlier_runs() -> None:
+def collect_garbage_between_runs() -> None:
     """Free what earlier runs have left, if that is much. To be called between two runs.
 
     The last run is mostly still in use. Whatever a collection finds in use it leaves to a later

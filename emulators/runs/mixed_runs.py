@@ -8,15 +8,15 @@ from dataclasses import replace
 from emulators.base.errors import listed
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.course.declaration import Assumptions
-from emulators.network.corners import NO_MIX, USUAL_CORNERS, Corner
+from emulators.network.corners import NO_MIX, STANDARD_CORNERS, Corner
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
 from emulators.runs.program import constant_of
 
 
-def corners_of(config: RunConfig, assumes: Assumptions | None = None) -> dict[str, Corner]:
+def declared_edge_cases(config: RunConfig, assumes: Assumptions | None = None) -> dict[str, Corner]:
     """Return the declared corners, with the constants that the program has and nobody has set."""
-    declared = (assumes or config.declared.assumes or Assumptions()).corners
+    declared = (assumes or config.declared_algorithm.assumes or Assumptions()).corners
     return {
         name: corner._replace(
             constants={
@@ -30,7 +30,7 @@ def corners_of(config: RunConfig, assumes: Assumptions | None = None) -> dict[st
     }
 
 
-def open_corners(
+def eligible_edge_cases(
     config: RunConfig, assumes: Assumptions | None = None, may_resize: bool = False
 ) -> dict[str, Corner]:
     """Return the corners that runs of a configuration may draw: those that overrule no choice."""
@@ -38,7 +38,7 @@ def open_corners(
         return {}
     return {
         name: corner
-        for name, corner in corners_of(config, assumes).items()
+        for name, corner in declared_edge_cases(config, assumes).items()
         if (corner.devices is None or may_resize) and not (corner.limits and _has_limits(config))
     }
 
@@ -49,7 +49,9 @@ def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner
     for corner in (corners[name] for name in mix):
         config = replace(config, settings={**config.settings, **corner.constants})
         if corner.network:
-            asked = config.network.over(corner.network) if config.network is not None else {}
+            asked = (
+                config.network.as_overrides(corner.network) if config.network is not None else {}
+            )
             network = Network.parse({**corner.network, **asked}, "a corner case of the workload")
             config = replace(config, network=network)
         if corner.limits:
@@ -57,9 +59,9 @@ def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner
     return replace(config, mix=mix) if mix else config
 
 
-def without_corner(config: RunConfig, name: str) -> RunConfig:
+def without_edge_case(config: RunConfig, name: str) -> RunConfig:
     """Return a configuration without a corner and its constants; one with a network stays."""
-    corner = (config.declared.assumes or Assumptions()).corners.get(name, Corner())
+    corner = (config.declared_algorithm.assumes or Assumptions()).corners.get(name, Corner())
     if name == NO_MIX or corner.network:
         return config
     own = corner.constants.items()
@@ -68,12 +70,12 @@ def without_corner(config: RunConfig, name: str) -> RunConfig:
     return replace(config, settings=settings, mix=mix or (NO_MIX,))
 
 
-def with_named_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
+def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
     """Return a configuration with all that the names of its `mix` mean. Raises `UsageError`."""
     names = dict.fromkeys(name.strip() for text in config.mix for name in text.split(","))
     if {*names} <= {NO_MIX}:
         return config
-    corners = dict.fromkeys(USUAL_CORNERS, Corner()) | corners_of(config)
+    corners = dict.fromkeys(STANDARD_CORNERS, Corner()) | declared_edge_cases(config)
     for name in (name for name in names if name not in corners):
         meant = closest_match(name, corners)
         raise UsageError(
@@ -86,9 +88,9 @@ def with_named_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
     return with_mix(replace(config, devices=max(sizes, default=config.devices)), names, corners)
 
 
-def undeclared_corners(config: RunConfig) -> list[str]:
+def undeclared_edge_cases(config: RunConfig) -> list[str]:
     """Return the corners in the mix of a run that its lecture does not declare."""
-    declared = (config.declared.assumes or Assumptions()).corners
+    declared = (config.declared_algorithm.assumes or Assumptions()).corners
     return [name for name in config.mix if name not in (*declared, NO_MIX)]
 
 

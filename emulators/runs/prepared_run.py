@@ -11,21 +11,21 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from emulators.base.errors import Failure, UsageError
-from emulators.base.files import Replacement
-from emulators.check.describe_violations import SourceLocations
+from emulators.base.files import AtomicWriter
+from emulators.check.describe_violations import EventLocator
 from emulators.check.property import Property
 from emulators.check.violation import Violation
 from emulators.Device import Device
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded
-from emulators.kernel.scheduler import Scheduler, active
-from emulators.runs.config import REAL, RunConfig
-from emulators.runs.loaded_run import LoadedRun, with_seed
-from emulators.runs.program import check
-from emulators.runs.recording_header import config_of, header_of
+from emulators.kernel.scheduler import Scheduler, activate_scheduler
+from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig
+from emulators.runs.loaded_run import LoadedRun, ensure_seed
+from emulators.runs.program import validate_config
+from emulators.runs.recording_header import build_header, config_of
 from emulators.simulation.simulation import Simulation
-from emulators.stdlib.loader import Program
+from emulators.stdlib.loader import ProgramCode
 from emulators.stdlib.output_capture import capture_output
-from emulators.trace.console_and_log_files import Console, LogFiles
+from emulators.trace.console_and_log_files import ConsolePrinter, LogFileWriter
 from emulators.trace.events import Trace
 from emulators.trace.statistics import Statistics
 
@@ -70,23 +70,21 @@ class Result:
     @property
     def properties(self) -> list[Property]:
         """The properties that were checked; `violation` of each says how it was violated."""
-        return [safe.judge for safe in self.emulator.properties]
+        return [safe.checker for safe in self.emulator.properties]
 
     @property
-    def witness(self) -> SourceLocations:
+    def source_locations(self) -> EventLocator:
         """The observer that knows the line of code and the round of each event."""
         watching = (
-            observer
-            for observer in self.emulator.observers
-            if isinstance(observer, SourceLocations)
+            observer for observer in self.emulator.observers if isinstance(observer, EventLocator)
         )
-        return next(watching, SourceLocations())
+        return next(watching, EventLocator())
 
     @property
-    def faults(self) -> list[tuple[str, Exception]]:
+    def property_errors(self) -> list[tuple[str, Exception]]:
         """Exceptions that were raised by properties themselves, each with the property's name."""
         judges = self.emulator.properties
-        return [(judge.name, judge.fault) for judge in judges if judge.fault is not None]
+        return [(judge.name, judge.error) for judge in judges if judge.error is not None]
 
     @property
     def violations(self) -> list[Violation]:
@@ -126,10 +124,10 @@ class Run:
                 raise
         departure = ""
         if self.replay is not None and not self.interrupted:
-            departure = self.replay.verdict()
+            departure = self.replay.finish_comparison()
         return self.result(self.interrupted, departure)
 
-    def go_as_part(self) -> Result:
+    def go_in_series(self) -> Result:
         """Run, and raise KeyboardInterrupt again so that a series of runs ends with it."""
         result = self.go()
         if self.interrupted:
@@ -140,22 +138,24 @@ class Run:
         """Close the recording, and return the result so far."""
         ended = self._ended(interrupted or self.emulator.stopped_by == "interrupted")
         if ended != "interrupted" and not departure:
-            self.emulator.judge()
+            self.emulator.run_final_checks()
         if self.recorder is not None:
             self.recorder.close(ended.partition(":")[0], self.emulator.scheduler.now)
-        logs = (observer for observer in self.emulator.observers if isinstance(observer, LogFiles))
+        logs = (
+            observer for observer in self.emulator.observers if isinstance(observer, LogFileWriter)
+        )
         for writer in (self.recorder, *logs):
             if writer is not None:
-                report_unrecorded(self.emulator, writer.fault)
+                report_recording_error(self.emulator, writer.write_error)
         if self.emulator.attack_injector is not None and self.config.attack is None:
             self.config = replace(self.config, attack=self.emulator.attack_injector.attack)
         return Result(self.config, self.emulator, self.module, ended, departure)
 
-    def save(self) -> None:
+    def run_and_record(self) -> None:
         """Run, only to write the recording. Raises `UsageError` if it is incomplete."""
-        self.go_as_part()
-        if self.recorder is not None and self.recorder.fault:
-            raise UsageError(f"the recording could not be written: {self.recorder.fault}")
+        self.go_in_series()
+        if self.recorder is not None and self.recorder.write_error:
+            raise UsageError(f"the recording could not be written: {self.recorder.write_error}")
 
     def _ended(self, interrupted: bool) -> str:
         if interrupted:
@@ -170,11 +170,11 @@ class Run:
         }.get(self.emulator.stopped_by, "done")
 
 
-def report_unrecorded(emulator: Simulation, fault: str) -> None:
+def report_recording_error(emulator: Simulation, fault: str) -> None:
     """Report that the recording of a run is incomplete, if there was an error."""
     if fault:
         problem = f"it could not be recorded to its end: {fault}"
-        emulator.findings.report(Failure(None, emulator.when(), problem))
+        emulator.diagnostics.report(Failure(None, emulator.describe_time(), problem))
 
 
 @contextlib.contextmanager
@@ -189,8 +189,8 @@ def prepared(
     choices: Callable[[int], DecisionSource] = Seeded,
     properties: Iterable[Property] = (),
     announce: Callable[[RunConfig], object] = lambda config: None,
-    program: Program | None = None,
-    console: Console | None = None,
+    program: ProgramCode | None = None,
+    console: ConsolePrinter | None = None,
     adversary: Adversary | None = None,
     source_lines: bool = True,
 ) -> Iterator[Run]:
@@ -203,42 +203,44 @@ def prepared(
     Raises `UsageError` for everything that is wrong with the configuration or the exercise file.
     """
     if not program:
-        check(config)
-    if config.type in REAL and replay is None:
+        validate_config(config)
+    if config.type in REAL_PROCESS_TYPES and replay is None:
         raise UsageError(f"--type {config.type} is for single runs: choose sync or async here")
-    config, seed = with_seed(config)
+    config, seed = ensure_seed(config)
     if adversary is not None and record is not None:  # a recording begins with the attack
         config, adversary = _attacked(config, adversary, choices), None
-    source = config.choices(choices(seed))
+    source = config.decision_source(choices(seed))
     replayed = None
     if replay is not None:
-        from emulators.runs.release_rules import RULES, choose_release
+        from emulators.runs.release_rules import COMPATIBILITY_OPTIONS, detect_release_rules
         from emulators.runs.replay import Replay
 
-        choose_release(replay, partial(replay_silently, replay, config.exercises))
-        config = replace(config, **{name: replay.header.options[name] for name in RULES})
+        detect_release_rules(replay, partial(replay_silently, replay, config.exercises))
+        config = replace(
+            config, **{name: replay.header.options[name] for name in COMPATIBILITY_OPTIONS}
+        )
         replayed = Replay(replay)
-        source = replayed.choices()
+        source = replayed.decision_source()
     recording = Recording(source) if record is not None else None
-    scheduler = config.scheduler(recording or source)
+    scheduler = config.create_scheduler(recording or source)
     if replayed is not None:
-        replayed.leave = lambda: _leave(scheduler)
+        replayed.stop_run = lambda: _leave(scheduler)
     kept = Trace() if trace else None
     watched = [*(observer for observer in (replayed, kept) if observer is not None), *observers]
     with contextlib.ExitStack() as stack:
         loaded = LoadedRun(config, scheduler, program, properties)
-        stack.enter_context(active(scheduler))
+        stack.enter_context(activate_scheduler(scheduler))
         recorder = None
         if record is not None and recording is not None:
             from emulators.trace.recording import Recorder
 
             if replay is not None and record.exists() and record.samefile(replay.path):
                 raise UsageError(f"{record} cannot be both replayed and recorded to")
-            target = stack.enter_context(open_for_writing(record))
-            recorder = Recorder(target.file, header_of(config), recording, target.finish)
+            target = stack.enter_context(open_recording_for_writing(record))
+            recorder = Recorder(target.file, build_header(config), recording, target.commit)
             watched.insert(0, recorder)
         announce(config)
-        emulator = loaded.emulator(
+        emulator = loaded.build_emulator(
             watched, quiet=quiet, console=console, adversary=adversary, source_lines=source_lines
         )
         if replayed is not None:
@@ -254,24 +256,24 @@ def _attacked(
         capture_output(),
         prepared(config, quiet=True, choices=choices, adversary=adversary) as run,
     ):
-        return run.go_as_part().config
+        return run.go_in_series().config
 
 
 def _leave(scheduler: Scheduler) -> None:
     """Stop a run that differs from its recording."""
     scheduler.stop("departed")
-    if scheduler.task() is not None:
+    if scheduler.current_task() is not None:
         scheduler.suspend()
 
 
-def open_for_writing(path: Path) -> Replacement:
+def open_recording_for_writing(path: Path) -> AtomicWriter:
     """Open a file for a recording. Raises `UsageError` if it contains something else."""
     from emulators.trace.recording import is_recording
 
     try:
         if path.is_file() and path.stat().st_size and not is_recording(path):
             raise UsageError(f"{path} exists and is not a recording: choose another name")
-        return Replacement(path, useful_in_part=True)
+        return AtomicWriter(path, useful_in_part=True)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
 
@@ -286,5 +288,5 @@ def replay_silently(recorded: Recorded, exercises: Path) -> tuple[int | None, st
         with prepared(config, quiet=True, replay=recorded) as run:
             departure = run.go().departure
             if run.replay is not None:
-                return run.replay.events, departure
+                return run.replay.matched_events, departure
     return None, ""

@@ -17,27 +17,27 @@ from emulators.base.errors import (
     Unresponsive,
     UsageError,
     describe,
-    file_hiding_a_library,
+    explain_missing_package,
+    find_file_shadowing_stdlib,
     location_of_error,
-    missing_package,
 )
 from emulators.base.usage_error import closest_match
 from emulators.course.catalog import current_course
-from emulators.course.declaration import USUAL_DEVICES, Algorithm, Lecture
+from emulators.course.declaration import DEFAULT_DEVICES, Algorithm, Lecture
 from emulators.course.roles import is_system, role_tables, roles_in
 from emulators.Device import Device
 from emulators.inspection.device_classes import find_algorithms
-from emulators.inspection.source import source_of_file, syntax_tree
+from emulators.inspection.source import cached_syntax_tree, read_source
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import active
-from emulators.runs.config import RunConfig, check_options, exercise_file
-from emulators.runs.constants import apply_settings, apply_where_defined, owners_of
+from emulators.kernel.scheduler import activate_scheduler
+from emulators.runs.config import RunConfig, exercise_file, validate_options
+from emulators.runs.constants import apply_known_settings, apply_settings, find_constant_owners
 from emulators.simulation import watchdog
-from emulators.stdlib.loader import Loader, Program
+from emulators.stdlib.loader import Loader, ProgramCode
 from emulators.stdlib.output_capture import capture_output
 
 if TYPE_CHECKING:
-    from emulators.processes.separate_memory import IsolatedDevices
+    from emulators.processes.separate_memory import IsolatedDeviceFactory
 
 
 class UnknownAlgorithm(UsageError):
@@ -49,7 +49,7 @@ class Misfit(UsageError):
 
     def __init__(self, need: str, devices: int) -> None:
         super().__init__(f"{need}; this run has {devices}")
-        self.need = need
+        self.requirement = need
 
 
 class UnloadableFile(UsageError):
@@ -57,13 +57,13 @@ class UnloadableFile(UsageError):
 
     def __init__(self, text: str, place: SourceLocation | None = None) -> None:
         super().__init__(text)
-        self.place = place
+        self.location = place
 
 
-def check(config: RunConfig) -> None:
+def validate_config(config: RunConfig) -> None:
     """Raise `UsageError` for mistakes in a configuration, before anything runs."""
     path = exercise_file(config)
-    check_options(config)
+    validate_options(config)
     source = input_limits.read_bytes(path, "exercise file")
     if _last_checked != [path, source, config.algorithm]:
         _check_file(config, path, source)
@@ -107,7 +107,7 @@ def _shown(path: Path) -> str:
 
 def _is_defined(path: Path, name: str) -> bool:
     """Return whether an exercise file defines a name."""
-    tree = syntax_tree(source_of_file(path))
+    tree = cached_syntax_tree(read_source(path))
     return any(
         (isinstance(node, (ast.ClassDef, ast.FunctionDef)) and node.name == name)
         or (isinstance(node, ast.Name) and node.id == name)
@@ -138,7 +138,7 @@ def _unknown(config: RunConfig, known: list[str]) -> str:
 
 def _lecture_with(name: str, config: RunConfig) -> Lecture | None:
     """Return another lecture whose exercise file has a class with this name, or None."""
-    for lecture in current_course().usable():
+    for lecture in current_course().valid_lectures():
         path = config.exercises / f"{lecture.file}.py"
         if lecture.file and lecture.number != config.lecture and path.is_file():
             with contextlib.suppress(SyntaxError):
@@ -147,7 +147,7 @@ def _lecture_with(name: str, config: RunConfig) -> Lecture | None:
     return None
 
 
-def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, ModuleType, Any]:
+def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader, ModuleType, Any]:
     """Execute the exercise file anew; return its loader, its module and the class to run.
 
     `program` keeps the code of the files for the next time.
@@ -157,13 +157,13 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
     try:
         loader = Loader(path.parent, program)
         with watchdog.Watchdog(_Loading()):
-            module = loader.load(path.stem, edited_tree(config, path))
+            module = loader.load(path.stem, substitute_syntax_tree(config, path))
     except SyntaxError as error:
         raise _syntax(Path(error.filename or path), error) from None
     except (Exception, SystemExit, Unresponsive) as error:
         place = location_of_error(error)
         where = f"{place}" if place else _shown(path)
-        if (package := missing_package(error)) and place:
+        if (package := explain_missing_package(error)) and place:
             raise UnloadableFile(f"{place.file}, line {place.line}: {package}", place) from None
         what = f"{describe(error)}{_missing(error)}"
         if place and "input(" in place.source:
@@ -171,7 +171,7 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
         raise UnloadableFile(f"{where}: the file cannot be loaded: {what}", place) from None
     apply_settings(config.settings, loader.modules())
     if config.is_live:
-        apply_where_defined(config.workload().constants, loader.modules())
+        apply_known_settings(config.workload().constants, loader.modules())
     kind = getattr(module, config.algorithm, None)
     if kind is None:
         raise UnknownAlgorithm(_unknown(config, find_algorithms(path)))
@@ -181,13 +181,15 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
     return loader, module, kind if config.real_run is None else _isolated_devices(config, program)
 
 
-def edited_tree(config: RunConfig, path: Path) -> ast.Module | None:
+def substitute_syntax_tree(config: RunConfig, path: Path) -> ast.Module | None:
     """Return the code to run in place of a file, if an option of the run asks for that."""
     if not config.provided_harness or path.name != exercise_file(config).name:
         return None
-    from emulators.course.harness import with_provided_harness  # a plain run starts faster without
+    from emulators.course.harness import (
+        tree_with_provided_harness,  # a plain run starts faster without
+    )
 
-    return with_provided_harness(config.lecture, path, config.template)
+    return tree_with_provided_harness(config.lecture, path, config.template)
 
 
 def _requirement(config: RunConfig) -> Callable[[int, ModuleType], str] | None:
@@ -202,23 +204,27 @@ def _misfit(config: RunConfig, devices: int, module: ModuleType) -> str:
     return problem or (kind.misfit(devices) if is_system(kind) else "")
 
 
-def usual_type(config: RunConfig) -> str:
+def default_network_type(config: RunConfig) -> str:
     """Return the timing of a run for which none is chosen: rounds, unless clocks are needed."""
-    return "async" if config.declared.needs_clocks else "sync"
+    return "async" if config.declared_algorithm.needs_clocks else "sync"
 
 
-def usual_devices(config: RunConfig, at_least: int = 0) -> int:
+def default_device_count(config: RunConfig, at_least: int = 0) -> int:
     """Return the default number of devices: 3, or the nearest that the algorithm is meant for.
 
     That may depend on constants of the exercise file, which is executed for it.
     """
-    least, most = config.declared.devices or (USUAL_DEVICES, USUAL_DEVICES)
-    usual = max(at_least, min(max(USUAL_DEVICES, least), most))
+    least, most = config.declared_algorithm.devices or (DEFAULT_DEVICES, DEFAULT_DEVICES)
+    usual = max(at_least, min(max(DEFAULT_DEVICES, least), most))
     try:
         path = exercise_file(config)
         if _requirement(config) is None and not role_tables(path):
             return usual
-        with capture_output(), active(config.scheduler(Seeded(0))), watchdog.Watchdog(_Loading()):
+        with (
+            capture_output(),
+            activate_scheduler(config.create_scheduler(Seeded(0))),
+            watchdog.Watchdog(_Loading()),
+        ):
             loader = Loader(path.parent)
             module = loader.load(path.stem)
             apply_settings(config.settings, loader.modules())
@@ -231,11 +237,18 @@ def usual_devices(config: RunConfig, at_least: int = 0) -> int:
 def constant_of(config: RunConfig, name: str) -> object:
     """Return the value of a constant of the exercise or of one of its classes, or None."""
     try:
-        with capture_output(), active(config.scheduler(Seeded(0))), watchdog.Watchdog(_Loading()):
+        with (
+            capture_output(),
+            activate_scheduler(config.create_scheduler(Seeded(0))),
+            watchdog.Watchdog(_Loading()),
+        ):
             path = exercise_file(config)
             loader = Loader(path.parent)
-            modules = [loader.load(path.stem, edited_tree(config, path)), *loader.modules()]
-            owners = (owner for module in modules for owner in owners_of(module, name))
+            modules = [
+                loader.load(path.stem, substitute_syntax_tree(config, path)),
+                *loader.modules(),
+            ]
+            owners = (owner for module in modules for owner in find_constant_owners(module, name))
             return next((vars(owner)[name] for owner in owners), None)
     except (Exception, SystemExit, Unresponsive):  # said when it is loaded for a run
         return None
@@ -254,7 +267,7 @@ class _Loading:
 
 def _missing(error: BaseException) -> str:
     """Return a hint what to do about an import that failed, or an empty text."""
-    if hidden := file_hiding_a_library(error):
+    if hidden := find_file_shadowing_stdlib(error):
         return f"; rename {hidden}: Python has a module with the same name"
     if not isinstance(error, ModuleNotFoundError) or not error.name:
         return ""
@@ -265,16 +278,22 @@ def _missing(error: BaseException) -> str:
     return f"; did you mean emulators.{hint}?" if hint else ""
 
 
-def _isolated_devices(config: RunConfig, program: Program | None) -> IsolatedDevices:
+def _isolated_devices(config: RunConfig, program: ProgramCode | None) -> IsolatedDeviceFactory:
     """Return a factory of devices that share no variables, as in separate processes."""
-    from emulators.processes.separate_memory import IsolatedDevices, LoadedExercise, draw_topology
+    from emulators.processes.separate_memory import (
+        IsolatedDeviceFactory,
+        LoadedExercise,
+        draw_topology,
+    )
 
     def namespace() -> LoadedExercise:
         loader, _, kind = load(replace(config, real_run=None), program)
         return LoadedExercise(kind, loader.modules)
 
     seed = config.seed or 0
-    return IsolatedDevices(namespace, seed, draw_topology(config.network, config.devices, seed))
+    return IsolatedDeviceFactory(
+        namespace, seed, draw_topology(config.network, config.devices, seed)
+    )
 
 
 def _check_kind(kind: Any, config: RunConfig, path: Path) -> None:

@@ -14,13 +14,13 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from emulators.base.errors import legible
+from emulators.base.errors import replace_unprintable
 from emulators.check.property import Property
-from emulators.check.subjects import KINDS, Subject
+from emulators.check.subjects import SUBJECT_KINDS, Subject
 from emulators.check.violation import Violation
 from emulators.runs.stepping.value_text import format_value
 from emulators.trace.events import CALL, MESSAGE_KINDS, RawEvent
-from emulators.trace.header_shape import EventKey, Finding
+from emulators.trace.header_shape import EventKey, StoredViolation
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
@@ -29,18 +29,20 @@ _NAMELESS = "case"
 _MOST_OF_VALUE = 100
 
 
-def identity(event: RawEvent) -> EventKey:
+def event_key(event: RawEvent) -> EventKey:
     """Return a value that identifies an event in a run and in its repetition."""
     kind, time, device, subject = event
     return kind, time, device, subject[1] if kind in MESSAGE_KINDS else None
 
 
-def finding_of(violation: Violation, program: str) -> Finding:
+def serialize_violation(violation: Violation, program: str) -> StoredViolation:
     """Return a violation as a recording keeps it. `program` is the digest of the exercise file."""
     texts = violation.property, violation.sentence, violation.reason, violation.hint
-    name, sentence, reason, hint = map(legible, texts)
-    events = tuple(map(identity, violation.events))
-    found = Finding(name or _NAMELESS, sentence, reason, hint, events, violation.at_end, program)
+    name, sentence, reason, hint = map(replace_unprintable, texts)
+    events = tuple(map(event_key, violation.events))
+    found = StoredViolation(
+        name or _NAMELESS, sentence, reason, hint, events, violation.at_end, program
+    )
     about = tuple(
         (kind, device, tuple(map(_written, path))) for kind, device, path in violation.about
     )
@@ -51,14 +53,14 @@ def finding_of(violation: Violation, program: str) -> Finding:
 def _called(event: RawEvent) -> tuple[str, str]:
     """Return the method and the value of a call: a device may make several at one time."""
     name, value = event[3]
-    return legible(name), legible(format_value(value, _MOST_OF_VALUE))
+    return replace_unprintable(name), replace_unprintable(format_value(value, _MOST_OF_VALUE))
 
 
 def _written(key: Hashable) -> str:
     """Return a key of a subject as text: an enum by its name, and a named tuple as a plain one."""
     if isinstance(key, tuple):
         return f"({''.join(f'{_written(part)},' for part in key)})"
-    return legible(key.name if isinstance(key, Enum) else format_value(key))
+    return replace_unprintable(key.name if isinstance(key, Enum) else format_value(key))
 
 
 def _read(text: str) -> Hashable:
@@ -67,16 +69,19 @@ def _read(text: str) -> Hashable:
         key: Hashable = ast.literal_eval(text)
         hash(key)
     except (ValueError, SyntaxError, TypeError, MemoryError, RecursionError):
-        return legible(text)
+        return replace_unprintable(text)
     return key
 
 
 class RecordedViolation(Property):
     """Reports the finding of a recording at the end of its replay, unless that is another run."""
 
-    def __init__(self, finding: Finding, program: str) -> None:
+    def __init__(self, finding: StoredViolation, program: str) -> None:
         super().__init__()
-        self.name, self.sentence = legible(finding.name), legible(finding.sentence)
+        self.name, self.sentence = (
+            replace_unprintable(finding.name),
+            replace_unprintable(finding.sentence),
+        )
         self.prefix_closed = not finding.at_end
         self._finding = finding
         calls = iter(finding.calls)
@@ -87,7 +92,7 @@ class RecordedViolation(Property):
 
     def on_event(self, event: RawEvent) -> None:
         """Keep the events that show the violation."""
-        key = identity(event), _called(event) if event[0] == CALL else None
+        key = event_key(event), _called(event) if event[0] == CALL else None
         if key in self._events:
             self._events[key] = event
 
@@ -98,11 +103,11 @@ class RecordedViolation(Property):
         if run.is_altered:
             self._why_not = self._why_not or "you have changed the run"
         if not self._why_not:
-            reason, hint = map(legible, (self._finding.reason, self._finding.hint))
+            reason, hint = map(replace_unprintable, (self._finding.reason, self._finding.hint))
             about = [
                 Subject(kind, device, tuple(map(_read, path)))
                 for kind, device, path in self._finding.about
-                if kind in KINDS
+                if kind in SUBJECT_KINDS
             ]
             self.violated(reason, *filter(None, self._events.values()), hint=hint, about=about)
             assert self.violation is not None

@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import UsageError
 from emulators.base.files import temporary_folder
-from emulators.course.catalog import default_exercises
+from emulators.course.catalog import default_exercises_folder
 from emulators.kernel.time_units import seconds
-from emulators.runs.config import RunConfig, digest
+from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.prepared_run import prepared, replay_silently
-from emulators.runs.recording_header import check_origin, config_of, find_program
+from emulators.runs.recording_header import config_of, find_program, require_recorded_program
 from emulators.stdlib.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
@@ -27,38 +27,38 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
 
     Raises `UsageError` for a damaged one; a replay finds which line is missing or wrong.
     """
-    from emulators.processes.history import restore
-    from emulators.runs.release_rules import choose_release
+    from emulators.processes.history import recover_journal
+    from emulators.runs.release_rules import detect_release_rules
     from emulators.trace.recording import Recorded
 
     if path.is_file():
-        restore(path)
+        recover_journal(path)
     recorded = Recorded(path)
     try:
-        network = config_of(recorded.header, default_exercises()).network
+        network = config_of(recorded.header, default_exercises_folder()).network
         if network is not None:
-            network.check(recorded.header.devices)
+            network.validate(recorded.header.devices)
     except UsageError as error:
         recorded.close()
         raise UsageError(f"{path}, line 1 is damaged: {error}") from None
     exercises = exercises or find_program(recorded.header)
     try:
-        check_origin(recorded.header, exercises, path)
+        require_recorded_program(recorded.header, exercises, path)
     except UsageError:
         recorded.close()
         raise
-    if recorded.is_whole:
-        choose_release(recorded, partial(replay_silently, recorded, exercises))
+    if recorded.is_undamaged:
+        detect_release_rules(recorded, partial(replay_silently, recorded, exercises))
         return recorded
     with contextlib.closing(recorded):
         events = None
         with contextlib.suppress(UsageError):
-            if digest(config_of(recorded.header, exercises)) == recorded.header.program:
+            if program_digest(config_of(recorded.header, exercises)) == recorded.header.program:
                 events, _ = replay_silently(recorded, exercises)
-        raise recorded.damaged((recorded.events if events is None else events) + 2)
+        raise recorded.damaged_line_error((recorded.event_count if events is None else events) + 2)
 
 
-def program_of(recording: Path, usual: Path) -> Path:
+def locate_recorded_program(recording: Path, usual: Path) -> Path:
     """Return where the program of a recording is, or else the `usual` place."""
     from emulators.trace.recording import Recorded
 
@@ -67,25 +67,25 @@ def program_of(recording: Path, usual: Path) -> Path:
     return usual  # opening it says what is wrong
 
 
-def following(config: RunConfig, recorded: Recorded) -> RunConfig:
+def with_recorded_decisions(config: RunConfig, recorded: Recorded) -> RunConfig:
     """Return a configuration that repeats a recording by itself, also one that has no seed."""
-    if not recorded.header.follows:
+    if not recorded.header.has_explicit_schedule:
         return config
     taken = (decision for line in recorded.lines() for decision in line.c or ())
     return replace(config, decisions=tuple(taken))
 
 
-def check_damage(config: RunConfig, recorded: Recorded) -> None:
+def raise_if_damaged(config: RunConfig, recorded: Recorded) -> None:
     """Raise `UsageError` if a replay fails because the recording was changed or two lines swapped.
 
     The same program with the same seed is recorded anew: a program that was changed, or decides
     something by itself, seldom differs in so few lines. That run ends soon after the recorded one
     did, since the limits in the header may be damaged too.
     """
-    is_seeded = not recorded.header.follows and config.plan is None
-    if digest(config) != recorded.header.program or not is_seeded:
+    is_seeded = not recorded.header.has_explicit_schedule and config.plan is None
+    if program_digest(config) != recorded.header.program or not is_seeded:
         return
-    limits, time, messages = config.limits, seconds(recorded.duration) + 1, recorded.events + 1
+    limits, time, messages = config.limits, seconds(recorded.duration) + 1, recorded.event_count + 1
     again = replace(
         config,
         checks=(),
@@ -96,10 +96,10 @@ def check_damage(config: RunConfig, recorded: Recorded) -> None:
     with temporary_folder() as folder:
         path = folder / "again"
         with capture_output(), prepared(again, quiet=True, record=path) as run:
-            run.save()
+            run.run_and_record()
         with recorded.path.open("rb") as old, path.open("rb") as new:
             pairs = enumerate(zip_longest(*(map(bytes.rstrip, file) for file in (old, new))), 1)
             different = (line for line, (then, now) in pairs if line > 1 and then != now)
             changed = list(islice(different, 3))
     if 1 <= len(changed) <= 2:
-        raise recorded.damaged(changed[0])
+        raise recorded.damaged_line_error(changed[0])

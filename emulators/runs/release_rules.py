@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from emulators.runs.config import RELEASES
+from emulators.runs.config import RELEASE_OPTIONS
 from emulators.simulation.timing.round_timing import LONG_SLEEP
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.trace.recording import Recorded
 
-RULES = (*RELEASES, "must_end")
+COMPATIBILITY_OPTIONS = (*RELEASE_OPTIONS, "must_end")
 """Fields of a configuration that a recording may need without saying so."""
 
 
-def choose_release(recorded: Recorded, repeat: Callable[[], tuple[int | None, str]]) -> None:
+def detect_release_rules(recorded: Recorded, repeat: Callable[[], tuple[int | None, str]]) -> None:
     """Say in a recording's header by the rules of which release it replays furthest.
 
     Those of the first matter only in a run with steps, a long round, a liar, or a message written
@@ -25,8 +25,8 @@ def choose_release(recorded: Recorded, repeat: Callable[[], tuple[int | None, st
     says now, and returns how many events agree and where the next one differs.
     """
     header, options = recorded.header, recorded.header.options
-    is_chosen = not options.keys().isdisjoint(RULES)
-    options.update({name: options.get(name, False) for name in RULES})
+    is_chosen = not options.keys().isdisjoint(COMPATIBILITY_OPTIONS)
+    options.update({name: options.get(name, False) for name in COMPATIBILITY_OPTIONS})
     is_long = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
     has_liar = "emulators.check.lying" in str(options.get("network"))
     may_matter = {
@@ -39,7 +39,10 @@ def choose_release(recorded: Recorded, repeat: Callable[[], tuple[int | None, st
         or header.type == "stepping",
         "must_end": recorded.has_deadlock,
     }
-    newest_first = (*reversed(RELEASES), "must_end")  # the older the rules, the more they change
+    newest_first = (
+        *reversed(RELEASE_OPTIONS),
+        "must_end",
+    )  # the older the rules, the more they change
     candidates = [name for name in newest_first if may_matter[name] and not is_chosen]
     furthest, departure = repeat() if candidates else (None, "")
     best = ""

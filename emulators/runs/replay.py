@@ -12,13 +12,19 @@ import msgspec
 from emulators.kernel.decisions import (
     Decision,
     DecisionSource,
-    Intercepted,
+    InterceptedDecisions,
     ReplayDiverged,
     Replayed,
 )
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import Observer, RawEvent
-from emulators.trace.recording import NOT_FINITE, Line, Recorded, encode_lines, line_of_event
+from emulators.trace.recording import (
+    NON_FINITE_NAMES,
+    Recorded,
+    RecordingLine,
+    encode_lines,
+    event_to_line,
+)
 
 _EXCEPTION = re.compile(r"([A-Z]\w*)(:|$)")
 
@@ -30,24 +36,24 @@ class ReplayDivergence(ReplayDiverged):
 class Replay(Observer):
     """Replays a recording: returns its decisions to the run, and compares every event.
 
-    It is the source of decisions (`choices`) and an observer of the same run. At the first
-    difference it calls `leave`, which shall end the run without a way back into the program: code
-    that catches everything would go on. Where `leave` returns, a `ReplayDivergence` is raised.
+    It is the source of decisions (`decision_source`) and an observer of the same run. At the first
+    difference it calls `stop_run`, which shall end the run without a way back into the program: code
+    that catches everything would go on. Where `stop_run` returns, a `ReplayDivergence` is raised.
     """
 
     def __init__(self, recorded: Recorded) -> None:
-        self.events = 0
-        self.leave: Callable[[], object] = lambda: None
-        self._lines: Iterator[Line] = recorded.lines()
+        self.matched_events = 0
+        self.stop_run: Callable[[], object] = lambda: None
+        self._lines: Iterator[RecordingLine] = recorded.lines()
         self._decisions: deque[Decision] = deque()
-        self._expected: deque[Line] = deque()
-        self._finish: Line | None = None
+        self._expected: deque[RecordingLine] = deque()
+        self._finish: RecordingLine | None = None
         self._departure: ReplayDivergence | None = None
         self._is_over = False
 
-    def choices(self) -> DecisionSource:
+    def decision_source(self) -> DecisionSource:
         """Return the decisions of the recording."""
-        return Intercepted(Replayed(self.next_decision), self._decide)
+        return InterceptedDecisions(Replayed(self.next_decision), self._decide)
 
     def _decide(self, draw: Callable[[], Decision]) -> Decision:
         """Return a recorded decision; stop the replay if the program needs another kind."""
@@ -56,8 +62,12 @@ class Replay(Observer):
         except ReplayDiverged as diverged:
             while not self._expected and self._read():
                 pass
-            recorded = words(self._expected[0]) if self._expected else "the recording ends here"
-            self.depart(recorded, str(diverged))
+            recorded = (
+                describe_recorded_event(self._expected[0])
+                if self._expected
+                else "the recording ends here"
+            )
+            self.raise_divergence(recorded, str(diverged))
 
     def _read(self) -> bool:
         """Read the next line of the recording; return False at its end."""
@@ -76,7 +86,7 @@ class Replay(Observer):
         """Return the next recorded decision; stop the replay if there is none."""
         while not self._decisions:
             if not self._read():
-                self.depart(
+                self.raise_divergence(
                     "the recording ends here", "it asks for a decision that was not recorded"
                 )
         return self._decisions.popleft()
@@ -97,26 +107,26 @@ class Replay(Observer):
             return
         while not self._expected and self._read():
             pass
-        now = line_of_event(event)
+        now = event_to_line(event)
         if not self._expected:
-            self.depart("the recording ends here", words(now))
+            self.raise_divergence("the recording ends here", describe_recorded_event(now))
         recorded = self._expected[0]
         if encode_lines([recorded]) != encode_lines([now]) and not _same(recorded, now):
-            self.depart(words(recorded), words(now))
+            self.raise_divergence(describe_recorded_event(recorded), describe_recorded_event(now))
         self._expected.popleft()
-        self.events += 1
+        self.matched_events += 1
 
-    def depart(self, recorded: str, now: str) -> NoReturn:
+    def raise_divergence(self, recorded: str, now: str) -> NoReturn:
         """Stop the replay, and store where it first differs from the recording."""
         if self._departure is None:
             self._departure = ReplayDivergence(
-                f"your program does something else from event {self.events + 1} on\n"
+                f"your program does something else from event {self.matched_events + 1} on\n"
                 f"  recorded: {recorded}\n  now:      {now}"
             )
-        self.leave()
+        self.stop_run()
         raise self._departure
 
-    def verdict(self) -> str:
+    def finish_comparison(self) -> str:
         """Return where the finished run differs from its recording, or an empty text."""
         self._is_over = True
         while self._read():  # to the end; only the next event is needed
@@ -128,13 +138,13 @@ class Replay(Observer):
             return ""  # its end was an accident
         if self._departure is None and self._expected:
             return (
-                f"your program does something else from event {self.events + 1} on\n"
-                f"  recorded: {words(self._expected[0])}\n  now:      the program has ended"
+                f"your program does something else from event {self.matched_events + 1} on\n"
+                f"  recorded: {describe_recorded_event(self._expected[0])}\n  now:      the program has ended"
             )
         return str(self._departure or "")
 
 
-def _same(one: Line, other: Line) -> bool:
+def _same(one: RecordingLine, other: RecordingLine) -> bool:
     """Return whether two lines of a recording are equal after conversion to JSON and back.
 
     Of failures only the classes of exceptions count: their words depend on the release, and on the
@@ -152,7 +162,7 @@ def _same(one: Line, other: Line) -> bool:
 def _agrees(recorded: Any, now: Any) -> bool:
     """Return whether two values are equal; null stands for infinite numbers in old recordings."""
     if recorded is None:
-        return now is None or now in NOT_FINITE
+        return now is None or now in NON_FINITE_NAMES
     if isinstance(recorded, dict) and isinstance(now, dict):
         return recorded.keys() == now.keys() and all(
             _agrees(part, now[key]) for key, part in recorded.items()
@@ -162,7 +172,7 @@ def _agrees(recorded: Any, now: Any) -> bool:
     return bool(recorded == now)
 
 
-def words(line: Line) -> str:
+def describe_recorded_event(line: RecordingLine) -> str:
     """Return a recorded event in words, such as ``device 1 receive message 3 at 0.2 s``."""
     when = f"at {seconds(line.t):.6g} s"
     who = "" if line.d is None else f"device {line.d} "

@@ -5,21 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from emulators.runs.config import options_for
+from emulators.runs.config import exercise_arguments
 from emulators.start.file_locations import IN_BROWSER, command
 
 
-def commands(recording: Path, exercises: Path, checks: Sequence[str] = ()) -> Iterator[str]:
+def replay_hint_lines(
+    recording: Path, exercises: Path, checks: Sequence[str] = ()
+) -> Iterator[str]:
     """Return the line with the command that replays a recorded counterexample."""
     typed = command(
-        *options_for(exercises),
+        *exercise_arguments(exercises),
         "--replay",
         recording,
         *(["--check", ",".join(checks)] if checks else []),
     )
-    yield step_through(typed)
+    yield format_stepping_hint(typed)
 
 
-def step_through(typed: str) -> str:
+def format_stepping_hint(typed: str) -> str:
     """Return the line with the command that shows a run in steps, given the one that repeats it."""
     return f"See it again: {typed}" if IN_BROWSER else f"Step through it: {typed} --gui"

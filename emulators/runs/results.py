@@ -5,29 +5,31 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from itertools import groupby
 
-from emulators.runs.stuck_code import printing_to
+from emulators.runs.stuck_code import redirect_output
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.output_capture import TextCapture
-from emulators.trace.console_and_log_files import LIAR
+from emulators.trace.console_and_log_files import BYZANTINE_LABEL
 
 
-def printed_results(emulator: Simulation) -> Iterator[tuple[str, bool]]:
+def capture_results(emulator: Simulation) -> Iterator[tuple[str, bool]]:
     """Let every device print its result; return each line, and whether a liar has printed it."""
     liars = emulator.liars
     groups = groupby(emulator.devices, lambda device: device._id in liars)
     for lies, group in groups if liars else [(False, None)]:
         printed = TextCapture()
-        with printing_to(printed):
+        with redirect_output(printed):
             emulator.print_result(*([] if group is None else [group]))
         yield from ((line, lies) for line in printed.getvalue().splitlines())
 
 
-def marked(results: Iterable[tuple[str, bool]]) -> list[str]:
+def mark_byzantine_lines(results: Iterable[tuple[str, bool]]) -> list[str]:
     """Return the lines of results; each of a byzantine device ends with a mark."""
-    return [f"{line} {LIAR}" if lies and line.strip() else line for line, lies in results]
+    return [
+        f"{line} {BYZANTINE_LABEL}" if lies and line.strip() else line for line, lies in results
+    ]
 
 
 def print_results(emulator: Simulation) -> None:
     """Let every device print its result, with a mark at the lines of liars."""
-    for line in marked(printed_results(emulator)):
+    for line in mark_byzantine_lines(capture_results(emulator)):
         print(line)

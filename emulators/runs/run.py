@@ -1,10 +1,10 @@
 """The entrance to runs, for scripts and the layers above: configure, run, step, replay."""
 
-from emulators.runs.config import EXERCISES, RunConfig, digest
+from emulators.runs.config import EXERCISES, RunConfig, program_digest
 from emulators.runs.prepared_run import Result, Run, prepared
-from emulators.runs.program import check, load
-from emulators.runs.recording_header import config_of, header_of
-from emulators.runs.schedule import SIMULATED, emulator_of
+from emulators.runs.program import load, validate_config
+from emulators.runs.recording_header import build_header, config_of
+from emulators.runs.schedule import SIMULATED_TYPES, emulator_class
 from emulators.runs.stepping.run_in_steps import in_steps, open_recording, save_recording
 
 __all__ = [
@@ -13,10 +13,10 @@ __all__ = [
     "Result",
     "Run",
     "RunConfig",
-    "check",
+    "validate_config",
     "config_of",
-    "digest",
-    "header_of",
+    "program_digest",
+    "build_header",
     "in_steps",
     "load",
     "open_recording",
@@ -24,4 +24,4 @@ __all__ = [
     "save_recording",
 ]
 
-EMULATORS = {kind: emulator_of(kind) for kind in SIMULATED}
+EMULATORS = {kind: emulator_class(kind) for kind in SIMULATED_TYPES}

@@ -15,32 +15,37 @@ from typing import Any, BinaryIO
 
 from emulators.base import input_limits
 from emulators.base.errors import Failure, UsageError
-from emulators.base.files import Replacement, temporary_folder
-from emulators.check.guard import SafeProperty
+from emulators.base.files import AtomicWriter, temporary_folder
+from emulators.check.guard import PropertyGuard
 from emulators.Device import Device
 from emulators.kernel.decisions import ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
-from emulators.kernel.time_units import LATENCY, ticks
+from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
 from emulators.network.latency import Latency
 from emulators.network.scenario import Network
 from emulators.processes import child_process as pipes
-from emulators.processes.history import GlobalHistory, HistoryPart, Journal, write_part
+from emulators.processes.history import (
+    GlobalHistory,
+    HistoryJournal,
+    HistoryPart,
+    write_history_part,
+)
 from emulators.processes.rendezvous import Hosts
 from emulators.processes.separate_memory import derive_seed
 from emulators.processes.supervisor import Supervisor, check_scenario_for_processes, plan_crashes
-from emulators.runs.config import NO_CHECKS, RunConfig, digest
-from emulators.runs.default_checks import undecided
+from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
+from emulators.runs.default_checks import uncheckable_property
 from emulators.runs.loaded_run import LoadedRun
-from emulators.runs.prepared_run import open_for_writing
-from emulators.runs.program import check
-from emulators.runs.recording_reader import following
-from emulators.runs.run import Result, config_of, header_of
+from emulators.runs.prepared_run import open_recording_for_writing
+from emulators.runs.program import validate_config
+from emulators.runs.recording_reader import with_recorded_decisions
+from emulators.runs.run import Result, build_header, config_of
 from emulators.runs.run import prepared as simulated
-from emulators.runs.schedule import RealRunRecord
-from emulators.start.virtualenv import pip_install
-from emulators.stdlib.output_capture import without_output
-from emulators.trace.console_and_log_files import LogFiles, wants_color
-from emulators.trace.recording import Recorded, why_missing, write_recording
+from emulators.runs.schedule import RealRunSchedule
+from emulators.start.virtualenv import format_pip_command
+from emulators.stdlib.output_capture import suppress_output
+from emulators.trace.console_and_log_files import LogFileWriter, supports_color
+from emulators.trace.recording import Recorded, deleted_file_error, write_recording
 from emulators.trace.statistics import Statistics
 
 _NOT_REPEATED = "the simulator could not repeat this run"
@@ -54,7 +59,7 @@ class RealRunStatistics(Statistics):
     `alone`: only one of the devices runs on this machine, and nothing is known of the others.
     """
 
-    clock = "Real time"
+    clock_label = "Real time"
 
     def __init__(self, number_of_devices: int, alone: bool = False) -> None:
         super().__init__(number_of_devices)
@@ -85,9 +90,9 @@ class RealRunStatistics(Statistics):
         """Return the statistics as a dictionary for JSON."""
         return {**super().as_dict(), "dropped": dict(self.dropped)}
 
-    def lines(self) -> Iterable[str]:
+    def format_lines(self) -> Iterable[str]:
         """Return the statistics as lines of text."""
-        for line in super().lines():
+        for line in super().format_lines():
             yield re.sub(r", not received -?\d+", "", line) if self._alone else line
         for reason, number in sorted(self.dropped.items()):
             yield f"Dropped {number}: {reason}"
@@ -104,7 +109,7 @@ class LocalDevice:
 class RealRun:
     """A run in real processes: starts it, and has its results afterwards.
 
-    To whoever prints a result it looks as the emulator of a simulated run does. `repetition`
+    To whoever prints a result it looks as the emulator of a simulated run does. `replay_config`
     repeats it in the simulator, if something has gone wrong and the replay shows the same.
     """
 
@@ -113,8 +118,8 @@ class RealRun:
         config: RunConfig,
         here: LocalDevice | None,
         quiet: bool,
-        record: Replacement | None,
-        logs: LogFiles | None,
+        record: AtomicWriter | None,
+        logs: LogFileWriter | None,
     ) -> None:
         self._is_judged = _is_judged(config, here)
         self.config = config
@@ -123,18 +128,20 @@ class RealRun:
         self._logs = logs
         self.seed = config.seed or 0
         self.limits = config.limits
-        self.properties: list[SafeProperty] = []
+        self.properties: list[PropertyGuard] = []
         self.warnings: list[Failure] = []
         self.standstill = False
         self.liars: set[int] = set()
         self.observers: list[object] = []
         self.devices: list[Device] = []
         self.statistics = RealRunStatistics(config.devices, alone=here is not None)
-        self.repetition: RunConfig | None = None
+        self.replay_config: RunConfig | None = None
         self._quiet = quiet
         self._network = check_scenario_for_processes(_asked(config))
         planned = list(plan_crashes(self._network, config.devices, self.seed))
-        self._keepers = {one.index for one in planned if one.recovery is not None and one.keeps}
+        self._keepers = {
+            one.index for one in planned if one.recovery_time is not None and one.keeps_storage
+        }
         indices = list(range(config.devices)) if here is None else [here.index]
         self.supervisor = Supervisor(
             "emulators.runs.device_process",
@@ -155,8 +162,8 @@ class RealRun:
             or not Path(self._record.file.name).is_file()
         ):
             return {}
-        header = header_of(replace(self.config, real_run=RealRunRecord([], 0)))
-        return {"noted": Journal(self._record.file, header).add}
+        header = build_header(replace(self.config, real_run=RealRunSchedule([], 0)))
+        return {"noted": HistoryJournal(self._record.file, header).add}
 
     @property
     def failures(self) -> list[Failure]:
@@ -181,9 +188,9 @@ class RealRun:
 
     # -- running
 
-    def _job(self, index: int) -> pipes.Job:
+    def _job(self, index: int) -> pipes.DeviceJob:
         config = self.config
-        return pipes.Job(
+        return pipes.DeviceJob(
             index=index,
             config={
                 "lecture": config.lecture,
@@ -195,15 +202,17 @@ class RealRun:
             seed=self.seed,
             devices=config.devices,
             secret=self.supervisor.secret,
-            folder=str(self.supervisor.folder) if self.supervisor.folder else None,
+            socket_folder=str(self.supervisor.socket_folder)
+            if self.supervisor.socket_folder
+            else None,
             transport=config.type,
             network=self._network.plain(),
-            keeps=index in self._keepers,
+            reports_storage=index in self._keepers,
             quiet=self._quiet,
-            recorded=self._record is not None or self._is_judged,
-            color=wants_color(sys.stdout),
-            most_messages=self.limits.messages,
-            meeting=self._meeting(),
+            is_recorded=self._record is not None or self._is_judged,
+            color=supports_color(sys.stdout),
+            max_messages=self.limits.messages,
+            rendezvous=self._meeting(),
         )
 
     def _meeting(self) -> pipes.RendezvousOptions | None:
@@ -213,14 +222,14 @@ class RealRun:
         hosts, index = self._here.hosts, self._here.index
         return pipes.RendezvousOptions(
             addresses=dict(enumerate(hosts.addresses)),
-            keys=hosts.secret(index) if hosts.keys is not None else None,
-            program=digest(self.config),
+            keys=hosts.read_keys(index) if hosts.key_folder is not None else None,
+            program_digest=program_digest(self.config),
         )
 
     def go(self) -> Result:
         """Run to the end, a limit or Ctrl-C, and return the result."""
         interrupted = False
-        with self.supervisor.between_reports():
+        with self.supervisor.deferring_interrupts():
             try:
                 self.supervisor.run()
             except KeyboardInterrupt:
@@ -229,7 +238,7 @@ class RealRun:
         self._count()
         ended = self._ended(interrupted)
         unwritten = self._written(ended.partition(":")[0])
-        unwritten = unwritten or (self._logs.fault if self._logs else "")
+        unwritten = unwritten or (self._logs.write_error if self._logs else "")
         if unwritten:
             problem = f"it could not be recorded to its end: {unwritten}"
             when = f"after {self.supervisor.elapsed:.1f} seconds"
@@ -238,7 +247,7 @@ class RealRun:
             try:
                 self._judge(ended.partition(":")[0])
             except (UsageError, ReplayDiverged, OSError) as error:
-                if not self.config.is_unasked:
+                if not self.config.uses_default_checks:
                     raise
                 self._give_up(f"{_NOT_REPEATED}: {error}")
         emulator: Any = self  # as far as a result is concerned
@@ -254,9 +263,9 @@ class RealRun:
                 file.seek(0)
                 file.truncate()
             self._write(file, ended)
-            if missing := why_missing(file):
+            if missing := deleted_file_error(file):
                 return missing
-            self._record.finish()
+            self._record.commit()
         except OSError as error:
             return error.strerror or str(error)
         return ""
@@ -267,14 +276,16 @@ class RealRun:
         if self._here is not None:
             index = self._here.index
             pieces = supervisor.histories.get((index, 0), [])
-            header = header_of(replace(self.config, real_run=RealRunRecord([], 0)))
-            write_part(file, HistoryPart(index, header, ended, pieces))
+            header = build_header(replace(self.config, real_run=RealRunSchedule([], 0)))
+            write_history_part(file, HistoryPart(index, header, ended, pieces))
             return
         merged = GlobalHistory(supervisor.histories, self.config.devices, supervisor.crashes)
-        if missing := merged.end_before_gap():
+        if missing := merged.truncate_at_missing_send():
             supervisor.notes.append(f"The recording ends at {missing}")
-        told = RealRunRecord([life.as_list() for life in merged.lives], merged.end)
-        write_recording(file, header_of(replace(self.config, real_run=told)), merged.lines(ended))
+        told = RealRunSchedule([life.as_list() for life in merged.incarnations], merged.end_time)
+        write_recording(
+            file, build_header(replace(self.config, real_run=told)), merged.recording_lines(ended)
+        )
         if problem := merged.find_inconsistency():
             supervisor.notes.append(f"The recording is out of order: {problem}")
 
@@ -290,22 +301,22 @@ class RealRun:
 
     def _replay(self, path: Path) -> None:
         """Replay the run in the simulator, to check its properties there."""
-        with contextlib.closing(Recorded(path)) as recorded, without_output():
+        with contextlib.closing(Recorded(path)) as recorded, suppress_output():
             config = replace(
                 config_of(recorded.header, self.config.exercises), checks=self.config.checks
             )
             with simulated(config, quiet=True, replay=recorded) as made:
                 result = made.go()
             if (result.violations or self.failures) and self._is_repeated_by(result):
-                self.repetition = following(result.config, recorded)
+                self.replay_config = with_recorded_decisions(result.config, recorded)
                 self._order_failures([failure.device for failure in result.failures])
         self.properties = result.emulator.properties
         self.observers = [*result.emulator.observers]
-        if result.departure and self.config.is_unasked:
+        if result.departure and self.config.uses_default_checks:
             self._give_up(_NOT_REPEATED)
         elif result.departure:
             for guard in result.emulator.properties:
-                guard.give_up(_NOT_REPEATED, "--type async")
+                guard.mark_inconclusive(_NOT_REPEATED, "--type async")
             self.supervisor.notes.append(
                 f"The run that was checked differs from the real one: {result.departure}"
             )
@@ -322,17 +333,19 @@ class RealRun:
 
     def _give_up(self, reason: str) -> None:
         """Note that no promise can be judged."""
-        self.properties = [undecided(name, reason, "--type async") for name in self.config.promises]
+        self.properties = [
+            uncheckable_property(name, reason, "--type async") for name in self.config.promises
+        ]
 
     def _count(self) -> None:
         supervisor = self.supervisor
-        for child in (*supervisor.former, *supervisor.children.values()):
-            dropped = child.stopped.dropped if child.stopped is not None else {}
-            if child.counted:
-                self.statistics.add(child.index, child.counted, dropped)
+        for child in (*supervisor.replaced_children, *supervisor.children.values()):
+            dropped = child.stop_report.dropped if child.stop_report is not None else {}
+            if child.statistics:
+                self.statistics.add(child.index, child.statistics, dropped)
         self.statistics.elapsed = supervisor.elapsed
         self.statistics.crashes = len(supervisor.crashes)
-        self.statistics.restarts = len(supervisor.former)
+        self.statistics.restarts = len(supervisor.replaced_children)
 
     def _ended(self, interrupted: bool) -> str:
         if interrupted:
@@ -352,12 +365,12 @@ class RealRun:
 
     def print_statistics(self) -> None:
         """Print the statistics, and which devices were missing."""
-        for line in (*self.statistics.lines(), *self.supervisor.notes):
+        for line in (*self.statistics.format_lines(), *self.supervisor.notes):
             print(f"\t{line}")
 
 
 @contextlib.contextmanager
-def prepared(
+def prepared_in_processes(
     config: RunConfig,
     here: LocalDevice | None = None,
     *,
@@ -373,22 +386,24 @@ def prepared(
     what the devices of this machine log.
     Raises `UsageError` for everything that is wrong with the configuration or the exercise file.
     """
-    check(config)
-    input_limits.at_most(config.devices, input_limits.PROCESSES, "devices in real processes")
+    validate_config(config)
+    input_limits.check_limit(
+        config.devices, input_limits.MAX_PROCESSES, "devices in real processes"
+    )
     if config.type == "zeromq":
         _need_zeromq()
     config = replace(config, seed=_seed(here) if config.seed is None else config.seed)
     if (
-        _is_judged(config, here) and not config.is_unasked
+        _is_judged(config, here) and not config.uses_default_checks
     ):  # a property that cannot be made is told before the run
-        with without_output():
+        with suppress_output():
             LoadedRun(replace(config, type="async"), Scheduler(Seeded(0)))
     with contextlib.ExitStack() as stack:
         stack.enter_context(_broken_pipes_raise())
         file = None
         if record is not None:
-            file = stack.enter_context(open_for_writing(record))
-        made = RealRun(config, here, quiet, file, None if log is None else LogFiles(log))
+            file = stack.enter_context(open_recording_for_writing(record))
+        made = RealRun(config, here, quiet, file, None if log is None else LogFileWriter(log))
         stack.callback(made.supervisor.close)
         made.supervisor.start()
         announce(config)
@@ -397,7 +412,7 @@ def prepared(
 
 def _is_judged(config: RunConfig, here: LocalDevice | None) -> bool:
     """Return whether there are properties to check; unasked, only with all devices here."""
-    if config.is_unasked:
+    if config.uses_default_checks:
         return here is None and bool(config.promises)
     return config.checks not in ((), (NO_CHECKS,))
 
@@ -427,14 +442,14 @@ def _need_zeromq() -> None:
         import zmq  # noqa: F401
     except ImportError:
         raise UsageError(
-            f"--type zeromq needs the package pyzmq; type: {pip_install('pyzmq')}"
+            f"--type zeromq needs the package pyzmq; type: {format_pip_command('pyzmq')}"
         ) from None
 
 
 def _asked(config: RunConfig) -> Network:
     """Return the network of a run, with latency and FIFO order from the options."""
     network = config.network or Network()
-    if config.latency != LATENCY:
+    if config.latency != DEFAULT_LATENCY:
         low, high = (f"{one}s" for one in config.latency)
         network = replace(network, latency=Latency("uniform", low=low, high=high))
     return replace(network, fifo=config.fifo or network.fifo)

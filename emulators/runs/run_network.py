@@ -10,13 +10,13 @@ from emulators.base.errors import UsageError, describe
 from emulators.base.usage_error import closest_match
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.kernel.time_units import LATENCY
+from emulators.kernel.time_units import DEFAULT_LATENCY
 from emulators.network.scenario import Network, without_timing
 from emulators.runs.config import RunConfig
 from emulators.stdlib.loader import Loader
 
 
-def network_of(config: RunConfig, loader: Loader) -> Network | None:
+def build_network(config: RunConfig, loader: Loader) -> Network | None:
     """Return the network of a run: that of the lecture, changed by the options of the run.
 
     The classes that it names for byzantine devices are loaded; raises `UsageError` for one that
@@ -43,11 +43,11 @@ def _over_that_of_the_lecture(config: RunConfig, loader: Loader) -> Network | No
 
     lecture = current_course().get(config.lecture, Lecture())
     own = dict(lecture.network(constant)) if lecture.network else {}
-    if config.latency != LATENCY:  # the one of the command line
+    if config.latency != DEFAULT_LATENCY:  # the one of the command line
         own.pop("latency", None)
     if not own:
         return config.network
-    asked = {} if config.network is None else config.network.over(own)
+    asked = {} if config.network is None else config.network.as_overrides(own)
     return Network.parse({**own, **asked}, f"the network of {lecture}")
 
 

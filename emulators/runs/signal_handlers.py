@@ -8,15 +8,15 @@ import signal
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from emulators.runs.stuck_code import Made
+from emulators.runs.stuck_code import ActiveRun
 from emulators.simulation import watchdog
 
-ENDINGS = ("SIGINT", "SIGTERM", "SIGHUP")
+TERMINATION_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP")
 """Signals that end a run in good order: Ctrl-C, `kill`, a terminal that is closed."""
 
 
 @contextlib.contextmanager
-def interruptible(made: Made) -> Iterator[None]:
+def interruptible(made: ActiveRun) -> Iterator[None]:
     """Context manager: Ctrl-C ends the run, even if student code catches all exceptions."""
 
     def interrupt(number: int, frame: Any) -> None:
@@ -25,12 +25,14 @@ def interruptible(made: Made) -> Iterator[None]:
         if recorder is None or recorder.interrupt():
             raise KeyboardInterrupt
 
-    with handling({**dict.fromkeys(ENDINGS, interrupt), "SIGTSTP": suspend}):
+    with handle_signals(
+        {**dict.fromkeys(TERMINATION_SIGNALS, interrupt), "SIGTSTP": suspend_process}
+    ):
         yield
 
 
 @contextlib.contextmanager
-def handling(handlers: Mapping[str, Callable[[int, Any], Any]]) -> Iterator[None]:
+def handle_signals(handlers: Mapping[str, Callable[[int, Any], Any]]) -> Iterator[None]:
     """Context manager: call functions for signals such as SIGINT; keep those that `nohup`
     ignores.
     """
@@ -49,7 +51,7 @@ def handling(handlers: Mapping[str, Callable[[int, Any], Any]]) -> Iterator[None
             signal.signal(number, handler)
 
 
-def suspend(number: int, frame: Any) -> None:
+def suspend_process(number: int, frame: Any) -> None:
     """Suspend this process, as Ctrl-Z does, and tell the watchdog."""
     watchdog.suspend_alarm()
     os.kill(os.getpid(), signal.SIGSTOP)

@@ -16,10 +16,10 @@ if TYPE_CHECKING:
     from emulators.runs.run import Result
     from emulators.simulation.simulation import Simulation
 
-ENDLESS = "make sure that the loop ends, and do not catch every exception inside it"
+ENDLESS_LOOP_HINT = "make sure that the loop ends, and do not catch every exception inside it"
 
 
-class Made(Protocol):
+class ActiveRun(Protocol):
     """Interface of a run that may have to be ended: an ordinary or a stepped one."""
 
     @property
@@ -30,21 +30,21 @@ class Made(Protocol):
         """Return the result of the run so far."""
 
 
-def does_not_end(place: SourceLocation) -> str:
+def describe_stuck_code(place: SourceLocation) -> str:
     """Return in words that the code at a place cannot be interrupted."""
     return f"the code at {place} does not end and cannot be interrupted"
 
 
-def say(place: SourceLocation) -> None:
+def print_stuck_code(place: SourceLocation) -> None:
     """Print that the code at a place does not end, with its line and a hint."""
     print(
-        f"The run cannot continue: {does_not_end(place)}\n      {place.source}\n  try: {ENDLESS}",
+        f"The run cannot continue: {describe_stuck_code(place)}\n      {place.source}\n  try: {ENDLESS_LOOP_HINT}",
         file=sys.stderr,
     )
 
 
 @contextlib.contextmanager
-def last_words(say: Callable[[SourceLocation], object]) -> Iterator[None]:
+def on_stuck_code(say: Callable[[SourceLocation], object]) -> Iterator[None]:
     """Context manager: call `say` if the watchdog cannot interrupt student code.
 
     `say` prints to the streams that were in use when the block began, not into a later capture.
@@ -52,7 +52,7 @@ def last_words(say: Callable[[SourceLocation], object]) -> Iterator[None]:
     streams = sys.stdout, sys.stderr
 
     def speak(place: SourceLocation) -> None:
-        sys.stdout, sys.stderr = map(OutputOfOneThread, streams)
+        sys.stdout, sys.stderr = map(SingleThreadOutput, streams)
         say(place)
 
     before, watchdog.on_unresponsive = watchdog.on_unresponsive, speak
@@ -62,14 +62,14 @@ def last_words(say: Callable[[SourceLocation], object]) -> Iterator[None]:
         watchdog.on_unresponsive = before
 
 
-class OutputOfOneThread(io.TextIOBase):
+class SingleThreadOutput(io.TextIOBase):
     """Output stream that accepts text of one thread and discards that of all others.
 
     It is kept until the process ends. The stuck code may be in the middle of a `print` when the
     stream is replaced, and `print` does not keep it alive: to free it would crash Python.
     """
 
-    _kept: ClassVar[list[OutputOfOneThread]] = []
+    _kept: ClassVar[list[SingleThreadOutput]] = []
 
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
@@ -90,27 +90,27 @@ class OutputOfOneThread(io.TextIOBase):
 
 
 @contextlib.contextmanager
-def printing_to(stream: TextIO) -> Iterator[None]:
+def redirect_output(stream: TextIO) -> Iterator[None]:
     """Context manager: redirect standard output. What stuck code prints is still discarded."""
-    is_stuck = isinstance(sys.stdout, OutputOfOneThread)
-    with contextlib.redirect_stdout(OutputOfOneThread(stream) if is_stuck else stream):
+    is_stuck = isinstance(sys.stdout, SingleThreadOutput)
+    with contextlib.redirect_stdout(SingleThreadOutput(stream) if is_stuck else stream):
         yield
     stream.flush()
 
 
-def _hopeless(made: Made, place: SourceLocation) -> Failure:
+def _hopeless(made: ActiveRun, place: SourceLocation) -> Failure:
     task = made.emulator.scheduler.current
     return Failure(
         device=getattr(getattr(task, "owner", None), "index", None),
-        when=made.emulator.when(),
+        when=made.emulator.describe_time(),
         problem=f"{Unresponsive()}, and it cannot be interrupted",
         place=place,
-        hint=ENDLESS,
+        hint=ENDLESS_LOOP_HINT,
     )
 
 
-def speaking(
-    made: Made, finish: Callable[[Result], object]
+def finish_if_stuck(
+    made: ActiveRun, finish: Callable[[Result], object]
 ) -> contextlib.AbstractContextManager[None]:
     """Context manager: if student code cannot be interrupted, `finish` with the result so far.
 
@@ -118,7 +118,7 @@ def speaking(
     """
 
     def speak(place: SourceLocation) -> None:
-        made.emulator.findings.report(_hopeless(made, place))
+        made.emulator.diagnostics.report(_hopeless(made, place))
         finish(made.result())
 
-    return last_words(speak)
+    return on_stuck_code(speak)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import listed
 from emulators.course.declaration import NO_LECTURE, Algorithm
-from emulators.network.fault_kinds import FAULT_KINDS, OF_ATTACK, OF_EVENT
+from emulators.network.fault_kinds import FAULT_BY_ATTACK, FAULT_BY_EVENT, FAULT_KINDS
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
 from emulators.trace.statistics import Statistics
@@ -16,7 +16,7 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.network.actions import Action
 
 
-def unpromised(
+def describe_untolerated_faults(
     config: RunConfig, statistics: Statistics, liars: Collection[int], too_late: Iterable[str] = ()
 ) -> str:
     """Return in words under which conditions of a run nothing is promised, or an empty text.
@@ -25,15 +25,15 @@ def unpromised(
     """
     if config.lecture == NO_LECTURE:
         return ""
-    declared, actions = config.declared, {action.kind for action in config.actions}
+    declared, actions = config.declared_algorithm, {action.kind for action in config.actions}
     happened = {*_faults(config, statistics), *(["byzantine"] if liars else [])}
     happened |= {*_faults_of_attack(config, statistics, liars)}
-    late = {OF_EVENT[kind].name for kind in too_late if kind in OF_EVENT}
+    late = {FAULT_BY_EVENT[kind].name for kind in too_late if kind in FAULT_BY_EVENT}
     late.discard("byzantine")  # a liar may have lied before without changing a message
     happened = (happened | actions & {"timeout"}) - {*(declared.survives or ()), *late}
     if not _needs_timely_messages(declared):
         happened.discard("timeout")
-    words = [kind.cause for name, kind in FAULT_KINDS.items() if name in happened]
+    words = [kind.label for name, kind in FAULT_KINDS.items() if name in happened]
     parts = [f"is not meant to survive {listed(words)}"] if words else []
     in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)
     if declared.in_rounds and (not in_rounds or "swap" in actions):
@@ -41,15 +41,15 @@ def unpromised(
     return f"{config.algorithm} {', and '.join(parts)}" if parts else ""
 
 
-def beyond_model(config: RunConfig, action: Action) -> str:
+def describe_untolerated_action(config: RunConfig, action: Action) -> str:
     """Return in words that an action is outside the model of an algorithm, or an empty text."""
-    if config.lecture == NO_LECTURE or not action.fault:
+    if config.lecture == NO_LECTURE or not action.fault_name:
         return ""
-    declared, name = config.declared, action.fault
+    declared, name = config.declared_algorithm, action.fault_name
     is_beyond = name not in (declared.survives or ())
     if name == "timeout":
         is_beyond = _needs_timely_messages(declared)
-    return f"{config.algorithm} is not meant to survive {FAULT_KINDS[name].cause}" * is_beyond
+    return f"{config.algorithm} is not meant to survive {FAULT_KINDS[name].label}" * is_beyond
 
 
 def _needs_timely_messages(declared: Algorithm) -> bool:
@@ -63,7 +63,7 @@ def _faults(config: RunConfig, counted: Statistics) -> Iterator[str]:
     Those of a lecture's own network are what its algorithms are made for.
     """
     network, plan = config.network or Network(), config.plan
-    links, actions = network.links, {action.fault for action in config.actions}
+    links, actions = network.links, {action.fault_name for action in config.actions}
     loses = (
         network.loss
         or (plan and plan.losses)
@@ -96,12 +96,12 @@ def _faults_of_attack(
         if fault.kind == "crash":
             back = (later.device for later in faults[place:] if later.kind == "restart")
             yield "crash" if fault.lasts is None and fault.device not in back else "restart"
-        elif OF_ATTACK[fault.kind].is_normal:
+        elif FAULT_BY_ATTACK[fault.kind].is_always_allowed:
             continue
         elif fault.message is None or fault.message.sender not in liars:
-            yield OF_ATTACK[fault.kind].name
+            yield FAULT_BY_ATTACK[fault.kind].name
     if config.has_own_clocks:  # such a run may end before a device is back
-        may_return = "restart" in (config.declared.survives or ())
+        may_return = "restart" in (config.declared_algorithm.survives or ())
         found = {
             "delay": True,
             "loss": counted.lost and not counted.crashes,

@@ -10,8 +10,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import DEADLOCK, UsageError, devices, listed, wait
-from emulators.check.describe_violations import mentioned
+from emulators.base.errors import DEADLOCK_PROBLEM, UsageError, devices, listed, wait_or_waits
+from emulators.check.describe_violations import devices_mentioned_in
 from emulators.check.judgement import (
     BAD,
     BLOCKED,
@@ -19,14 +19,14 @@ from emulators.check.judgement import (
     NOT_JUDGED,
     OPEN,
     VIOLATED,
-    Judgement,
-    exempt_in_words,
+    PropertyVerdict,
+    describe_exemptions,
 )
-from emulators.check.setbacks import Setback, Setbacks
+from emulators.check.setbacks import FaultLog, FaultSummary
 from emulators.check.violation import Violation
 from emulators.course.unfinished import UNTOUCHED, open_parts
-from emulators.runs.config import NO_CHECKS, REAL, RunConfig, exercise_file
-from emulators.runs.unpromised import unpromised
+from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
+from emulators.runs.unpromised import describe_untolerated_faults
 
 if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result
@@ -37,25 +37,25 @@ _OPTIONS_OF_LIMITS = {
     "seconds": "--max-time",
     "messages": "--max-messages",
 }
-BY_HAND = "the automatic clients were switched off"
+CLIENTS_OFF_REASON = "the automatic clients were switched off"
 
 
 @dataclass(frozen=True)
-class Verdict:
+class RunVerdict:
     """The verdict of a run: a `headline`, and `notes` on what it rests on.
 
-    Its `tone` is `GOOD` only if something was judged and all holds. `ending` is the part of the
-    headline that says how the run has ended, if it has one. `setbacks` are those of the notes that
-    name losses, crashes and liars, and `assumed` is the one on assumptions that actions broke.
+    Its `tone` is `GOOD` only if something was judged and all holds. `outcome_text` is the part of the
+    headline that says how the run has ended, if it has one. `setback_notes` are those of the notes that
+    name losses, crashes and liars, and `assumption_note` is the one on assumptions that actions broke.
     """
 
     tone: str
     headline: str
     notes: Sequence[str] = ()
-    judgements: Sequence[Judgement] = ()
-    ending: str = ""
-    setbacks: Sequence[str] = ()
-    assumed: str = ""
+    judgements: Sequence[PropertyVerdict] = ()
+    outcome_text: str = ""
+    setback_notes: Sequence[str] = ()
+    assumption_note: str = ""
 
     def __str__(self) -> str:
         if not self.notes:
@@ -68,19 +68,23 @@ class Verdict:
         return {"tone": self.tone, "text": str(self)}
 
 
-def verdict_of(result: Result) -> Verdict:
+def verdict_of(result: Result) -> RunVerdict:
     """Return the verdict of a run that is over, with the assumptions that actions have broken."""
     verdict = _plain_verdict(result)
     if not result.config.actions or result.todos or result.departure:
         return verdict
-    from emulators.runs.assumptions import broken_assumptions
+    from emulators.runs.assumptions import describe_broken_assumptions
 
     verdict = _with_open_requests(verdict, result)
-    broken = broken_assumptions(result.config, result.emulator, verdict.tone == BAD)
-    return replace(verdict, notes=[*verdict.notes, broken], assumed=broken) if broken else verdict
+    broken = describe_broken_assumptions(result.config, result.emulator, verdict.tone == BAD)
+    return (
+        replace(verdict, notes=[*verdict.notes, broken], assumption_note=broken)
+        if broken
+        else verdict
+    )
 
 
-def _with_open_requests(verdict: Verdict, result: Result) -> Verdict:
+def _with_open_requests(verdict: RunVerdict, result: Result) -> RunVerdict:
     """Return a verdict that is not good while a device has not done what it was asked to."""
     left = (
         [] if _is_cut(result) or result.ended == "interrupted" else result.emulator.open_requests()
@@ -89,13 +93,13 @@ def _with_open_requests(verdict: Verdict, result: Result) -> Verdict:
     if not notes or verdict.tone == BAD or verdict.headline.startswith("Blocked"):
         return replace(verdict, notes=[*verdict.notes, *notes])
     headline = verdict.headline.replace("Finished", "Not finished", 1)
-    ending = verdict.ending.replace("Finished", "Not finished", 1)
+    ending = verdict.outcome_text.replace("Finished", "Not finished", 1)
     return replace(
-        verdict, tone=OPEN, headline=headline, ending=ending, notes=[*notes, *verdict.notes]
+        verdict, tone=OPEN, headline=headline, outcome_text=ending, notes=[*notes, *verdict.notes]
     )
 
 
-def _plain_verdict(result: Result) -> Verdict:
+def _plain_verdict(result: Result) -> RunVerdict:
     """Return first what is the cause of the rest: a missing part, a failure, a violation."""
     config, todos = result.config, _todos(result)
     judgements = judgements_of(result, todos)
@@ -104,34 +108,38 @@ def _plain_verdict(result: Result) -> Verdict:
     also = [f"violated: {names}"] if names else []
     if result.ended == "interrupted":
         headline = "Interrupted: these are the results so far"
-        return Verdict(BAD if violated else OPEN, headline, also, judgements)
+        return RunVerdict(BAD if violated else OPEN, headline, also, judgements)
     if result.departure:
-        return Verdict(BAD, "The replay departs from its recording", also, judgements)
+        return RunVerdict(BAD, "The replay departs from its recording", also, judgements)
     liars, too_late = result.emulator.liars, _too_late(result, violated)
-    beyond = [*filter(None, [unpromised(config, result.statistics, liars, too_late)])]
+    beyond = [
+        *filter(None, [describe_untolerated_faults(config, result.statistics, liars, too_late)])
+    ]
     if _recorded(result, judgements):
         return _verdict_of_properties(result, judgements, beyond)
     if todos:
         failed = [_failure(result).lower()[:1] + _failure(result)[1:]] if result.failures else []
         headline = f"Not implemented yet: {'; '.join(todos)}"
-        return Verdict(BAD if failed else OPEN, headline, failed, judgements)
-    if result.failures and result.failures[0].problem != DEADLOCK:
-        return Verdict(BAD, _failure(result), [*also, *beyond], judgements, "Ended with an error")
-    if result.failures or is_stuck(result):
+        return RunVerdict(BAD if failed else OPEN, headline, failed, judgements)
+    if result.failures and result.failures[0].problem != DEADLOCK_PROBLEM:
+        return RunVerdict(
+            BAD, _failure(result), [*also, *beyond], judgements, "Ended with an error"
+        )
+    if result.failures or is_deadlock(result):
         headline, also = (_failure(result), also) if result.failures else (_deadlock(result), [])
         hit = _setback_notes(result)
-        return Verdict(
+        return RunVerdict(
             BAD, headline, [*hit, *also, *beyond], judgements, "No device can continue", hit
         )
     return _verdict_of_properties(result, judgements, beyond)
 
 
 def _verdict_of_properties(
-    result: Result, judgements: Sequence[Judgement], beyond: Sequence[str]
-) -> Verdict:
+    result: Result, judgements: Sequence[PropertyVerdict], beyond: Sequence[str]
+) -> RunVerdict:
     """Return the verdict of a run without a failure; `beyond` is what nothing was promised for."""
     config, violated = result.config, _violated(judgements)
-    ending, exempt = _ending(result), [*filter(None, [exempt_in_words(*judgements)])]
+    ending, exempt = _ending(result), [*filter(None, [describe_exemptions(*judgements)])]
     short = ending.partition(" (")[0]
     if violated:
         first = _recorded(result, judgements) or violated[0]
@@ -140,61 +148,63 @@ def _verdict_of_properties(
         also = [f"also violated: {listed(other.name for other in others)}"] if others else []
         reason = "".join(first.detail.splitlines()[:1])
         is_missing = first.violation is not None and first.violation.at_end
-        hit = _setback_notes(result, mentioned(reason)) if is_missing else []
+        hit = _setback_notes(result, devices_mentioned_in(reason)) if is_missing else []
         notes = [*hit, *_cut_off(result) * is_missing, *also, *exempt, *beyond]
-        return Verdict(BAD, f"{ending}, {word} {reason}", notes, judgements, short, hit)
+        return RunVerdict(BAD, f"{ending}, {word} {reason}", notes, judgements, short, hit)
     hit = _setback_notes(result) if ending.startswith("Not") else []
     beyond = beyond if config.actions else []  # who has acted wants to know, however it ends
     if not judgements:
         notes = [*hit, f"nothing was checked ({_why_unchecked(config)})", *beyond]
-        return Verdict(OPEN, ending, notes, (), short, hit)
+        return RunVerdict(OPEN, ending, notes, (), short, hit)
     ordered = sorted(judgements, key=lambda judgement: judgement.tone != GOOD)
     if blocked := [found for found in judgements if found.outcome == BLOCKED]:
         notes = [str(found) for found in ordered if found.outcome != BLOCKED]
-        return Verdict(OPEN, f"Blocked: {blocked[0].detail}", [*notes, *beyond], judgements)
+        return RunVerdict(OPEN, f"Blocked: {blocked[0].detail}", [*notes, *beyond], judgements)
     is_good = ordered[-1].tone == GOOD and not (ending.startswith("Not") or _is_cut(result))
     notes = [*hit, *map(str, ordered), *exempt, *beyond]
-    return Verdict(GOOD if is_good else OPEN, ending, notes, judgements, short, hit)
+    return RunVerdict(GOOD if is_good else OPEN, ending, notes, judgements, short, hit)
 
 
-def beyond_by_hand(result: Result, judgements: Sequence[Judgement], step: int) -> str:
+def describe_actions_beyond_model(
+    result: Result, judgements: Sequence[PropertyVerdict], step: int
+) -> str:
     """Return in words what a person has done up to a step for which nothing is promised."""
     actions = tuple(action for action in result.config.actions if action.step <= step)
     if not actions:
         return ""
-    from emulators.runs.assumptions import broken_assumptions
+    from emulators.runs.assumptions import describe_broken_assumptions
 
     config = replace(result.config, actions=actions)
     too_late = _too_late(result, _violated(judgements))
-    beyond = unpromised(config, result.statistics, result.emulator.liars, too_late)
-    return beyond or broken_assumptions(config, result.emulator, has_failed=True)
+    beyond = describe_untolerated_faults(config, result.statistics, result.emulator.liars, too_late)
+    return beyond or describe_broken_assumptions(config, result.emulator, has_failed=True)
 
 
-def _too_late(result: Result, violated: Sequence[Judgement]) -> set[str]:
+def _too_late(result: Result, violated: Sequence[PropertyVerdict]) -> set[str]:
     """Return the kinds of faults that began only after a run had gone wrong, or never."""
     if _is_in_processes(result):
         return set()
-    seen = Setbacks.of(result.emulator)
+    seen = FaultLog.for_run(result.emulator)
     found = (judgement.violation for judgement in violated)
     shown = (violation.events for violation in found if violation and not violation.at_end)
     times = [max(event[1] for event in events) for events in shown if events]
-    times += [] if seen.first_failure is None else [seen.first_failure]
-    late = seen.later_than(min(times)) if times else set()
-    has_timed_out = any(port.ahead for port in result.emulator.ports.values())
+    times += [] if seen.first_failure_time is None else [seen.first_failure_time]
+    late = seen.kinds_first_seen_after(min(times)) if times else set()
+    has_timed_out = any(port.ticks_ahead for port in result.emulator.ports.values())
     return late if has_timed_out else late | {"timeout"}
 
 
 def _cut_off(result: Result) -> list[str]:
     """Return a note if the servers of a run were stopped while messages were in transit."""
-    count = 0 if _is_in_processes(result) else result.emulator.servers.cut_off
+    count = 0 if _is_in_processes(result) else result.emulator.server_monitor.messages_cut_off
     messages = f"{count} message{'s' * (count > 1)}"
     return [f"the servers were stopped with {messages} in transit (see `lingers`)"] * (count > 0)
 
 
-def setbacks_of(result: Result, waiting: Collection[int]) -> list[Setback]:
+def setbacks_of(result: Result, waiting: Collection[int]) -> list[FaultSummary]:
     """Return the crashes and losses of a run in which some devices are left `waiting`."""
-    seen = Setbacks.of(result.emulator)
-    return [*filter(None, [seen.crash(), seen.loss(waiting)])]
+    seen = FaultLog.for_run(result.emulator)
+    return [*filter(None, [seen.summarize_crashes(), seen.summarize_losses(waiting)])]
 
 
 def _setback_notes(result: Result, waiting: Collection[int] | None = None) -> list[str]:
@@ -207,25 +217,27 @@ def _setback_notes(result: Result, waiting: Collection[int] | None = None) -> li
     return [*notes, f"{devices(liars)} may lie"] if liars else notes
 
 
-def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:
+def judgements_of(result: Result, todos: Sequence[str]) -> list[PropertyVerdict]:
     """Return what each property says of a run so far, in which some parts are left to do.
 
     Nothing holds of a run that lacks a part or has failed. Unless somebody has asked, neither is
     it blamed for what follows from that.
     """
-    emulator, is_unasked = result.emulator, result.config.is_unasked
+    emulator, is_unasked = result.emulator, result.config.uses_default_checks
     is_cut = _is_cut(result)
     has_failed = any(failure.fatal and failure.device is not None for failure in result.failures)
     reason = "the program is not implemented yet" if todos else ""
     reason = reason or ("a device has failed" if has_failed else "")
-    stuck = is_stuck(result)
-    is_deadlocked = stuck or any(failure.problem == DEADLOCK for failure in result.failures)
+    stuck = is_deadlock(result)
+    is_deadlocked = stuck or any(failure.problem == DEADLOCK_PROBLEM for failure in result.failures)
 
-    waived = result.config.workload().waived if result.config.is_live else ()
+    waived = result.config.workload().waived_properties if result.config.is_live else ()
 
-    def fair(judgement: Judgement) -> Judgement:
+    def fair(judgement: PropertyVerdict) -> PropertyVerdict:
         if judgement.name.partition("=")[0] in waived and judgement.tone != GOOD:
-            return Judgement(judgement.name, judgement.sentence, NOT_JUDGED, BY_HAND)
+            return PropertyVerdict(
+                judgement.name, judgement.sentence, NOT_JUDGED, CLIENTS_OFF_REASON
+            )
         violation, why = judgement.violation, reason if judgement.tone == GOOD else ""
         if judgement.name == "deadlock" and stuck and not todos:
             waiting = violation or Violation("deadlock", judgement.sentence, _waiting(result))
@@ -234,9 +246,13 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:
         if violation and (is_unasked or is_too_soon) and (todos or violation.at_end):
             why = reason or ("the devices wait forever" if is_deadlocked else "")
             why = why or ("the recording ends before the run does" if is_cut else "")
-        return Judgement(judgement.name, judgement.sentence, NOT_JUDGED, why) if why else judgement
+        return (
+            PropertyVerdict(judgement.name, judgement.sentence, NOT_JUDGED, why)
+            if why
+            else judgement
+        )
 
-    found = [guard.judgement() for guard in emulator.properties]
+    found = [guard.verdict() for guard in emulator.properties]
     if result.config.finding is None:
         return [*map(fair, found)]
     recorded, *others = found
@@ -245,12 +261,12 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:
     return [recorded, *(fair(other) for other in others if other.name != recorded.name)]
 
 
-def _recorded(result: Result, judgements: Sequence[Judgement]) -> Judgement | None:
+def _recorded(result: Result, judgements: Sequence[PropertyVerdict]) -> PropertyVerdict | None:
     """Return the violation that the recording of a run has kept, if it is true of the run."""
     return judgements[0] if result.config.finding and judgements[0].violation else None
 
 
-def is_stuck(result: Result) -> bool:
+def is_deadlock(result: Result) -> bool:
     """Return whether a run has ended in a deadlock. Servers with nothing more to do are in none.
 
     The recording of a search has no clock, and ends as soon as nothing is on its way to those who
@@ -262,19 +278,21 @@ def is_stuck(result: Result) -> bool:
     if emulator.deadlocked or emulator.stopped_by != "moves" or result.failures:
         return emulator.deadlocked
     section = emulator.critical_section
-    is_waiting = section.requests is not None and section.requests.is_waiting and not section.inside
+    is_waiting = (
+        section.requests is not None and section.requests.has_waiters and not section.inside
+    )
     has_other_cause = any(not violation.at_end for violation in result.violations)
     return is_waiting and not emulator.statistics.in_flight and not has_other_cause
 
 
 def _is_in_processes(result: Result) -> bool:
     """Return whether a run has happened in real processes, and not as their replay."""
-    return result.config.type in REAL and not result.config.real_run
+    return result.config.type in REAL_PROCESS_TYPES and not result.config.real_run
 
 
 def _waiting(result: Result) -> str:
     standing = result.emulator.standing
-    return f"{devices(standing)} {wait(standing)} forever"
+    return f"{devices(standing)} {wait_or_waits(standing)} forever"
 
 
 def _deadlock(result: Result) -> str:
@@ -286,7 +304,7 @@ def _is_cut(result: Result) -> bool:
     return result.emulator.stopped_by == "moves" or not getattr(result.emulator, "ended", True)
 
 
-def _violated(judgements: Sequence[Judgement]) -> list[Judgement]:
+def _violated(judgements: Sequence[PropertyVerdict]) -> list[PropertyVerdict]:
     """Return the violated ones: first what happened in the run, then what its end lacks."""
     found = [judgement for judgement in judgements if judgement.violation]
     return sorted(found, key=lambda found: bool(found.violation and found.violation.at_end))
@@ -333,8 +351,8 @@ def _failure(result: Result) -> str:
     if failed and emulator.stopped_by in ("time", "failure"):
         have = "has" if len(failed) == 1 else "have"
         return f"Stopped: {devices(failed)} {have} failed, and the others did not end"
-    if first.problem == DEADLOCK:
-        is_known = is_stuck(result) and emulator.standing
+    if first.problem == DEADLOCK_PROBLEM:
+        is_known = is_deadlock(result) and emulator.standing
         return _deadlock(result) if is_known else "Deadlock: the devices wait forever"
     where = "" if first.device is None else f" at device {first.device}"
     return f"Failed{where}: {' '.join(first.problem.split())}"
@@ -345,4 +363,8 @@ def _why_unchecked(config: RunConfig) -> str:
         return f"--check {NO_CHECKS}"
     if not config.promises:
         return f"{config.algorithm} promises nothing"
-    return "the other devices run elsewhere" if config.is_unasked else "no property was requested"
+    return (
+        "the other devices run elsewhere"
+        if config.uses_default_checks
+        else "no property was requested"
+    )

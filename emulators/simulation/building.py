@@ -8,17 +8,17 @@ from contextlib import AbstractContextManager, nullcontext
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.errors import (
-    IsGiven,
-    nothing_given,
+    ProvidedCodeTest,
+    never_provided,
 )
-from emulators.inspection.legacy_syntax import factory_uses_calls
+from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
 from emulators.kernel.coroutines import CoroutineBackend
 from emulators.kernel.decisions import Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import Limits
 from emulators.Medium import CallMedium, Medium
 from emulators.network.clocks import draw_clocks
-from emulators.network.scenario import Network, fifo_channels
+from emulators.network.scenario import Network, fifo_mode
 from emulators.options.run_options import ConfigOptions
 from emulators.simulation import watchdog
 from emulators.simulation.critical_section import CriticalSection
@@ -26,9 +26,14 @@ from emulators.simulation.deadlock import DeadlockDetector
 from emulators.simulation.device_code import DeviceCode
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.faults.fault_injector import FaultInjector
-from emulators.simulation.findings import Findings
-from emulators.simulation.hints.wrong_addresses import WrongAddresses
-from emulators.simulation.judges import Judge, Judges, Run, traitors
+from emulators.simulation.findings import Diagnostics
+from emulators.simulation.hints.wrong_addresses import AddressChecker
+from emulators.simulation.judges import (
+    PropertyChecker,
+    PropertyCheckers,
+    RunT,
+    declared_faulty_devices,
+)
 from emulators.simulation.medium_calls import MediumCalls
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import (
@@ -36,10 +41,10 @@ from emulators.simulation.port import (
     Port,
 )
 from emulators.simulation.reporting import Reporting
-from emulators.simulation.servers import Servers
+from emulators.simulation.servers import ServerMonitor
 from emulators.simulation.timing.interface import Timing
 from emulators.simulation.watchdog import rare_garbage_collection
-from emulators.trace.console_and_log_files import Console
+from emulators.trace.console_and_log_files import ConsolePrinter
 from emulators.trace.statistics import Statistics
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
@@ -48,17 +53,17 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.network.attack import Attack
     from emulators.simulation.faults.attack_injector import AttackInjector
 
-    class _Attacker(Protocol[Run]):
+    class _Attacker(Protocol[RunT]):
         """Interface of an adversary."""
 
-        def attach_to(self, run: Run, injector: AttackInjector) -> None:
+        def attach_to(self, run: RunT, injector: AttackInjector) -> None:
             """Connect the adversary to a run, before the devices are constructed."""
 
         def begin(self) -> None:
             """Prepare for the run, whose devices are constructed and have not begun."""
 
 
-class Building(MediumCalls, Reporting):
+class SimulationBuilder(MediumCalls, Reporting):
     """The part of a simulation that puts the others together, and attaches those who watch it.
 
     `kind(index, number_of_devices, medium)` makes a device. `seed` (drawn when None) decides the
@@ -87,14 +92,14 @@ class Building(MediumCalls, Reporting):
         scheduler: Scheduler | None = None,
         carrier: CoroutineBackend | None = None,
         statistics: bool = True,
-        properties: Iterable[Judge[Self]] = (),
+        properties: Iterable[PropertyChecker[Self]] = (),
         network: Network | None = None,
-        console: Console | None = None,
+        console: ConsolePrinter | None = None,
         within: Callable[[], AbstractContextManager[None]] = nullcontext,
         first_release: bool = False,
         second_release: bool = False,
         third_release: bool = False,
-        is_given: IsGiven = nothing_given,
+        is_given: ProvidedCodeTest = never_provided,
         adversary: _Attacker[Self] | None = None,
         attack: Attack | None = None,
         run_options: ConfigOptions | None = None,
@@ -104,7 +109,7 @@ class Building(MediumCalls, Reporting):
         """The seed that reproduces the run."""
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
         self.limits = limits or Limits()
-        self.fifo = fifo_channels(fifo, network)
+        self.fifo = fifo_mode(fifo, network)
         self.first_release, self.second_release = first_release, second_release
         self.third_release = third_release or first_release or second_release
         self.closed = False
@@ -115,13 +120,13 @@ class Building(MediumCalls, Reporting):
         """The number of rounds so far, in a synchronous run."""
         self.due_rounds = {}
         self.sent = 0
-        self.most_messages = self.limits.messages or sys.maxsize
-        self.known_types = set()
+        self.max_messages = self.limits.messages or sys.maxsize
+        self.known_message_types = set()
         self.clocks = draw_clocks(network.clocks if network else (), number_of_devices, self.seed)
 
-        self.observers = Observers(self.scheduler, self.when)
-        self.findings = Findings(self.scheduler, self.observers, self.when, is_given)
-        self.wrong_addresses = WrongAddresses(self.findings, self.ports, self.neighbors)
+        self.observers = Observers(self.scheduler, self.describe_time)
+        self.diagnostics = Diagnostics(self.scheduler, self.observers, self.describe_time, is_given)
+        self.address_checker = AddressChecker(self.diagnostics, self.ports, self.neighbors)
         self.critical_section = CriticalSection(self.observers)
         load, mix = self.run_options.load, self.run_options.mix
         self.critical_section.is_low_load = load == "low" or "low_load" in mix
@@ -133,9 +138,11 @@ class Building(MediumCalls, Reporting):
         for observer in (*observers, *([self.statistics] if statistics else [])):
             self.observe(observer)
         attached = [judge.attach_to(self) for judge in self.properties]
-        self._traitors = traitors(self.properties)
-        self._judges: Judges[Self] = Judges(attached, self.observers, number_of_devices)
-        console = console or Console(messages=not quiet, reports=reports)
+        self._declared_faulty = declared_faulty_devices(self.properties)
+        self._checkers: PropertyCheckers[Self] = PropertyCheckers(
+            attached, self.observers, number_of_devices
+        )
+        console = console or ConsolePrinter(messages=not quiet, reports=reports)
         self.observe(console)
 
         self.scheduler.attach(carrier)
@@ -149,21 +156,21 @@ class Building(MediumCalls, Reporting):
             from emulators.simulation.faults.thread_switches import ThreadSwitches
 
             ThreadSwitches.of(self).probability = self.run_options.thread_switches
-        console.liars = self.liars
+        console.byzantine_devices = self.liars
         self.graph = self.fault_injector.graph if self.fault_injector else None
         self.serializer = None
         self.timing = timing(self)
         self._code = DeviceCode(kind, within, self.in_steps)
         with self.active_run(), rare_garbage_collection():
-            self._build(CallMedium if factory_uses_calls(kind) else Medium)
+            self._build(CallMedium if factory_uses_legacy_syntax(kind) else Medium)
 
     def observe(self, observer: object) -> None:
         """Add an observer, which hears of every event from now on."""
         self.observers.add(observer)
 
-    def judge(self: Self) -> None:
+    def run_final_checks(self: Self) -> None:
         """Let all properties check, once, what can only be decided when the run is over."""
-        self._judges.end(self)
+        self._checkers.end(self)
 
     def _let_attack(self: Self, attack: Attack | None) -> None:
         from emulators.simulation.faults.attack_injector import AttackInjector
@@ -178,7 +185,9 @@ class Building(MediumCalls, Reporting):
     def _build(self, style: type[Medium]) -> None:
         ports, injector = self.ports, self.fault_injector
         for index in self._ids:
-            faulty = injector is not None and (index in injector.liars or injector.pauses(index))
+            faulty = injector is not None and (
+                index in injector.byzantine_behaviors or injector.has_pauses(index)
+            )
             is_controlled = faulty or self.in_steps or self.timing.controls_devices
             kind = ControlledPort if is_controlled else Port
             ports[index] = kind(index, style(index, self), self)
@@ -190,13 +199,13 @@ class Building(MediumCalls, Reporting):
                 port.reachable = {near: ports[near] for near in (index, *self.neighbors(index))}
         self.connect_ports()
         with self.watchdog:
-            for port in self.unfinished():
+            for port in self.running_ports():
                 self.lifecycle.construct(port)
         self.device_list = [port.device for port in ports.values() if port.device is not None]
         self._code.add_classes_of(self.device_list)
-        self.servers = Servers(self)
-        if self.servers.indices:
-            self.observe(self.servers)
+        self.server_monitor = ServerMonitor(self)
+        if self.server_monitor.indices:
+            self.observe(self.server_monitor)
         for port in self.ports.values():
             if not port.ended:
-                port.main = self.scheduler.spawn(port.work, f"device {port.index}", port)
+                port.main_task = self.scheduler.spawn(port.run_main, f"device {port.index}", port)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from emulators.base.blame import OF_THE_RELEASE
+from emulators.base.blame import OLD_RELEASE_BUG_HINT
 from emulators.base.errors import MutualExclusionViolated, listed
 from emulators.base.errors import devices as named
 from emulators.simulation.observers import Observers
@@ -16,30 +16,30 @@ from emulators.trace.events import Envelope, Observer, RawEnvelope, RawEvent
 class CriticalSection:
     """The critical section of a run. `requests` is None until a device asks for it.
 
-    `is_low_load` means one request at a time; `has_load` tells whether that makes a difference.
-    `given` has the work of a person by device: what to call when it is found. While all work
-    `is_by_hand`, there is no other.
+    `is_low_load` means one request at a time; `has_drawn_work` tells whether that makes a difference.
+    `manual_work` has the work of a person by device: what to call when it is found. While all work
+    `is_manual`, there is no other.
     """
 
     def __init__(self, observers: Observers) -> None:
         self._observers = observers
         self.inside: set[int] = set()
-        self.requests: OpenRequests | None = None
-        self.is_low_load = self.has_load = self.is_by_hand = False
-        self.given: dict[int, Callable[[], object]] = {}
+        self.requests: WaitForGraph | None = None
+        self.is_low_load = self.has_drawn_work = self.is_manual = False
+        self.manual_work: dict[int, Callable[[], object]] = {}
 
     def offers_work(self, draw: Callable[[int], int], devices: int) -> bool:
         """Return whether an idle device gets work, by a number that it draws."""
-        self.has_load = True
+        self.has_drawn_work = True
         if not self.is_low_load:
             return draw(2) == 1
-        is_wanted = self.inside or (self.requests is not None and self.requests.is_waiting)
+        is_wanted = self.inside or (self.requests is not None and self.requests.has_waiters)
         return not is_wanted and draw(2 * devices) == 1  # seldom, so that it is not the first
 
     def ask(self, index: int) -> None:
         """Record that a device wants to enter."""
         if self.requests is None:
-            self.requests = OpenRequests()
+            self.requests = WaitForGraph()
             self._observers.add(self.requests)
         self._observers.emit("ask", index)
 
@@ -61,7 +61,7 @@ class CriticalSection:
             self._observers.emit("leave", index)
 
 
-class OpenRequests(Observer):
+class WaitForGraph(Observer):
     """Observer that keeps the wait-for graph of mutual exclusion: requests without an answer.
 
     What a device sends at the moment when it begins to want to enter are its requests. What it
@@ -72,38 +72,38 @@ class OpenRequests(Observer):
         self._asked: dict[int, int] = {}
         self._open: dict[int, dict[int, None]] = {}
         self._answered: dict[int, dict[int, None]] = {}
-        self.last = 0
+        self.last_event_time = 0
 
     @property
-    def is_waiting(self) -> bool:
+    def has_waiters(self) -> bool:
         """Whether some device waits for the critical section."""
         return bool(self._open)
 
     @property
-    def waiting(self) -> list[int]:
+    def waiting_devices(self) -> list[int]:
         """The devices that wait for the critical section."""
         return sorted(self._open)
 
-    def is_served_at_once(self, device: int, time: int) -> bool:
+    def entered_immediately(self, device: int, time: int) -> bool:
         """Return whether a device has asked at this time, and waits no more."""
         return self._asked.get(device) == time and device not in self._open
 
     def on_ask(self, event: RawEvent) -> None:
         """Note when a device begins to wait for the critical section."""
-        _, self.last, device, _ = event
-        self._asked[device] = self.last
+        _, self.last_event_time, device, _ = event
+        self._asked[device] = self.last_event_time
         self._open[device] = {}
 
     def on_send(self, event: RawEvent) -> None:
         """Note that a request is sent to a device, which has to answer it."""
-        _, self.last, device, envelope = event
-        if device in self._open and self._asked[device] == self.last:
+        _, self.last_event_time, device, envelope = event
+        if device in self._open and self._asked[device] == self.last_event_time:
             _, _, _, destination, _, _, _, _ = envelope
             self._open[device][destination] = None
 
     def on_receive(self, event: RawEvent) -> None:
         """Note that a request is answered."""
-        _, self.last, device, envelope = event
+        _, self.last_event_time, device, envelope = event
         if device in self._open:
             _, _, sender, _, _, _, _, sent = envelope
             if self._asked.get(sender) != sent:
@@ -119,14 +119,14 @@ class OpenRequests(Observer):
 
     def on_leave(self, event: RawEvent) -> None:
         """Note when a device leaves the critical section."""
-        _, self.last, _, _ = event
+        _, self.last_event_time, _, _ = event
 
     def on_crash(self, event: RawEvent) -> None:
         """Remove the requests of a device that crashes."""
         _, _, device, _ = event
         self._open.pop(device, None)
 
-    def lines(self) -> list[str]:
+    def describe_waits(self) -> list[str]:
         """Return a line for each device that waits to enter, naming the devices it waits for."""
         return [
             f"device {index} wants to enter the critical section"
@@ -145,14 +145,14 @@ class OpenRequests(Observer):
         return f"device {device}" + (f" (which has answered {who})" if who else "")
 
 
-def failing_after_entry(section: CriticalSection, transmit: Transmit) -> Transmit:
+def with_second_release_bug(section: CriticalSection, transmit: Transmit) -> Transmit:
     """Return `transmit` with the fault of the second release, for a recording that holds it."""
 
     def failing(target: Port, raw: RawEnvelope) -> None:
         envelope, requests = Envelope(*raw), section.requests
-        if requests is not None and requests.is_served_at_once(envelope.sender, envelope.sent):
+        if requests is not None and requests.entered_immediately(envelope.sender, envelope.sent):
             error: Any = KeyError(envelope.sender)
-            error.hint = OF_THE_RELEASE
+            error.hint = OLD_RELEASE_BUG_HINT
             raise error
         transmit(target, raw)
 

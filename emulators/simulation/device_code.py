@@ -7,16 +7,16 @@ from contextlib import AbstractContextManager
 from typing import Any
 
 from emulators.base.blame import calls_program
-from emulators.base.errors import Failure, Unresponsive, location_of_function, warning
+from emulators.base.errors import Failure, Unresponsive, location_of_function, make_warning
 from emulators.Device import Device, misspelt_methods
 from emulators.EmulatorStub import EmulatorStub
 from emulators.kernel.scheduler import Scheduler
 from emulators.MessageStub import MessageStub
-from emulators.simulation.findings import Findings
-from emulators.simulation.hints.shared_variables import SharedVariables
-from emulators.simulation.hints.suspicious_lines import slips
+from emulators.simulation.findings import Diagnostics
+from emulators.simulation.hints.shared_variables import SharedVariableDetector
+from emulators.simulation.hints.suspicious_lines import find_suspicious_lines
 from emulators.simulation.port import Port
-from emulators.stdlib.patch_imported_files import ActiveRun, PatchedNames, StandIns
+from emulators.stdlib.patch_imported_files import ActiveRun, GlobalsPatch, StandInResolver
 
 
 class DeviceCode:
@@ -34,19 +34,19 @@ class DeviceCode:
         self._sources: list[Any] = [kind]
         self._within = within
         self._in_steps = in_steps
-        self._stand_ins = StandIns()
+        self._stand_ins = StandInResolver()
         self._active_run: ActiveRun | None = None
-        self._shared_variables = SharedVariables(kind)
+        self._shared_variables = SharedVariableDetector(kind)
 
     def add_classes_of(self, devices: list[Device]) -> None:
         """Let the files that define these devices use the stand-ins, too."""
         self._sources += _classes(devices)
         self._active_run = None
 
-    def running_in(self, emulator: EmulatorStub, scheduler: Scheduler) -> ActiveRun:
+    def run_context(self, emulator: EmulatorStub, scheduler: Scheduler) -> ActiveRun:
         """Return the context manager in which the code can run."""
         if self._active_run is None or not self._in_steps:
-            names = PatchedNames(self._sources, self._stand_ins)
+            names = GlobalsPatch(self._sources, self._stand_ins)
             self._active_run = ActiveRun(emulator, scheduler, names, self._within())
         return self._active_run
 
@@ -56,7 +56,7 @@ class DeviceCode:
             yield from self._shared_variables.warnings()
         kinds = _classes(devices)
         yield from misspelt_methods(kinds)
-        yield from slips(kinds, MessageStub)
+        yield from find_suspicious_lines(kinds, MessageStub)
 
 
 def _classes(devices: list[Device]) -> list[type[Device]]:
@@ -64,12 +64,12 @@ def _classes(devices: list[Device]) -> list[type[Device]]:
 
 
 @calls_program
-def print_result(device: Device, port: Port | None, findings: Findings) -> None:
-    """Call `print_result` of a device, and report its error."""
+def print_device_result(device: Device, port: Port | None, findings: Diagnostics) -> None:
+    """Call `print_device_result` of a device, and report its error."""
     try:
         returned: object = device.print_result()  # type: ignore[func-returns-value]
     except (Exception, Unresponsive, SystemExit) as error:
-        if port is None or port.begun:
+        if port is None or port.has_started:
             findings.report_error(port, error, "in print_result")
         else:
             print(f"Device {port.index}: no result, the run ended before it started")
@@ -78,4 +78,4 @@ def print_result(device: Device, port: Port | None, findings: Findings) -> None:
         if returned is not None and code is not None and "print" not in code.co_names:
             problem = "print_result returns its result, so nothing is shown"
             hint = "print the result instead of returning it"
-            findings.warn(warning(problem, location_of_function(code), hint))
+            findings.warn(make_warning(problem, location_of_function(code), hint))

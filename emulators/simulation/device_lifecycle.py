@@ -16,16 +16,16 @@ from emulators.base.errors import (
     StudentError,
     Unresponsive,
     describe,
-    kind_of,
+    describe_type,
     location_of_error,
     location_of_function,
-    warning,
+    make_warning,
 )
 from emulators.Device import Device
-from emulators.kernel.scheduler import Scheduler, Task, Timer
+from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 from emulators.requests import LAST_REQUEST
 from emulators.simulation.critical_section import CriticalSection
-from emulators.simulation.findings import Findings
+from emulators.simulation.findings import Diagnostics
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 
         scheduler: Scheduler
         observers: Observers
-        findings: Findings
+        diagnostics: Diagnostics
         timing: Timing
         critical_section: CriticalSection
         ports: dict[Any, Port]
@@ -47,7 +47,7 @@ if TYPE_CHECKING:
 
         def check_thread(self) -> None: ...
         def leave_round(self, port: Port) -> None: ...
-        def stepped(self, receiver: Port | None) -> None: ...
+        def count_step(self, receiver: Port | None) -> None: ...
 
 
 _MADE_WITH = (
@@ -63,8 +63,8 @@ class DeviceLifecycle:
     A device that crashes does nothing more: its tasks are ended, and what they do on their way out
     reaches nobody. What its class declares as `stable` is kept for the next life.
 
-    `places` has the devices that are of a class of their own. `before_restart` is called with the
-    port of a device that comes back, `on_others_left` when one has gone and the run is not over.
+    `class_overrides` has the devices that are of a class of their own. `before_restart` is called with the
+    port of a device that comes back, `on_devices_remaining` when one has gone and the run is not over.
     """
 
     def __init__(
@@ -72,23 +72,23 @@ class DeviceLifecycle:
     ) -> None:
         self._simulation = simulation
         self._kind = kind
-        self.crashes = [0] * number_of_devices
-        self.places: dict[int, type] = {}
+        self.crash_counts = [0] * number_of_devices
+        self.class_overrides: dict[int, type] = {}
         self.before_restart: Callable[[Port], object] = lambda port: None
-        self.on_others_left: Callable[[], object] = lambda: None
+        self.on_devices_remaining: Callable[[], object] = lambda: None
         self.stays_open = False  # whether the run goes on although its devices have ended
         self._returning = 0
-        self.is_cut_short = False  # whether a device is crashing in the middle of a step
+        self.is_crashing_mid_step = False  # whether a device is crashing in the middle of a step
         self._stable: dict[int, dict[str, Any]] = {}
         self._running: Port | None = None
-        self._timers: dict[Callable[[], object], Timer] = {}
+        self._timers: dict[Callable[[], object], TimerHandle] = {}
         simulation.scheduler.on_task_end = self._task_ended
         simulation.scheduler.on_refusal = self._refused
 
     @calls_program
     def construct(self, port: Port) -> None:
         """Create one device; if its constructor fails, report that and mark it as ended."""
-        simulation, kind = self._simulation, self.places.get(port.index, self._kind)
+        simulation, kind = self._simulation, self.class_overrides.get(port.index, self._kind)
         device = None
         with simulation.scheduler.on_behalf_of(port):
             try:
@@ -100,7 +100,7 @@ class DeviceLifecycle:
                 if location_of_error(error) is None and isinstance(error, TypeError):
                     error = StudentError(describe(error), _MADE_WITH)
                 place = location_of_function(self._maker(device))
-                simulation.findings.report_error(port, error, "in its constructor", place)
+                simulation.diagnostics.report_error(port, error, "in its constructor", place)
 
     def _maker(self, device: Any) -> Any:
         """Return the function that constructed a device, to name its line in an error."""
@@ -123,26 +123,26 @@ class DeviceLifecycle:
         """Call `callback` as a task of a device at `time`, unless the device crashes before."""
         self._simulation.check_thread()
         scheduler, port = self._simulation.scheduler, self._simulation.ports[index]
-        crashes = self.crashes[index]
+        crashes = self.crash_counts[index]
         function = self._to_call(callback)
 
         @calls_program
         def call() -> None:
-            if self.crashes[index] == crashes:
+            if self.crash_counts[index] == crashes:
                 function()
 
         def ring() -> None:
             self._timers.pop(function, None)
             scheduler.spawn(call, "timer", port)
 
-        self._timers[function] = scheduler.call_for(port, time, ring)
+        self._timers[function] = scheduler.call_at_for_owner(port, time, ring)
 
-    def cancel(self, callback: Callable[[], Any]) -> None:
+    def cancel_timer(self, callback: Callable[[], Any]) -> None:
         """Cancel the last `call_later` of a function."""
         if (timer := self._timers.pop(callback, None)) is not None:
             self._simulation.scheduler.cancel(timer)
 
-    def functions(self) -> dict[object, Callable[[], object]]:
+    def timer_callbacks(self) -> dict[object, Callable[[], object]]:
         """Return the function of each timer that is running."""
         return {timer: function for function, timer in self._timers.items()}
 
@@ -150,12 +150,12 @@ class DeviceLifecycle:
         """Return the function of a timer. For any other value warn, and fail if the timer ends."""
         if callable(value):
             return value
-        findings = self._simulation.findings
+        findings = self._simulation.diagnostics
         problem, place = (
-            f"set_timer takes a function, not {kind_of(value)}",
-            findings.present_line(),
+            f"set_timer takes a function, not {describe_type(value)}",
+            findings.current_location(),
         )
-        told = warning(problem, place, _NOT_CALLED)
+        told = make_warning(problem, place, _NOT_CALLED)
         findings.warn(told)
 
         def fail() -> None:
@@ -167,35 +167,37 @@ class DeviceLifecycle:
     def _refused(self, error: Exception) -> None:
         """Report a refusal at once: an executor or an ``except`` may keep it from ending a task."""
         simulation = self._simulation
-        task, port = simulation.scheduler.task(), simulation.scheduler.owner()
+        task, port = simulation.scheduler.current_task(), simulation.scheduler.current_owner()
         if port is None or simulation.closed or (task is not None and not task.alive):
             return
         if port.device is None:
-            simulation.findings.report_error(port, error, "in its constructor")
+            simulation.diagnostics.report_error(port, error, "in its constructor")
         else:
-            where = "" if task is None or task is port.main else f"in its thread {task.name}"
+            where = "" if task is None or task is port.main_task else f"in its thread {task.name}"
             begun = location_of_function(type(port.device).run)
-            simulation.findings.report_error(port, error, where, begun)
+            simulation.diagnostics.report_error(port, error, where, begun)
 
     def _task_ended(self, task: Task, error: BaseException | None) -> None:
         simulation, port = self._simulation, task.owner
         if simulation.closed:
             return
-        is_main = port is not None and task is port.main  # a file may start a thread of its own
+        is_main = (
+            port is not None and task is port.main_task
+        )  # a file may start a thread of its own
         if error is not None:
             where = "" if is_main else f"in its thread {task.name}"
             begun = None if where else location_of_function(type(port.device).run)
-            simulation.findings.report_error(port, error, where, begun)
+            simulation.diagnostics.report_error(port, error, where, begun)
         if is_main:
             port.ended = True
             port.device._finished = True
             if error is None:
                 simulation.observers.emit("end", port.index)
-            simulation.timing.device_ended(port)
-            self.stop_when_all_ended()
+            simulation.timing.handle_device_end(port)
+            self.stop_if_all_ended()
 
     @property
-    def returning(self) -> int:
+    def pending_restarts(self) -> int:
         """The number of restarts that are expected. The run does not end before they are over."""
         return self._returning
 
@@ -207,14 +209,14 @@ class DeviceLifecycle:
         """Undo one `expect_restart`, because the restart is due or will not happen."""
         self._returning -= 1
 
-    def stop_when_all_ended(self) -> None:
+    def stop_if_all_ended(self) -> None:
         """Stop the run if all devices have ended."""
         if self.stays_open:
             return
         if self.all_ended():
-            self._simulation.timing.all_ended()
+            self._simulation.timing.finish_run()
         else:
-            self.on_others_left()
+            self.on_devices_remaining()
 
     def all_ended(self) -> bool:
         """Whether `run` of every device has returned or failed.
@@ -234,35 +236,35 @@ class DeviceLifecycle:
         simulation.leave_round(port)
         self._keep_stable(port)
         port.disconnect_medium()
-        port.ended, port.main = True, None  # so that the end of its task is not its own end
+        port.ended, port.main_task = True, None  # so that the end of its task is not its own end
         port.waiters = []
         self._kill_tasks(port)
-        self.crashes[port.index] += 1
+        self.crash_counts[port.index] += 1
         for timer in self._timers.values():
             if timer.owner is port:  # it rings in vain
                 timer.owner = None
         simulation.critical_section.inside.discard(port.index)
         simulation.observers.emit("crash", port.index)
 
-    def crash_and_go_on(self, port: Port) -> None:
+    def crash_and_continue(self, port: Port) -> None:
         """Crash a device and leave its messages in transit; the run goes on if others do."""
         self.crash(port)
-        self.stop_when_all_ended()
+        self.stop_if_all_ended()
 
-    def after_this_send(self, crash: Callable[[], object]) -> None:
+    def crash_after_send(self, crash: Callable[[], object]) -> None:
         """Suspend the device that has just sent a message, and call `crash` before it goes on."""
         scheduler = self._simulation.scheduler
-        if scheduler.task() is None:  # a constructor or a hook cannot be suspended
+        if scheduler.current_task() is None:  # a constructor or a hook cannot be suspended
             scheduler.call_at(scheduler.now, crash)
             return
-        self._simulation.stepped(None)
+        self._simulation.count_step(None)
 
         def cut_short() -> None:
-            self.is_cut_short = True
+            self.is_crashing_mid_step = True
             crash()
-            self.is_cut_short = False
+            self.is_crashing_mid_step = False
 
-        scheduler.ready.appendleft(Timer(cut_short))
+        scheduler.ready.appendleft(TimerHandle(cut_short))
         scheduler.suspend()
 
     def restart(self, port: Port, stable: bool = True) -> None:
@@ -282,7 +284,7 @@ class DeviceLifecycle:
             for name, value in kept.items():
                 setattr(port.device, name, value)
         simulation.observers.emit("restart", port.index)
-        port.main = simulation.scheduler.spawn(port.work, f"device {port.index}", port)
+        port.main_task = simulation.scheduler.spawn(port.run_main, f"device {port.index}", port)
         simulation.timing.join_round(port)
 
     def replace_main_task(self, port: Port, function: Callable[[], object]) -> None:
@@ -290,9 +292,9 @@ class DeviceLifecycle:
         simulation = self._simulation
         if not port.ended:
             simulation.leave_round(port)
-        port.ended, port.main, port.waiters = False, None, []
+        port.ended, port.main_task, port.waiters = False, None, []
         self._kill_tasks(port)
-        port.main = simulation.scheduler.spawn(function, f"device {port.index}", port)
+        port.main_task = simulation.scheduler.spawn(function, f"device {port.index}", port)
         simulation.timing.join_round(port)
 
     def _keep_stable(self, port: Port) -> None:
@@ -301,9 +303,9 @@ class DeviceLifecycle:
             try:
                 kept[name] = deep_copy(getattr(port.device, name), {})
             except Exception:
-                unfit = not_storable(port.device, name)
+                unfit = unstorable_attribute_error(port.device, name)
                 place = location_of_function(type(port.device).run)
-                self._simulation.findings.report_error(port, unfit, place=place)
+                self._simulation.diagnostics.report_error(port, unfit, place=place)
 
     def _kill_tasks(self, port: Port) -> None:
         self.end_threads([task for task in self._simulation.scheduler.tasks if task.owner is port])
@@ -333,7 +335,7 @@ def stable_attributes(device: Any) -> list[str]:
     ]
 
 
-def not_storable(device: Any, name: str) -> StudentError:
+def unstorable_attribute_error(device: Any, name: str) -> StudentError:
     """Return the error for a stable attribute that cannot be saved for a restart."""
     kind = type(getattr(device, name)).__name__
     return StudentError(

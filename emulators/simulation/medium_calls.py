@@ -35,7 +35,10 @@ class MediumCalls(Transport):
         port = self.ports[index]
         if timeout is None:
             return self.timing.await_message(port, None)
-        port.timeout = self.scheduler.now + port.ahead, (duration := self.timing.duration(timeout))
+        port.timeout = (
+            self.scheduler.now + port.ticks_ahead,
+            (duration := self.timing.timeout_in_ticks(timeout)),
+        )
         try:
             return self.timing.await_message(port, duration)
         finally:
@@ -51,7 +54,7 @@ class MediumCalls(Transport):
 
     def cancel_timer(self, callback: Callable[[], Any]) -> None:
         """Cancel the timer that was last set for `callback`."""
-        self.lifecycle.cancel(callback)
+        self.lifecycle.cancel_timer(callback)
 
     def now(self) -> float:
         """Return the number of the round, or the virtual time in seconds."""
@@ -72,34 +75,42 @@ class MediumCalls(Transport):
 
     def report_call(self, name: str, value: Any) -> None:
         """Report to the properties that the running device has called a method."""
-        owner = self.scheduler.owner()
+        owner = self.scheduler.current_owner()
         if owner is not None:
             self.observers.emit(CALL, owner.index, (name, value))
 
     def todo(self, text: str, file: str, line: int) -> None:
         """Report, once, that a part of an exercise is not implemented yet."""
-        self.findings.report_todo(text, file, line)
+        self.diagnostics.report_todo(text, file, line)
 
     # -- roles and work
 
     def is_byzantine(self) -> bool:
         """Return whether the running device is byzantine in this scenario."""
-        owner, injector = self.scheduler.owner(), self.fault_injector
-        return injector is not None and owner is not None and owner.index in injector.liars
+        owner, injector = self.scheduler.current_owner(), self.fault_injector
+        return (
+            injector is not None
+            and owner is not None
+            and owner.index in injector.byzantine_behaviors
+        )
 
     def draw(self, count: int) -> int:
         """Return a random integer from 0 to `count` - 1."""
         self.check_thread()
-        self.scheduler.inputs += 1
+        self.scheduler.input_count += 1
         return self.timing.draw(count)
 
     def finds_work(self) -> bool:
         """Return whether an idle device that looks for work now gets some."""
         section = self.critical_section
-        if section.given and (owner := self.scheduler.owner()) and owner.index in section.given:
-            section.given.pop(owner.index)()
+        if (
+            section.manual_work
+            and (owner := self.scheduler.current_owner())
+            and owner.index in section.manual_work
+        ):
+            section.manual_work.pop(owner.index)()
             return True
-        return not section.is_by_hand and section.offers_work(self.draw, len(self._ids))
+        return not section.is_manual and section.offers_work(self.draw, len(self._ids))
 
     def ask(self, index: int) -> None:
         """Record that a device wants to enter the critical section."""

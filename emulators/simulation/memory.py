@@ -24,7 +24,7 @@ if sys.platform == "win32":
 elif sys.platform != "emscripten":
     import resource
 
-MOST_GROWTH = 300_000_000
+MAX_MEMORY_GROWTH = 300_000_000
 """Bytes by which the process may grow during a run."""
 _LEAST_AVAILABLE = 400_000_000
 """Bytes that are left to other programs."""
@@ -50,14 +50,14 @@ def load_psutil() -> ModuleType | None:
     return psutil
 
 
-def memory_is_short() -> bool:
+def is_memory_low() -> bool:
     """Return whether the machine is known to have little memory left."""
     psutil = load_psutil()
     return psutil is not None and psutil.virtual_memory().available < _LEAST_AVAILABLE
 
 
 @contextmanager
-def growth_of_memory() -> Iterator[Callable[[], int]]:
+def track_memory_growth() -> Iterator[Callable[[], int]]:
     """Context manager: give a function that returns by how many bytes the process has grown.
 
     Where nothing tells what is in use, only growth beyond the earlier peak counts.

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, TypeVar
 
-from emulators.kernel.this_thread import in_this_thread
+from emulators.kernel.this_thread import thread_state
 from emulators.kernel.time_units import seconds, ticks
 from emulators.network import corners
 
@@ -21,7 +21,7 @@ def has(corner: str) -> bool:
     """Return whether the current run has the named corner case. You can also use the name of a
     corner case that you define.
     """
-    options = getattr(in_this_thread.active[1], "run_options", None)
+    options = getattr(thread_state.active[1], "run_options", None)
     return options is not None and corner in options.mix
 
 
@@ -44,7 +44,7 @@ def pause(usual: float) -> float:
         return 0.0
     if not has(corners.EQUAL_TIMES):
         return usual
-    now = in_this_thread.active[0].now
+    now = thread_state.active[0].now
     return seconds(ticks(usual) + -(now + ticks(usual)) % _INSTANTS)
 
 
@@ -65,8 +65,8 @@ def value(usual: _Value, equal: Any = ..., empty: Any = ...) -> _Value:
 
 def node(usual: int, among: Sequence[int]) -> int:
     """Return the device to ask. With `one_node`, all clients ask the same device from `among`."""
-    return among[in_this_thread.active[1].seed % len(among)] if has(corners.ONE_NODE) else usual
+    return among[thread_state.active[1].seed % len(among)] if has(corners.ONE_NODE) else usual
 
 
 def _happens(of_ten: int) -> bool:
-    return bool(in_this_thread.active[0].choices.below(10) < of_ten)
+    return bool(thread_state.active[0].choices.below(10) < of_ten)

@@ -6,14 +6,22 @@ import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from emulators.base.blame import fault_of_observer
+from emulators.base.blame import observer_failure
 from emulators.base.errors import Failure
 from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.suite_time import calls_suite
-from emulators.trace.events import CALL, FAULT, KINDS, Listeners, RawEvent, is_of_framework, named
+from emulators.trace.events import (
+    CALL,
+    EVENT_KINDS,
+    INTERNAL_ERROR,
+    Listeners,
+    RawEvent,
+    as_event,
+    is_framework_class,
+)
 
 Listener = Callable[[RawEvent], Any]
-_HANDLERS = [(kind, sys.intern(f"on_{kind}")) for kind in (*KINDS, CALL, FAULT)]
+_HANDLERS = [(kind, sys.intern(f"on_{kind}")) for kind in (*EVENT_KINDS, CALL, INTERNAL_ERROR)]
 
 
 class _Naming:
@@ -26,9 +34,9 @@ class _Naming:
         self._failed = failed
 
     @calls_suite
-    def hear(self, raw: RawEvent) -> None:
+    def dispatch(self, raw: RawEvent) -> None:
         """Tell all of them."""
-        event = named(raw)
+        event = as_event(raw)
         try:
             for hear in self.listeners:
                 hear(event)
@@ -46,15 +54,15 @@ class Observers:
     """The observers of a run, in the order in which they hear of an event.
 
     `listeners` has their methods by kind of event; ports call those for messages themselves.
-    `on_fault` gets the report of one that fails; `when` returns the time in words.
+    `on_observer_failure` gets the report of one that fails; `when` returns the time in words.
     """
 
     def __init__(self, scheduler: Scheduler, when: Callable[[], str]) -> None:
         self._scheduler = scheduler
         self._when = when
         self._observers: list[object] = []
-        self.listeners: Listeners = {kind: [] for kind in (*KINDS, CALL, FAULT)}
-        self.on_fault: Callable[[Failure], None] = lambda failure: None
+        self.listeners: Listeners = {kind: [] for kind in (*EVENT_KINDS, CALL, INTERNAL_ERROR)}
+        self.on_observer_failure: Callable[[Failure], None] = lambda failure: None
 
     def __iter__(self) -> Iterator[object]:
         return iter(self._observers)
@@ -65,9 +73,9 @@ class Observers:
         One of the framework gets plain tuples, unless it `wants_names`.
         """
         self._observers.append(observer)
-        is_raw = is_of_framework(type(observer)) and not getattr(observer, "wants_names", False)
+        is_raw = is_framework_class(type(observer)) and not getattr(observer, "wants_names", False)
         of_all = getattr(observer, "on_event", None)
-        methods = [] if of_all is None else [(kind, of_all) for kind in KINDS]
+        methods = [] if of_all is None else [(kind, of_all) for kind in EVENT_KINDS]
         for kind, name in _HANDLERS:
             if (method := getattr(observer, name, None)) is not None:
                 methods.append((kind, method))
@@ -79,8 +87,8 @@ class Observers:
         listeners = self.listeners[kind]
         last = _named_by(listeners[-1]) if listeners else None
         if last is None:
-            naming = _Naming(self.failed)
-            listeners.append(naming.hear)
+            naming = _Naming(self.handle_listener_error)
+            listeners.append(naming.dispatch)
             last = naming.listeners
         return last
 
@@ -99,20 +107,20 @@ class Observers:
             for hear in listeners:
                 hear(event)
         except Exception as error:
-            self.failed(hear, event, error)
+            self.handle_listener_error(hear, event, error)
 
-    def failed(self, method: Listener, event: RawEvent, error: Exception) -> None:
+    def handle_listener_error(self, method: Listener, event: RawEvent, error: Exception) -> None:
         """Report an exception of an observer, whose method is not called again. The run goes on,
         and the remaining observers hear of the event.
         """
-        failure = fault_of_observer(method, error, self._when())
+        failure = observer_failure(method, error, self._when())
         if failure is None:
             raise error
         listeners = next(some for some in self._lists(event[0]) if method in some)
         remaining = listeners[listeners.index(method) + 1 :]
         for others in [some for kind in self.listeners for some in self._lists(kind)]:
             others[:] = [other for other in others if other != method]
-        self.on_fault(failure)
+        self.on_observer_failure(failure)
         self._tell(remaining, event)
 
     def _lists(self, kind: str) -> list[list[Listener]]:

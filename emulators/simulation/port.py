@@ -13,10 +13,10 @@ from inspect import iscoroutinefunction, isgeneratorfunction
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.blame import calls_program
-from emulators.base.errors import StudentError, kind_of
+from emulators.base.errors import StudentError, describe_type
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
-from emulators.inspection.attributes import IMMUTABLE
+from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
@@ -24,7 +24,7 @@ from emulators.MessageStub import MessageStub
 from emulators.network.byzantine import Liar
 from emulators.simulation.observers import Observers
 from emulators.trace.copies import copy_fields, copy_message_fields
-from emulators.trace.events import RawEnvelope, new, open_envelope
+from emulators.trace.events import RawEnvelope, new_object, open_envelope
 
 if TYPE_CHECKING:  # interfaces of what a port uses, which cost a run nothing
 
@@ -36,20 +36,20 @@ if TYPE_CHECKING:  # interfaces of what a port uses, which cost a run nothing
         def before_send(self, port: Port) -> None: ...
         def take(self, port: Port) -> RawEnvelope | None: ...
         def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None: ...
-        def found_nothing(self, port: Port) -> None: ...
-        def wait(self, port: Port, task: Task) -> None: ...
+        def record_empty_poll(self, port: Port) -> None: ...
+        def wait_for_round(self, port: Port, task: Task) -> None: ...
 
     class _DeviceFaults(Protocol):
         """What a port needs of a `FaultInjector`: the lies and the pauses of its device."""
 
-        liars: dict[int, Liar]
+        byzantine_behaviors: dict[int, Liar]
 
-        def pauses(self, index: int) -> bool: ...
+        def has_pauses(self, index: int) -> bool: ...
         def wait_out_pause(self, port: Port) -> None: ...
-        def wait_slowly(self, port: Port) -> None: ...
+        def wait_with_slowdown(self, port: Port) -> None: ...
 
     class _SenderCheck(Protocol):
-        """What a port needs of `WrongAddresses`."""
+        """What a port needs of `AddressChecker`."""
 
         def check_sender(self, kind: type, fields: dict[str, Any]) -> None: ...
 
@@ -84,7 +84,7 @@ def check_message(message: object) -> None:
         name = type(message).__name__
         if type(message).__module__ == "builtins":
             raise StudentError(
-                f"{kind_of(message)} was sent, which is not a message",
+                f"{describe_type(message)} was sent, which is not a message",
                 "send an object of a class that extends MessageStub",
             )
         raise StudentError(f"{name} must extend MessageStub", f"class {name}(MessageStub):")
@@ -96,21 +96,21 @@ class PortHost(EmulatorStub):
     scheduler: Scheduler
     observers: Observers
     ports: dict[Any, Port]
-    known_types: set[type]
+    known_message_types: set[type]
     sent: int
-    most_messages: int
-    wrong_addresses: _SenderCheck
+    max_messages: int
+    address_checker: _SenderCheck
     fault_injector: _DeviceFaults | None
     in_steps = False
-    picked = 0
+    picked_serial = 0
     """Number of the message that a person wants to be received next; 0 for none."""
 
     def check_thread(self) -> None:
         """Raise an error if a thread outside the simulation uses a medium."""
         raise NotImplementedError
 
-    def checked_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
-        """Check a message whose class is not among `known_types`; return a copy of its fields."""
+    def check_and_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
+        """Check a message whose class is not among `known_message_types`; return a copy of its fields."""
         raise NotImplementedError
 
     def report_undeliverable(self, raw: RawEnvelope) -> None:
@@ -118,13 +118,13 @@ class PortHost(EmulatorStub):
         raise NotImplementedError
 
     def stop_at_message_limit(self) -> None:
-        """Stop the run because its devices have sent `most_messages`."""
+        """Stop the run because its devices have sent `max_messages`."""
         raise NotImplementedError
 
-    def stepped(self, receiver: Port | None) -> None:
+    def count_step(self, receiver: Port | None) -> None:
         """Count a message that was sent, or that `receiver` has received, in a run in steps."""
 
-    def holds_back(self, port: Port) -> bool:
+    def must_wait_for_pick(self, port: Port) -> bool:
         """Return whether a device has to wait until another one has the picked message."""
         return False
 
@@ -133,24 +133,24 @@ class Port:
     """Connection of one device to the network: it copies, numbers and reports messages."""
 
     __slots__ = (
-        "ahead",
+        "ticks_ahead",
         "arriving",
-        "begun",
+        "has_started",
         "device",
         "ended",
         "receive_listeners",
         "send_listeners",
-        "is_at_home",
+        "is_on_run_thread",
         "inbox",
         "index",
-        "known_types",
-        "last",
+        "known_message_types",
+        "last_received",
         "latency",
-        "latest",
-        "main",
+        "last_arrival_from",
+        "main_task",
         "medium",
         "polled_at",
-        "polls",
+        "empty_polls",
         "reachable",
         "scheduler",
         "simulation",
@@ -167,21 +167,21 @@ class Port:
         self.scheduler = simulation.scheduler
         self.send_listeners = simulation.observers.listeners["send"]
         self.receive_listeners = simulation.observers.listeners["receive"]
-        self.known_types = simulation.known_types
-        self.is_at_home = self.scheduler.is_at_home
+        self.known_message_types = simulation.known_message_types
+        self.is_on_run_thread = self.scheduler.is_on_run_thread
         self.reachable = simulation.ports
         self.device: Any = None
-        self.main: Task | None = None
+        self.main_task: Task | None = None
         self.inbox: list[RawEnvelope] = []
         self.arriving: list[RawEnvelope] = []
-        self.latest: dict[Any, int] = {}
-        self.begun = self.ended = False
-        self.polls = 0  # how often the inbox was found empty in this round
+        self.last_arrival_from: dict[Any, int] = {}
+        self.has_started = self.ended = False
+        self.empty_polls = 0  # how often the inbox was found empty in this round
         self.polled_at = -1  # when it was last found empty, where there are no rounds
-        self.ahead = 0  # ticks that have passed for this device alone, in early timeouts
+        self.ticks_ahead = 0  # ticks that have passed for this device alone, in early timeouts
         self.timeout: tuple[int, int] | None = None  # of `wait_for_message`: beginning, duration
         self.waiters: list[Task] = []
-        self.last: RawEnvelope | None = None
+        self.last_received: RawEnvelope | None = None
         self.connect_medium()
 
     def connect(self, timing: _PortTiming, transmit: Transmit) -> None:
@@ -198,9 +198,9 @@ class Port:
         medium.receive = self.receive  # type: ignore[method-assign]
         medium.wait_for_next_round = self.wait_for_next_round  # type: ignore[method-assign]
 
-    def work(self) -> None:
+    def run_main(self) -> None:
         """Run the device from its beginning: the function of its main task."""
-        self.begun = True
+        self.has_started = True
         try:
             run_device(self.device)
         except SystemExit as end:
@@ -210,21 +210,21 @@ class Port:
     def send(self, message: MessageStub) -> None:
         """Send a message of this device: copy its fields, count it and pass it to its channel."""
         simulation = self.simulation
-        is_at_home, latency, transmit = self.is_at_home, self.latency, self.transmit
+        is_at_home, latency, transmit = self.is_on_run_thread, self.latency, self.transmit
         if not is_at_home():
             simulation.check_thread()
         cls = type(message)
-        if cls in self.known_types:
+        if cls in self.known_message_types:
             fields, plain = message.__dict__.copy(), True
             for value in fields.values():  # a loop takes less time than a call
-                if type(value) not in IMMUTABLE:
+                if type(value) not in IMMUTABLE_TYPES:
                     fields, plain = copy_fields(fields), False
                     break
         else:
-            fields, plain = simulation.checked_copy(self.index, message), False
+            fields, plain = simulation.check_and_copy(self.index, message), False
         simulation.sent = serial = simulation.sent + 1
         if fields.get("_source") is not self.index:
-            simulation.wrong_addresses.check_sender(cls, fields)
+            simulation.address_checker.check_sender(cls, fields)
         destination = fields.get("_destination")
         now = self.scheduler.now
         arrives = now + latency()
@@ -238,14 +238,14 @@ class Port:
             for hear in self.send_listeners:
                 hear(event)
         except Exception as error:
-            simulation.observers.failed(hear, event, error)
+            simulation.observers.handle_listener_error(hear, event, error)
         transmit(target, envelope)
-        if serial >= simulation.most_messages:
+        if serial >= simulation.max_messages:
             simulation.stop_at_message_limit()
 
     def receive(self) -> MessageStub | None:
         """Return a message that has arrived at this device, or None."""
-        is_at_home = self.is_at_home
+        is_at_home = self.is_on_run_thread
         if not is_at_home():
             self.simulation.check_thread()
         envelope = self.timing.take(self)
@@ -259,27 +259,27 @@ class Port:
 
     def deliver(self, envelope: RawEnvelope) -> MessageStub:
         """Report that the device receives a message, and return its own copy."""
-        self.last = envelope
+        self.last_received = envelope
         event = ("receive", self.scheduler.now, self.index, envelope)
         try:
             for hear in self.receive_listeners:
                 hear(event)
         except Exception as error:
-            self.simulation.observers.failed(hear, event, error)
+            self.simulation.observers.handle_listener_error(hear, event, error)
         message: MessageStub  # the picture finds it in this variable
-        if not envelope[6] and envelope[4] not in self.known_types:
+        if not envelope[6] and envelope[4] not in self.known_message_types:
             message = open_envelope(envelope)
         else:
-            message = new(envelope[4])  # the same for the usual message, without calls
+            message = new_object(envelope[4])  # the same for the usual message, without calls
             message.__dict__ = envelope[5].copy() if envelope[6] else copy_fields(envelope[5])
         return message
 
     def wait_for_next_round(self) -> None:
         """Suspend the running task of this device until its next round."""
-        task, is_at_home = self.main, self.is_at_home
+        task, is_at_home = self.main_task, self.is_on_run_thread
         if task is None or self.scheduler.current is not task or not is_at_home():
-            task = self.own_task()
-        self.timing.wait(self, task)
+            task = self.current_task()
+        self.timing.wait_for_round(self, task)
 
     def wake(self) -> None:
         """Wake the tasks that wait for a message."""
@@ -299,12 +299,12 @@ class Port:
         """Let every further call of the device's medium end the task that makes it."""
         self.connect_medium_to(StoppedDeviceStub(self.simulation))
 
-    def own_task(self) -> Task:
+    def current_task(self) -> Task:
         """Return the running task, which must belong to this device."""
-        task, is_at_home = self.main, self.is_at_home
+        task, is_at_home = self.main_task, self.is_on_run_thread
         if task is not None and self.scheduler.current is task and is_at_home():
             return task
-        task = self.scheduler.task()
+        task = self.scheduler.current_task()
         if task is None or task.owner is not self:
             self.simulation.check_thread()
             who = "code outside its run()" if task is None else f"device {task.owner.index}"
@@ -318,58 +318,62 @@ class Port:
 class ControlledPort(Port):
     """Port at which a run intervenes: it makes single steps, pauses the device or lets it lie."""
 
-    __slots__ = ("liar", "pauses")
+    __slots__ = ("byzantine_behavior", "pause_injector")
 
     def __init__(self, index: int, medium: Medium, simulation: PortHost) -> None:
         super().__init__(index, medium, simulation)
         injector = simulation.fault_injector
-        self.liar = None if injector is None else injector.liars.get(index)
-        self.pauses = injector if injector is not None and injector.pauses(index) else None
+        self.byzantine_behavior = (
+            None if injector is None else injector.byzantine_behaviors.get(index)
+        )
+        self.pause_injector = (
+            injector if injector is not None and injector.has_pauses(index) else None
+        )
 
-    def work(self) -> None:
+    def run_main(self) -> None:
         """Run the device, after its pause."""
-        if self.pauses is not None:
-            self.pauses.wait_out_pause(self)
-        super().work()
+        if self.pause_injector is not None:
+            self.pause_injector.wait_out_pause(self)
+        super().run_main()
 
     def send(self, message: MessageStub) -> None:
         """Send a message as one step of the run; a byzantine device may send others instead."""
         simulation = self.simulation
         messages: Iterable[MessageStub] = (message,)
-        if self.liar is not None:
+        if self.byzantine_behavior is not None:
             simulation.check_thread()
             check_message(message)
             own = (0, 0, 0, None, type(message), copy_message_fields(message), False, 0)
-            messages = self.liar.sends(open_envelope(own))
+            messages = self.byzantine_behavior.sends(open_envelope(own))
         for one in messages:
-            if self.pauses is not None and not simulation.in_rounds:
-                self.pauses.wait_out_pause(self)
+            if self.pause_injector is not None and not simulation.in_rounds:
+                self.pause_injector.wait_out_pause(self)
             self.timing.before_send(self)
             super().send(one)
-            simulation.stepped(None)
+            simulation.count_step(None)
 
     def receive(self) -> MessageStub | None:
         """Return a message, or None if there is none or a person has picked another one."""
         simulation = self.simulation
-        if self.pauses is not None and not simulation.in_rounds:
-            self.pauses.wait_out_pause(self)
-        if simulation.picked and simulation.holds_back(self):
-            self.timing.found_nothing(self)
+        if self.pause_injector is not None and not simulation.in_rounds:
+            self.pause_injector.wait_out_pause(self)
+        if simulation.picked_serial and simulation.must_wait_for_pick(self):
+            self.timing.record_empty_poll(self)
             return None
         return super().receive()
 
     def deliver(self, envelope: RawEnvelope) -> MessageStub:
         """Return the device's copy of a message; receiving it is a step."""
         message = super().deliver(envelope)
-        self.simulation.stepped(self)
+        self.simulation.count_step(self)
         return message
 
     def wait_for_next_round(self) -> None:
         """Wait for the next round; a slow device waits for several, a paused one longer."""
-        if self.pauses is None:
+        if self.pause_injector is None:
             super().wait_for_next_round()
         else:
-            self.pauses.wait_slowly(self)
+            self.pause_injector.wait_with_slowdown(self)
 
 
 class StoppedDeviceStub(EmulatorStub):

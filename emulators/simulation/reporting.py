@@ -6,19 +6,19 @@ from collections.abc import Iterable
 
 from emulators.base.errors import (
     Failure,
-    IsGiven,
+    ProvidedCodeTest,
     SourceLocation,
     location_of_frames,
-    nothing_given,
+    never_provided,
 )
 from emulators.Device import Device, serves
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.simulation import notebook_hook, watchdog
-from emulators.simulation.device_code import DeviceCode, print_result
+from emulators.simulation.device_code import DeviceCode, print_device_result
 from emulators.simulation.port import (
     Port,
 )
-from emulators.simulation.servers import Servers
+from emulators.simulation.servers import ServerMonitor
 from emulators.simulation.transport import Transport
 from emulators.stdlib.patch_imported_files import ActiveRun
 
@@ -26,23 +26,23 @@ from emulators.stdlib.patch_imported_files import ActiveRun
 class Reporting(Transport):
     """The part of a simulation that says how its run stands, and prints the results."""
 
-    looks_for_deadlock = False
+    detects_deadlock = False
     """Whether devices that poll for ever are found; not where a schedule or a real clock rules."""
-    servers: Servers
+    server_monitor: ServerMonitor
     watchdog: watchdog.Watchdog
     clocks: dict[int, DriftingClock]
     _code: DeviceCode
-    _standing: dict[int, SourceLocation | None]
+    _final_locations: dict[int, SourceLocation | None]
 
     def active_run(self) -> ActiveRun:
         """Return the context manager in which student code can run."""
-        return self._code.running_in(self, self.scheduler)
+        return self._code.run_context(self, self.scheduler)
 
     # -- how the run stands
 
-    def when(self) -> str:
+    def describe_time(self) -> str:
         """Return the present time of the run in words."""
-        return self.timing.when()
+        return self.timing.describe_time()
 
     def clock_of(self, index: int) -> DriftingClock:
         """Return the clock of a device. A restart does not change the clock."""
@@ -50,12 +50,14 @@ class Reporting(Transport):
 
     def progress(self) -> int:
         """Return a number that grows whenever a device uses its medium or the clock."""
-        messages = min(self.sent, self.most_messages) + self.statistics.received
+        messages = min(self.sent, self.max_messages) + self.statistics.received
         return self.scheduler.progress() + messages
 
-    def place(self, port: Port, is_given: IsGiven = nothing_given) -> SourceLocation | None:
+    def waiting_location(
+        self, port: Port, is_given: ProvidedCodeTest = never_provided
+    ) -> SourceLocation | None:
         """Return the line of the student's code at which a suspended device waits."""
-        task = port.main
+        task = port.main_task
         frames = task.coroutine.frames() if task and task.coroutine else ()
         return location_of_frames(frames, is_given)
 
@@ -63,14 +65,14 @@ class Reporting(Transport):
     def standing(self) -> dict[int, SourceLocation | None]:
         """The line of code where each device waits, or waited at the end, that has yet to end."""
         if self.closed:
-            return self._standing
-        waiting = (port for port in self.unfinished() if not serves(port.device))
-        return {port.index: self.place(port) for port in waiting}
+            return self._final_locations
+        waiting = (port for port in self.running_ports() if not serves(port.device))
+        return {port.index: self.waiting_location(port) for port in waiting}
 
     @property
     def all_terminated(self) -> bool:
         """Whether `run` has returned on every device except the servers, and none has failed."""
-        have_ended = self.lifecycle.all_ended() or self.servers.are_alone
+        have_ended = self.lifecycle.all_ended() or self.server_monitor.only_servers_remain
         return have_ended and not any(failure.fatal for failure in self.failures)
 
     @property
@@ -78,34 +80,34 @@ class Reporting(Transport):
         """The limit that stopped the run, such as `"rounds"`, `"time"` or `"messages"`, or an empty
         string.
         """
-        reason = self.scheduler.stopped
+        reason = self.scheduler.stop_reason
         return "" if reason == "ended" else reason
 
     @property
     def is_settled(self) -> bool:
         """Whether a quiet network means anything: not while an adversary may disturb it."""
-        attacked = None if self.servers.is_over else self.attack_injector
+        attacked = None if self.server_monitor.is_linger_over else self.attack_injector
         return not self.timing.has_own_clocks and (attacked is None or attacked.is_settled)
 
     @property
     def failures(self) -> list[Failure]:
         """Everything that went wrong in the run."""
-        return self.findings.failures
+        return self.diagnostics.failures
 
     @property
     def warnings(self) -> list[Failure]:
         """What looks like a mistake, and has not made the run fail."""
-        return self.findings.warnings
+        return self.diagnostics.warnings
 
     @property
     def todos(self) -> list[str]:
         """The parts of the exercise that are not implemented yet."""
-        return self.findings.todos
+        return self.diagnostics.todos
 
     # -- printing
 
     def print_result(self, devices: Iterable[Device] | None = None) -> None:
-        """Call `print_result` on each of `devices`, or by default on all devices in index order.
+        """Call `print_device_result` on each of `devices`, or by default on all devices in index order.
 
         If one call fails, the others are still made.
         """
@@ -113,11 +115,11 @@ class Reporting(Transport):
             for device in self.devices if devices is None else devices:
                 port = self.ports.get(device._id)
                 with self.scheduler.on_behalf_of(port):
-                    print_result(device, port, self.findings)
+                    print_device_result(device, port, self.diagnostics)
 
     def print_statistics(self) -> None:
         """Print the totals and averages of the run."""
-        for line in self.statistics.lines():
+        for line in self.statistics.format_lines():
             print(f"\t{line}")
 
     def _repr_html_(self) -> str:

@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from emulators.base.errors import Failure, SourceLocation
     from emulators.kernel.drifting_clock import DriftingClock
     from emulators.network.byzantine import Liar
-    from emulators.network.workload import MadeRequest
+    from emulators.network.workload import StartedRequest
     from emulators.trace.events import Envelope
 
 
@@ -75,7 +75,7 @@ class RunView(Protocol):
         """Whether the user has intervened in the run."""
 
     @property
-    def requests(self) -> Sequence[MadeRequest]:
+    def requests(self) -> Sequence[StartedRequest]:
         """The requests that the user has made, each with its `device`, `name` and `values`."""
 
     def neighbors(self, index: int) -> Sequence[int]:

@@ -1,6 +1,6 @@
 """Simulation: runs the devices of a distributed system from beginning to end.
 
-Its other jobs have a base class each: `Building` takes the options and makes the parts, `Transport`
+Its other jobs have a base class each: `SimulationBuilder` takes the options and makes the parts, `Transport`
 carries messages, `MediumCalls` answers the devices, and `Reporting` tells the results.
 """
 
@@ -13,35 +13,35 @@ from typing import TYPE_CHECKING
 
 from emulators.kernel.time_units import ticks
 from emulators.simulation import notebook_hook
-from emulators.simulation.building import Building
+from emulators.simulation.building import SimulationBuilder
 from emulators.simulation.watchdog import rare_garbage_collection
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.network.workload import MadeRequest, Workload
+    from emulators.network.workload import StartedRequest, Workload
 
 _SPARE_COROUTINES = 32
 
 
-class Simulation(Building):
+class Simulation(SimulationBuilder):
     """A run of `number_of_devices` devices of a `kind` in one process, on virtual time.
 
-    Each device is a task of the scheduler. `Building` describes the options.
+    Each device is a task of the scheduler. `SimulationBuilder` describes the options.
     """
 
     name = ""
-    warns = True
+    warns_about_code = True
     """Whether the code is looked through for slips when the run is over."""
     is_altered = False
     """Whether a person has acted in the run, beyond what its configuration says."""
-    is_acting = False
+    is_user_acting = False
     """Whether the events of this moment come from the action of a person."""
     is_live = False
     """Whether the run waits for a person when nothing happens, and does not end by itself."""
-    awaits_beginning = False
+    awaits_start_request = False
     """Whether a live run stands still until the person makes the request that begins it."""
-    requests_made: tuple[str, ...] = ()
+    requested_names: tuple[str, ...] = ()
     """The names of the requests that a person has made."""
-    requests: tuple[MadeRequest, ...] = ()
+    requests: tuple[StartedRequest, ...] = ()
     """Those that their devices have begun."""
     declared_workload: Callable[[], Workload | None] | None = None
 
@@ -74,7 +74,7 @@ class Simulation(Building):
             with self.active_run(), self.watchdog, rare_garbage_collection():
                 self.check_thread()
                 self.scheduler.attach_to_current_greenlet()
-                self.scheduler.most_spare = 0 if self.in_steps else _SPARE_COROUTINES
+                self.scheduler.max_spare_coroutines = 0 if self.in_steps else _SPARE_COROUTINES
                 try:
                     self._run()
                 finally:
@@ -82,16 +82,18 @@ class Simulation(Building):
         finally:
             self.statistics.elapsed += time.perf_counter() - began
             self.statistics.time = self.scheduler.now
-        if self.warns:
-            self.findings.warnings += self._code.warnings(self.devices, len(self._ids) <= 1)
-        self.judge()
+        if self.warns_about_code:
+            self.diagnostics.warnings += self._code.warnings(self.devices, len(self._ids) <= 1)
+        self.run_final_checks()
 
     def _run(self) -> None:
-        if self.findings.has_failed:  # in a constructor: the others would wait for that device
+        if self.diagnostics.has_failed:  # in a constructor: the others would wait for that device
             return
         self._begin()
         self.scheduler.run()
-        if (not self.scheduler.stopped or self.deadlock_detector.hangs()) and self.standing:
+        if (
+            not self.scheduler.stop_reason or self.deadlock_detector.is_stuck_at_limit()
+        ) and self.standing:
             self.deadlock_detector.report()
 
     def _begin(self) -> None:
@@ -103,12 +105,12 @@ class Simulation(Building):
         if self.attack_injector is not None:
             self.attack_injector.begin()
         self.timing.begin()
-        self.servers.watch()
+        self.server_monitor.start_watching()
 
     def _close(self) -> None:
         while self.before_close:
             self.before_close.pop()()
-        self._standing = self.standing
+        self._final_locations = self.standing
         self.closed = True
         for port in self.ports.values():
             port.disconnect_medium()

@@ -19,7 +19,7 @@ from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
 
 
-def state_bytes(state: object) -> bytes | None:
+def serialize_state(state: object) -> bytes | None:
     """Return bytes that are equal for equal states, or None if a value hides its state."""
     file = io.BytesIO()
     try:

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
 from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import LATENCY, ROUND, ticks
+from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND, ticks
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
@@ -84,14 +84,14 @@ class SteppingEmulator(Simulation):
         kind: Callable[[int, int, Medium], Any],
         *,
         synchronous: bool = True,
-        latency: tuple[float, float] = LATENCY,
+        latency: tuple[float, float] = DEFAULT_LATENCY,
         timing: Callable[[Any], EventTiming] | None = None,
         actions: Iterable[Action] = (),
         steps: int | None = None,
         **options: Any,
     ) -> None:
         self.most_steps = float("inf") if steps is None else steps
-        self.looks_for_deadlock = timing is None
+        self.detects_deadlock = timing is None
         self.steps = 0
         self.target: float = float("inf")
         self.stop_condition: Callable[[], bool] | None = None
@@ -110,7 +110,7 @@ class SteppingEmulator(Simulation):
         def at_first(run: Simulation) -> Timing:
             self._events = EventTiming(run, latency) if timing is None else timing(run)
             self._rounds = RoundTiming(run)
-            self._rounds.round_started = self._bring_picked_forward
+            self._rounds.on_round_started = self._bring_picked_forward
             return self._rounds if synchronous else self._events
 
         super().__init__(number_of_devices, kind, timing=at_first, **options)
@@ -127,7 +127,7 @@ class SteppingEmulator(Simulation):
     @property
     def is_idle(self) -> bool:
         """Whether the present step is one at which a live run has stopped for the person."""
-        return self._live_run is not None and self._live_run.idle_at == self.steps
+        return self._live_run is not None and self._live_run.last_idle_step == self.steps
 
     @property
     def is_waiting(self) -> bool:
@@ -145,10 +145,10 @@ class SteppingEmulator(Simulation):
 
     # -- going on
 
-    def stepped(self, receiver: Port | None) -> None:
+    def count_step(self, receiver: Port | None) -> None:
         """Count a step, and stop the run if this was the last step requested."""
-        if self.picked and receiver is self._picked_for:
-            self._unpick(self.picked)
+        if self.picked_serial and receiver is self._picked_for:
+            self._unpick(self.picked_serial)
         self.steps += 1
         if self.steps >= self.target or (self.stop_condition is not None and self.stop_condition()):
             self.scheduler.interrupt()
@@ -181,7 +181,7 @@ class SteppingEmulator(Simulation):
         self._started = True
         if self.limits.time is not None:
             self.scheduler.deadline = ticks(self.limits.time)
-        if self.findings.has_failed:
+        if self.diagnostics.has_failed:
             self._finish()
             return
         self._begin()
@@ -195,8 +195,8 @@ class SteppingEmulator(Simulation):
         if self.ended:
             return
         self.ended = True
-        hangs = self.looks_for_deadlock and self.deadlock_detector.hangs()
-        has_run_dry = not self.scheduler.stopped and not self.findings.has_failed
+        hangs = self.detects_deadlock and self.deadlock_detector.is_stuck_at_limit()
+        has_run_dry = not self.scheduler.stop_reason and not self.diagnostics.has_failed
         if (hangs or has_run_dry) and self.standing:
             self.deadlock_detector.report()
 
@@ -225,7 +225,7 @@ class SteppingEmulator(Simulation):
             for envelope in port.inbox
         ]
         late = [envelope for port in self.ports.values() for envelope in port.arriving]
-        held = [] if self.fault_injector is None else self.fault_injector.held()
+        held = [] if self.fault_injector is None else self.fault_injector.held_messages()
         found += [PendingMessage(Envelope(*envelope), False) for envelope in late]
         found += [PendingMessage(Envelope(*envelope), False, True) for envelope in held]
         return sorted(found, key=lambda one: (not one.ready, one.envelope.arrives, one.serial))
@@ -238,15 +238,15 @@ class SteppingEmulator(Simulation):
         """
         from emulators.network.actions import Action
 
-        action = Action.asked_for(self.steps, kind, subject, **details)
+        action = Action.create(self.steps, kind, subject, **details)
         if self.timing.is_scheduled and kind == "pick":
             action = replace(action, kind="deliver")
         with self.active_run():
             self.scheduler.attach_to_current_greenlet()
             self._start()
-            action = self.user_actions.completed(action) if kind == "request" else action
+            action = self.user_actions.complete_request(action) if kind == "request" else action
             self._do(action)
-            self._events.person_acted(self.steps)
+            self._events.handle_user_action(self.steps)
         self.is_altered = True
         return action
 
@@ -257,7 +257,7 @@ class SteppingEmulator(Simulation):
         self._do(Action(self.steps, kind, subject), is_persons=False)
 
     def _do(self, action: Action, is_persons: bool = True) -> None:
-        self.is_acting = is_persons
+        self.is_user_acting = is_persons
         try:
             if action.kind in ("pick", "deliver", "swap"):
                 getattr(self, f"_do_{action.kind}")(action.subject)
@@ -265,16 +265,16 @@ class SteppingEmulator(Simulation):
                 doer = self.user_actions if action.kind in _OF_PERSON else self._interventions
                 getattr(doer, action.kind)(action)
             if action.kind == "end":
-                self._interventions.relent()
+                self._interventions.lift_restrictions()
         finally:
-            self.is_acting = False
+            self.is_user_acting = False
         if (live_run := self._live_run) is not None:
-            self.is_live = live_run.is_on
-            live_run.attend()
+            self.is_live = live_run.is_active
+            live_run.reset_idle_timer()
         if action.kind in ("drop", "delay", "hold"):
             self._unpick(action.subject)
         if action.kind not in _HARMLESS:
-            self.looks_for_deadlock = False
+            self.detects_deadlock = False
 
     @property
     def user_actions(self) -> UserActions:
@@ -292,8 +292,8 @@ class SteppingEmulator(Simulation):
         return Interventions(self, self._sent.events, self._reopen)
 
     def _reopen(self) -> None:
-        if self.scheduler.stopped == "ended":
-            self.scheduler.stopped, self.ended = "", False
+        if self.scheduler.stop_reason == "ended":
+            self.scheduler.stop_reason, self.ended = "", False
 
     def forget_plans(self) -> None:
         """Cancel the recorded actions that were still to come."""
@@ -304,13 +304,13 @@ class SteppingEmulator(Simulation):
             action = self._planned.pop(0)
             self.before_planned(action)
             self._do(action)
-            self._events.person_acted(self.steps)
+            self._events.handle_user_action(self.steps)
 
     def _do_pick(self, serial: int) -> None:
         """Choose the message that is received next."""
-        port, envelope = self._interventions.take(serial)
+        port, envelope = self._interventions.take_message(serial)
         self.observers.emit("pick", envelope[3], envelope)
-        self.picked, self._picked_for, self._held = serial, port, 0
+        self.picked_serial, self._picked_for, self._held = serial, port, 0
         self._held_until = self.scheduler.now + _LONGEST_HELD
         if self.synchronous:
             in_time = envelope[0] <= self.scheduler.now
@@ -327,36 +327,38 @@ class SteppingEmulator(Simulation):
 
     def _do_deliver(self, serial: int) -> None:
         """Choose the message that is received next, where a schedule decides."""
-        port, place, number = self.locate(serial)
+        port, place, number = self.locate_message(serial)
         self.observers.emit("pick", port.index, place[number])
-        self.picked, self._picked_for = serial, port
+        self.picked_serial, self._picked_for = serial, port
         self._held_until = self.scheduler.now + _LONGEST_HELD
 
     def preferred(self) -> Port | None:
         """Return the port of the picked message, unless its device has not asked for long."""
         if self.scheduler.now > self._held_until:
-            self._unpick(self.picked)
+            self._unpick(self.picked_serial)
         return self._picked_for
 
     def _put_first(self, port: Port) -> None:
         """Let the picked message be the one that has arrived before all others."""
-        port.inbox[:] = [(-1, *one[1:]) if one[1] == self.picked else one for one in port.inbox]
+        port.inbox[:] = [
+            (-1, *one[1:]) if one[1] == self.picked_serial else one for one in port.inbox
+        ]
         heapify(port.inbox)
 
     def _hurry(self, port: Port) -> None:
         """Wake a device at once if it only waits for time or for a message."""
         timers = self.scheduler.timers
-        for entry in [entry for entry in timers if entry[2] is port.main]:
-            if port.main is not None and port.main.waiting == "":
+        for entry in [entry for entry in timers if entry[2] is port.main_task]:
+            if port.main_task is not None and port.main_task.wait_reason == "":
                 timers.remove(entry)
-                self.scheduler.ready.append(port.main)
+                self.scheduler.ready.append(port.main_task)
         heapify(timers)
         if port.waiters:
             port.wake()
 
     def _bring_forward(self, port: Port) -> None:
         """Move a device to the front of the queue, so that it runs next."""
-        main = port.main
+        main = port.main_task
         for queue in (self.scheduler.ready, self._rounds.waiting_tasks):
             if main in queue:
                 queue.remove(main)  # type: ignore[arg-type]
@@ -372,16 +374,16 @@ class SteppingEmulator(Simulation):
         )
 
     def _has_picked(self, port: Port) -> bool:
-        return any(envelope[1] == self.picked for envelope in port.inbox)
+        return any(envelope[1] == self.picked_serial for envelope in port.inbox)
 
-    def holds_back(self, port: Port) -> bool:
+    def must_wait_for_pick(self, port: Port) -> bool:
         """Whether this device has to wait until another one has received the chosen message.
 
         A device that does not ask for its message for long does not stop the others for ever.
         """
         if self.timing.is_scheduled:
             return False
-        task = self.scheduler.task()
+        task = self.scheduler.current_task()
         while task is not None and self.synchronous and self._comes_first(port):
             self.scheduler.ready.append(task)
             self.scheduler.suspend()
@@ -390,23 +392,23 @@ class SteppingEmulator(Simulation):
             return False
         self._held += 1
         if chosen.ended or self._held > _MOST_HELD or self.scheduler.now > self._held_until:
-            self._unpick(self.picked)
+            self._unpick(self.picked_serial)
             return False
         return True
 
     def _unpick(self, serial: int) -> None:
-        if serial == self.picked:
-            self.picked, self._picked_for = 0, None
+        if serial == self.picked_serial:
+            self.picked_serial, self._picked_for = 0, None
 
     def stop_device(self, port: Port) -> None:
         """Crash a device, and leave its messages in transit, as a schedule does."""
-        self.lifecycle.crash_and_go_on(port)
-        self.looks_for_deadlock = False
+        self.lifecycle.crash_and_continue(port)
+        self.detects_deadlock = False
 
     def leave_round(self, port: Port) -> None:
         """Remove a crashing device from the round, and forget a message chosen for it."""
         if port is self._picked_for:
-            self._unpick(self.picked)
+            self._unpick(self.picked_serial)
         super().leave_round(port)
 
     def _do_swap(self, subject: int = 0) -> None:
@@ -433,11 +435,11 @@ class SteppingEmulator(Simulation):
         if self.timing.is_scheduled:
             return super().await_message(index, timeout)
         port = self.ports[index]
-        left = None if timeout is None else self.timing.duration(timeout)
+        left = None if timeout is None else self.timing.timeout_in_ticks(timeout)
         while True:
-            timing, began = self.timing, self.timing.clock() + port.ahead
+            timing, began = self.timing, self.timing.timeout_clock() + port.ticks_ahead
             message = self._await_once(port, left)
-            passed = timing.clock() + port.ahead - began
+            passed = timing.timeout_clock() + port.ticks_ahead - began
             if message is not None or (left is not None and passed >= left):
                 return message
             if timing is self.timing:  # it was held back; or else the timing was exchanged
@@ -445,10 +447,12 @@ class SteppingEmulator(Simulation):
                     return None
                 port.wait_for_next_round()
             if left is not None:
-                left = max(0, left - (timing.clock() + port.ahead - began))
+                left = max(0, left - (timing.timeout_clock() + port.ticks_ahead - began))
 
     def _await_once(self, port: Port, duration: int | None) -> MessageStub | None:
-        port.timeout = None if duration is None else (self.scheduler.now + port.ahead, duration)
+        port.timeout = (
+            None if duration is None else (self.scheduler.now + port.ticks_ahead, duration)
+        )
         try:
             return self.timing.await_message(port, duration)
         finally:
@@ -456,8 +460,8 @@ class SteppingEmulator(Simulation):
 
     def now(self) -> float:
         """Return the time of the running device, which an early timeout has put forward."""
-        owner = self.scheduler.owner() if self.in_rounds else None
-        return super().now() + (0 if owner is None else owner.ahead // ROUND)
+        owner = self.scheduler.current_owner() if self.in_rounds else None
+        return super().now() + (0 if owner is None else owner.ticks_ahead // ROUND)
 
     def note(self, index: int, kind: str, subject: Any) -> None:
         """Record an event of a device. An operation is a step, unless a person has asked for it."""
@@ -471,7 +475,7 @@ class SteppingEmulator(Simulation):
             self.has_operations = True
         super().note(index, kind, subject.within_step() if is_requested else subject)
         if kind == "invoke" and self.operation_steps and not is_requested and subject.is_step:
-            self.stepped(None)
+            self.count_step(None)
 
     def _has_timed_out_early(self, port: Port) -> bool:
         """Return whether a wait has ended without a message, as a fast clock lets it."""

@@ -20,14 +20,14 @@ from typing import Any, NamedTuple, TypeVar
 from emulators.base.blame import is_caller_of_program
 from emulators.base.errors import SourceLocation, is_engine_file, is_framework_file, is_program_file
 from emulators.simulation import memory
-from emulators.start.file_locations import LENIENCY, PACKAGE
+from emulators.start.file_locations import PACKAGE_DIR, TIME_LIMIT_FACTOR
 
-MAX_SECONDS = 600.0 * LENIENCY
+MAX_SECONDS = 600.0 * TIME_LIMIT_FACTOR
 """CPU time that a suite may use from the start of one run to the start of the next."""
-MAX_OVERHEAD = 60.0 * LENIENCY
+MAX_OVERHEAD = 60.0 * TIME_LIMIT_FACTOR
 """How much of that may be spent after the run, or in the framework's own checks. The rest is for
 code that is called at each step of a run, and so cannot go on for longer than the run does."""
-MAX_STALL = 10.0 * LENIENCY
+MAX_STALL = 10.0 * TIME_LIMIT_FACTOR
 """CPU time for which a suite may hold up a run that is in progress."""
 _SLEEP_FACTOR = 3
 """A suite that sleeps uses no CPU time. It may take this many times as long in real time."""
@@ -47,7 +47,7 @@ _RUNNING_PARTS = (
 )
 """The parts that a case enters to have the program run. Their time is not the suite's."""
 
-totals = array("d", [0.0, 0.0])
+suite_totals = array("d", [0.0, 0.0])
 """The CPU time and the real time that suites have used in this process. It is an array, so that a
 sandbox can read it without calling Python code that a submission may have replaced."""
 
@@ -57,12 +57,12 @@ _callers_of_suites: set[CodeType] = set()
 
 def program_time() -> float:
     """Return `time.process_time()` without the time that suites have used."""
-    return time.process_time() - totals[0]
+    return time.process_time() - suite_totals[0]
 
 
 def program_real_time() -> float:
     """Return `time.monotonic()` without the time that suites have used."""
-    return time.monotonic() - totals[1]
+    return time.monotonic() - suite_totals[1]
 
 
 def calls_suite(function: _Function) -> _Function:
@@ -80,7 +80,7 @@ class SuiteTooSlow(Exception):
 
     def __init__(self, problem: str, place: SourceLocation, is_stuck: bool) -> None:
         super().__init__(problem)
-        self.place = place
+        self.location = place
         self.is_stuck = is_stuck
 
 
@@ -113,7 +113,7 @@ class SuiteTimer:
         self._paths = tuple(paths)
         self._roles: dict[str, _Role] = {}
         self._sampled_at = (time.process_time(), time.monotonic())
-        self._totals_at_start = totals.tolist()
+        self._totals_at_start = suite_totals.tolist()
         self._overhead = [0.0, 0.0]
         self._callee: FrameType | None = None
         self._callee_seconds = 0.0
@@ -125,7 +125,7 @@ class SuiteTimer:
         if self.overrun is not None:
             raise self.overrun
         self._overhead = [0.0, 0.0]
-        self._totals_at_start = totals.tolist()
+        self._totals_at_start = suite_totals.tolist()
 
     def sample(self, frame: FrameType | None, is_in_run: bool) -> None:
         """Give the time since the last sample to the owner of the code that is running."""
@@ -159,8 +159,8 @@ class SuiteTimer:
         """Add time to the suite's account, and set `overrun` if that passes a limit."""
         code = frame.f_code
         self._place = SourceLocation(code.co_filename, frame.f_lineno or 0, code.co_name)
-        totals[0] += cpu
-        totals[1] += real
+        suite_totals[0] += cpu
+        suite_totals[1] += real
         if not is_in_run or is_engine_file(code.co_filename):
             self._overhead[0] += cpu
             self._overhead[1] += real
@@ -173,7 +173,7 @@ class SuiteTimer:
                 problem = f"it takes more than {limit:.0f} s for one run (an endless loop?)"
                 self._set_overrun(problem, is_stuck=False)
 
-    def skip(self) -> None:
+    def discard_elapsed_time(self) -> None:
         """Leave the time since the last sample out of account, as it was spent in a debugger."""
         self._take_elapsed_time()
         self.is_suite_running = False
@@ -229,7 +229,7 @@ class SuiteTimer:
 
     def _role_of_file(self, file: str) -> _Role:
         if is_engine_file(file):
-            part = os.path.relpath(file, PACKAGE).replace(os.sep, "/")
+            part = os.path.relpath(file, PACKAGE_DIR).replace(os.sep, "/")
             if part.startswith(_CHECKING_PARTS):
                 return _Role.CALLS_SUITE
             return _Role.RUNS_PROGRAM if part.startswith(_RUNNING_PARTS) else _Role.NEUTRAL
@@ -241,7 +241,7 @@ class SuiteTimer:
 
 
 def _used_since(totals_then: list[float]) -> list[float]:
-    return [now - then for now, then in zip(totals, totals_then, strict=True)]
+    return [now - then for now, then in zip(suite_totals, totals_then, strict=True)]
 
 
 def _exceeds(used: list[float], seconds: float) -> bool:

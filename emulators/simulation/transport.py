@@ -10,16 +10,16 @@ from emulators.base.errors import (
     UsageError,
 )
 from emulators.Device import Device
-from emulators.inspection.attributes import has_slots
+from emulators.inspection.attributes import has_slots_or_is_frozen
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
-from emulators.network.topology import Graph
-from emulators.simulation.critical_section import CriticalSection, failing_after_entry
+from emulators.network.topology import TopologyGraph
+from emulators.simulation.critical_section import CriticalSection, with_second_release_bug
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.faults.fault_injector import FaultInjector
-from emulators.simulation.findings import Findings
-from emulators.simulation.hints.wrong_addresses import WrongAddresses
+from emulators.simulation.findings import Diagnostics
+from emulators.simulation.hints.wrong_addresses import AddressChecker
 from emulators.simulation.port import (
     Port,
     PortHost,
@@ -28,14 +28,14 @@ from emulators.simulation.port import (
     check_message,
 )
 from emulators.simulation.timing.interface import Timing
-from emulators.trace.console_and_log_files import log_line
+from emulators.trace.console_and_log_files import make_log_line
 from emulators.trace.copies import copy_message_fields
 from emulators.trace.events import (
     Envelope,
     RawEnvelope,
-    copied_envelope,
+    as_envelope,
+    duplicate_envelope,
     lost_envelope,
-    named_envelope,
 )
 from emulators.trace.statistics import Statistics
 
@@ -55,8 +55,8 @@ class Transport(PortHost):
     limits: Limits
     fifo: bool | str
     timing: Timing
-    findings: Findings
-    wrong_addresses: WrongAddresses
+    diagnostics: Diagnostics
+    address_checker: AddressChecker
     lifecycle: DeviceLifecycle
     critical_section: CriticalSection
     statistics: Statistics
@@ -64,12 +64,12 @@ class Transport(PortHost):
     due_rounds: dict[int, int]
     number_of_rounds: int
     closed: bool
-    graph: Graph | None
+    graph: TopologyGraph | None
     serializer: Serializer | None
     fault_injector: FaultInjector | None
     attack_injector: AttackInjector | None
     _ids: list[int]
-    _traitors: set[int]
+    _declared_faulty: set[int]
 
     # -- devices
 
@@ -88,14 +88,16 @@ class Transport(PortHost):
         """The devices that a scenario or a constant of the exercise makes byzantine."""
         injector = self.fault_injector
         if injector is None:
-            return set(self._traitors)
-        lying = (index for index, liar in injector.liars.items() if not liar.is_truthful)
-        return {*lying, *injector.places, *self._traitors}
+            return set(self._declared_faulty)
+        lying = (
+            index for index, liar in injector.byzantine_behaviors.items() if not liar.is_truthful
+        )
+        return {*lying, *injector.class_overrides, *self._declared_faulty}
 
     @property
     def behaviours(self) -> Mapping[int, Liar]:
         """The `Liar` of each device to which the scenario gives one."""
-        return {} if self.fault_injector is None else self.fault_injector.liars
+        return {} if self.fault_injector is None else self.fault_injector.byzantine_behaviors
 
     @property
     def has_topology(self) -> bool:
@@ -118,7 +120,7 @@ class Transport(PortHost):
             raise UsageError(f"there is no device {index}; the devices are 0 to {self._ids[-1]}")
         return self.ports[index]
 
-    def unfinished(self) -> list[Port]:
+    def running_ports(self) -> list[Port]:
         """Return the ports of the devices that have not ended."""
         return [port for port in self.ports.values() if not port.ended]
 
@@ -127,16 +129,16 @@ class Transport(PortHost):
     def connect_ports(self) -> None:
         """Lay the path of messages: the serializer and the channels, if any, then the timing."""
         network, attack = self.fault_injector, self.attack_injector
-        self.transmit: Transmit = self.timing.put if network is None else network.entrance
+        self.transmit: Transmit = self.timing.put if network is None else network.entry_point
         if attack is not None:
             self.transmit = attack.transmit
         first: Transmit = self.transmit if self.serializer is None else self.serializer.transmit
         if self.second_release:
-            first = failing_after_entry(self.critical_section, first)
+            first = with_second_release_bug(self.critical_section, first)
         for port in self.ports.values():
             port.connect(self.timing, first)
 
-    def faulty_network(self) -> FaultInjector:
+    def ensure_fault_injector(self) -> FaultInjector:
         """Return the fault injector. A run on a reliable network gets one when it is needed."""
         if self.fault_injector is None:
             self.fault_injector = FaultInjector(self, Network(), len(self._ids))
@@ -150,11 +152,11 @@ class Transport(PortHost):
             return list(graph.neighbors[index])
         return [other for other in self._ids if other != index]
 
-    def keeps_order(self, source: int, destination: int) -> bool:
+    def is_fifo_channel(self, source: int, destination: int) -> bool:
         """Return whether a channel is FIFO."""
         if self.fifo is True or self.fault_injector is None:
             return bool(self.fifo)
-        return self.fault_injector.behavior(source, destination).fifo
+        return self.fault_injector.channel_behavior(source, destination).fifo
 
     @property
     def in_rounds(self) -> bool:
@@ -169,15 +171,15 @@ class Transport(PortHost):
 
     def in_transit(self) -> list[Envelope]:
         """Return the messages that were sent, and have been neither received nor lost."""
-        return [*map(named_envelope, self.raw_in_transit())]
+        return [*map(as_envelope, self.raw_in_transit())]
 
     def raw_in_transit(self) -> list[RawEnvelope]:
         """Return the same as plain tuples, for those who ask after every step."""
         ports = self.ports.values()
-        held = [] if self.fault_injector is None else self.fault_injector.held()
+        held = [] if self.fault_injector is None else self.fault_injector.held_messages()
         return [envelope for port in ports for envelope in (*port.inbox, *port.arriving)] + held
 
-    def locate(self, serial: int) -> tuple[Port, list[RawEnvelope], int]:
+    def locate_message(self, serial: int) -> tuple[Port, list[RawEnvelope], int]:
         """Return the port to which a message goes, its list there, and its place in that."""
         for port in self.ports.values():
             for place in (port.inbox, port.arriving):
@@ -187,13 +189,13 @@ class Transport(PortHost):
         is_held = any(envelope[1] == serial for envelope in self.in_transit())
         raise UsageError(f"message {serial} is {'held back' if is_held else 'not in transit'}")
 
-    def take_out(self, serial: int) -> tuple[Port, RawEnvelope]:
+    def remove_in_transit(self, serial: int) -> tuple[Port, RawEnvelope]:
         """Remove a message in transit, and return it with its port. Raises `UsageError`."""
         self.due_rounds.pop(serial, None)
-        held = None if self.fault_injector is None else self.fault_injector.release(serial)
+        held = None if self.fault_injector is None else self.fault_injector.remove_held(serial)
         if held is not None:
             return held
-        port, place, number = self.locate(serial)
+        port, place, number = self.locate_message(serial)
         envelope = place.pop(number)
         if not self.in_rounds:
             heapify(port.inbox)
@@ -201,45 +203,48 @@ class Transport(PortHost):
 
     def check_thread(self) -> None:
         """Raise an error if a thread outside the simulation uses a medium."""
-        if not self.scheduler.is_at_home():
+        if not self.scheduler.is_on_run_thread():
             raise StudentError(
                 "a medium was used from a real thread outside the run",
                 "start threads with the module threading inside the exercise file: "
                 "there they are part of the run",
             )
 
-    def checked_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
+    def check_and_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
         """Check a message whose class is not among `known_types`; return a copy of its fields."""
         check_message(message)
         if self.serializer is not None:
             return self.serializer.pack(index, message)
-        if not has_slots(type(message)):
-            self.known_types.add(type(message))
-        self.wrong_addresses.check_order(index, message)
+        if not has_slots_or_is_frozen(type(message)):
+            self.known_message_types.add(type(message))
+        self.address_checker.check_swapped_addresses(index, message)
         return copy_message_fields(message)
 
     def stop_at_message_limit(self) -> None:
         """Stop the run because its devices have sent as many messages as allowed."""
         self.scheduler.stop("messages")
-        task = self.scheduler.task()
+        task = self.scheduler.current_task()
         if task is not None:
-            self.findings.last_sender = (task.owner.index, self.findings.present_line())
+            self.diagnostics.message_limit_sender = (
+                task.owner.index,
+                self.diagnostics.current_location(),
+            )
             self.scheduler.suspend()
-        elif self.sent > self.most_messages:
+        elif self.sent > self.max_messages:
             raise StudentError(
-                f"more than {self.most_messages} messages were sent outside run()",
+                f"more than {self.max_messages} messages were sent outside run()",
                 "end the loop that sends them",
             )
 
-    def lose(self, device: Any, envelope: RawEnvelope, reason: str = "") -> None:
+    def record_loss(self, device: Any, envelope: RawEnvelope, reason: str = "") -> None:
         """Report that a message to a device never arrives, whoever has decided that."""
         self.due_rounds.pop(Envelope(*envelope).serial, None)
         self.observers.emit("lose", device, lost_envelope(envelope, reason) if reason else envelope)
 
-    def duplicate(self, device: Any, envelope: RawEnvelope) -> RawEnvelope:
+    def duplicate_message(self, device: Any, envelope: RawEnvelope) -> RawEnvelope:
         """Report that a message to a device is duplicated; return the copy, which is to be sent."""
         self.sent += 1
-        copy = copied_envelope(envelope, self.sent)
+        copy = duplicate_envelope(envelope, self.sent)
         self.observers.emit("duplicate", device, copy)
         return copy
 
@@ -247,9 +252,9 @@ class Transport(PortHost):
         """Count a message to a device that does not exist; report it once per address."""
         envelope = Envelope(*raw)
         self.observers.emit("undeliverable", envelope.sender, raw)
-        life = None if self.serializer is None else self.lifecycle.crashes[envelope.sender]
-        self.wrong_addresses.report(envelope, life)
-        if self.sent >= self.most_messages:
+        life = None if self.serializer is None else self.lifecycle.crash_counts[envelope.sender]
+        self.address_checker.report(envelope, life)
+        if self.sent >= self.max_messages:
             self.stop_at_message_limit()
 
     def log(self, index: int, text: str, name: str = "") -> None:
@@ -260,4 +265,4 @@ class Transport(PortHost):
                 f"the name of a log file is {name!r}",
                 "use letters, digits, - and _: it becomes the name of the file",
             )
-        self.observers.emit("log", index, log_line(text, name))
+        self.observers.emit("log", index, make_log_line(text, name))

@@ -2,7 +2,7 @@
 
 It looks at the progress of the run now and then. While a case is graded, it also takes the samples
 for suite_time.py, and stops a suite that does not end. Where there are no threads (a browser) a
-signal handler calls `look_here` instead. Devices that wait for ever are found in deadlock.py.
+signal handler calls `check_from_this_thread` instead. Devices that wait for ever are found in deadlock.py.
 """
 
 from __future__ import annotations
@@ -27,15 +27,15 @@ from emulators.base.errors import (
     location_of_frame,
 )
 from emulators.simulation import suite_time
-from emulators.simulation.memory import MOST_GROWTH, growth_of_memory
+from emulators.simulation.memory import MAX_MEMORY_GROWTH, track_memory_growth
 from emulators.simulation.suite_time import SuiteTimer, program_real_time, program_time
 from emulators.start.file_locations import IN_BROWSER
 
-PATIENCE = 7.0 if IN_BROWSER else 3.5
+STALL_TIMEOUT = 7.0 if IN_BROWSER else 3.5
 """Real seconds without progress after which student code is interrupted; a browser is slower."""
-_LEAST_CPU = 1.75
+_MIN_CPU_SECONDS = 1.75
 """Seconds of processor time within them: a machine under load gets more patience …"""
-_MOST_PATIENCE = 10.0
+_MAX_STALL_TIMEOUT = 10.0
 """… up to this many seconds."""
 _LOOK = 0.25
 _SAMPLES_PER_LOOK = 5
@@ -43,7 +43,7 @@ _SAMPLES_PER_LOOK = 5
 _NO_LOOK = 15.0
 """Real seconds after which the process ends, with a trace of where it stands, when not even this
 thread gets to look: a call into C, such as ``sum(range(10**13))``, may hold the interpreter."""
-MOST_INTERRUPTS = 4
+MAX_INTERRUPTS = 4
 """Interrupts that a loop may catch before it counts as one that cannot be interrupted."""
 _MAX_SUITE_INTERRUPTS = 100
 """The same for a suite, which is interrupted at every sample, and in each of its properties."""
@@ -69,7 +69,7 @@ _on_look: Callable[[], object] | None = None
 
 
 @contextmanager
-def strictly(on_look: Callable[[], object] | None = None) -> Iterator[Callable[[], int]]:
+def strict_watchdog(on_look: Callable[[], object] | None = None) -> Iterator[Callable[[], int]]:
     """Context manager for many runs of a program: some loops are interrupted without patience.
 
     These are loops that fill the memory, and those that were endless before, reached by the same
@@ -77,9 +77,9 @@ def strictly(on_look: Callable[[], object] | None = None) -> Iterator[Callable[[
     `on_look` is called beside a run that goes on, a few times a second.
     """
     global _growth, _on_look
-    start_run()
+    notify_run_started()
     before = _growth, _on_look
-    with growth_of_memory() as growth:
+    with track_memory_growth() as growth:
         _growth, _on_look = growth, on_look
         try:
             yield growth
@@ -87,18 +87,18 @@ def strictly(on_look: Callable[[], object] | None = None) -> Iterator[Callable[[
             _growth, _on_look = before
 
 
-def start_run() -> None:
+def notify_run_started() -> None:
     """Tell the watchdog of a suite, if there is one, that a run begins. Raises `SuiteTooSlow`."""
     if _lookout.suite is not None:
         _lookout.suite.timer.start_run()
 
 
-def forget_loops() -> None:
+def forget_endless_loops() -> None:
     """Forget which loops were endless, because the program may have been edited."""
     _endless.clear()
 
 
-def look_here() -> float:
+def check_from_this_thread() -> float:
     """Let the watchdogs look from within the thread that they watch; raises `Unresponsive`.
 
     Returns for how many seconds the innermost run has made no progress.
@@ -106,7 +106,7 @@ def look_here() -> float:
     seconds = 0.0
     _lookout.sample_suite()
     for watchdog in [*_lookout.watchdogs]:
-        seconds = watchdog.look()
+        seconds = watchdog.check()
     return seconds
 
 
@@ -121,14 +121,14 @@ def _calls(frame: FrameType | None) -> _Calls:
     return tuple(calls)
 
 
-def reduce_patience(part: float) -> None:
+def scale_timeouts(part: float) -> None:
     """Multiply all time limits of the watchdog in this process by a factor below 1."""
-    global PATIENCE, _LEAST_CPU, _MOST_PATIENCE, _NO_LOOK
-    PATIENCE, _LEAST_CPU = PATIENCE * part, _LEAST_CPU * part
-    _MOST_PATIENCE, _NO_LOOK = _MOST_PATIENCE * part, _NO_LOOK * part
+    global STALL_TIMEOUT, _MIN_CPU_SECONDS, _MAX_STALL_TIMEOUT, _NO_LOOK
+    STALL_TIMEOUT, _MIN_CPU_SECONDS = STALL_TIMEOUT * part, _MIN_CPU_SECONDS * part
+    _MAX_STALL_TIMEOUT, _NO_LOOK = _MAX_STALL_TIMEOUT * part, _NO_LOOK * part
 
 
-class Watched(Protocol):
+class ProgressSource(Protocol):
     """Interface of a run whose progress the watchdog can read from another thread."""
 
     def progress(self) -> int:
@@ -143,12 +143,12 @@ def suspend_alarm() -> None:
 class Watchdog:
     """Context manager: interrupts the thread inside it if `run` makes no progress for too long."""
 
-    def __init__(self, run: Watched) -> None:
+    def __init__(self, run: ProgressSource) -> None:
         self._run = run
         self._inside = self._interrupts = self._watched = 0
         self._progress: int | None = None
         self._since = self._cpu = 0.0
-        self._suite_totals = suite_time.totals.tolist()
+        self._suite_totals = suite_time.suite_totals.tolist()
         self._seen: deque[_Calls] = deque(maxlen=_SAMPLES)
 
     def __enter__(self) -> None:
@@ -168,14 +168,14 @@ class Watchdog:
         _lookout.stop()
         _lookout.go_on()
 
-    def look(self) -> float:
+    def check(self) -> float:
         """Interrupt the run if it has made no progress for too long; return these seconds."""
         now = self._run.progress()
         if now != self._progress or _asks_a_person(frame_of_thread(self._watched)):
             self._progress, self._interrupts = now, 0
             self._since = program_real_time()
             self._cpu = program_time()
-            self._suite_totals = suite_time.totals.tolist()
+            self._suite_totals = suite_time.suite_totals.tolist()
             self._seen.clear()
             if (on_look := _on_look) is not None:
                 on_look()
@@ -186,10 +186,12 @@ class Watchdog:
             return 0.0
         elapsed = program_real_time() - self._since
         cpu = program_time() - self._cpu
-        is_late = (elapsed >= PATIENCE and cpu >= _LEAST_CPU) or elapsed >= _MOST_PATIENCE
+        is_late = (
+            elapsed >= STALL_TIMEOUT and cpu >= _MIN_CPU_SECONDS
+        ) or elapsed >= _MAX_STALL_TIMEOUT
         if (growth := _growth) is not None and (calls := _calls(frame_of_thread(self._watched))):
             self._seen.append(calls)
-            if is_late := is_late or growth() > MOST_GROWTH:
+            if is_late := is_late or growth() > MAX_MEMORY_GROWTH:
                 _endless.update(self._seen)
             is_late = is_late or (calls in _endless and cpu >= _LOOK / 2)
         if is_late:
@@ -203,7 +205,7 @@ class Watchdog:
         self._interrupts += 1
         if self._watched == threading.get_ident():
             raise Unresponsive
-        if self._interrupts > MOST_INTERRUPTS:
+        if self._interrupts > MAX_INTERRUPTS:
             _give_up(place)
         with _lookout.lock:
             if self._inside and self._progress is not None:  # else another step has begun
@@ -239,14 +241,14 @@ class SuiteWatchdog:
         """Note who is running, and interrupt the suite if it has passed a limit."""
         frame = frame_of_thread(self._watched)
         if _asks_a_person(frame):
-            self.timer.skip()
+            self.timer.discard_elapsed_time()
             return
         timer = self.timer
         timer.sample(frame, is_in_run=bool(_lookout.watchdogs))
         if timer.is_suite_running and on_suite_time is not None:
             on_suite_time()
         if timer.is_callee_stuck or (timer.overrun is not None and timer.is_suite_running):
-            self._interrupt(timer.overrun.place if timer.overrun else location_of_frame(frame))
+            self._interrupt(timer.overrun.location if timer.overrun else location_of_frame(frame))
 
     def _interrupt(self, place: SourceLocation | None) -> None:
         self._interrupts += 1
@@ -315,7 +317,7 @@ class _Lookout:
     def _work(self, over: threading.Event) -> None:
         while self._wait_for_next_look(over):
             for watchdog in self._at_work(over):
-                watchdog.look()
+                watchdog.check()
 
     def _wait_for_next_look(self, over: threading.Event) -> bool:
         """Wait, and sample the suite in the meantime. Return False if the thread has to end."""
@@ -409,7 +411,7 @@ def _asks_a_person(frame: FrameType | None) -> bool:
 def _give_up(place: SourceLocation) -> None:
     if on_unresponsive is None:
         return
-    timer = threading.Timer(_MOST_PATIENCE, os._exit, (1,))
+    timer = threading.Timer(_MAX_STALL_TIMEOUT, os._exit, (1,))
     timer.daemon = True
     timer.start()
     try:
@@ -420,14 +422,14 @@ def _give_up(place: SourceLocation) -> None:
         os._exit(1)
 
 
-OBJECTS_OF_ONE_RUN = 50_000
+GC_THRESHOLD_ONE_RUN = 50_000
 """New objects after which a run is interrupted for a look; Python's own number is 700."""
-OBJECTS_OF_MANY_RUNS = 1_000_000
+GC_THRESHOLD_MANY_RUNS = 1_000_000
 """Where somebody else looks after each run: more than a usual one makes, some 100 MB at most."""
 
 
 @contextmanager
-def rare_garbage_collection(objects: int = OBJECTS_OF_ONE_RUN) -> Iterator[None]:
+def rare_garbage_collection(objects: int = GC_THRESHOLD_ONE_RUN) -> Iterator[None]:
     """Context manager: collect garbage only after so many new objects."""
     before = gc.get_threshold()
     gc.set_threshold(max(objects, before[0]), 20, 10)

@@ -8,18 +8,18 @@ The file keeps to what Python 3.6 can read, so that an old Python gets a sentenc
 import os
 import sys
 
-from emulators.start.file_locations import PROJECT
+from emulators.start.file_locations import PROJECT_DIR
 from emulators.start.required_packages import (
-    MAY_FAIL,
-    OLDEST,
-    PACKAGES,
-    PURPOSES,
-    STATE,
+    AUTO_INSTALLED_PACKAGES,
+    GROUP_PURPOSES,
+    MIN_PYTHON_VERSION,
+    OPTIONAL_REQUIREMENTS,
+    RESTARTED_VARIABLE,
     SetupError,
-    find,
+    find_installed_spec,
     is_installed,
-    missing,
-    say,
+    missing_requirements,
+    print_to_stderr,
 )
 
 _NOT_FOUND = (
@@ -36,37 +36,40 @@ def ensure(group: str = "run") -> None:
     run. An empty group needs no packages, and `"test"` covers everything that the framework's own
     tests need.
     """
-    restarted = bool(os.environ.pop(STATE, ""))
+    restarted = bool(os.environ.pop(RESTARTED_VARIABLE, ""))
     try:
         _check_version(sys.version_info[:2])
-        install(group, restarted)
+        install_group(group, restarted)
     except SetupError as error:
-        say(str(error))
+        print_to_stderr(str(error))
         sys.exit(2)
     except KeyboardInterrupt:
-        say("Interrupted; the same command installs the rest.")
+        print_to_stderr("Interrupted; the same command installs the rest.")
         sys.exit(130)
     if InstallOnImport not in sys.meta_path:
         sys.meta_path.insert(0, InstallOnImport)
 
 
-def install(group: str, restarted: bool = False) -> None:
+def install_group(group: str, restarted: bool = False) -> None:
     """Install the packages of a group that are missing. Raises `SetupError`."""
     needed = _missing(group)
     if needed:
-        from emulators.start.virtualenv import provide
+        from emulators.start.virtualenv import install_packages
 
-        provide(needed, PURPOSES.get(group, ""), restarted)
-        if not MAY_FAIL.issuperset(_missing(group)):
+        install_packages(needed, GROUP_PURPOSES.get(group, ""), restarted)
+        if not OPTIONAL_REQUIREMENTS.issuperset(_missing(group)):
             raise SetupError(_NOT_FOUND % sys.executable)
 
 
 def _check_version(version: "tuple[int, int]") -> None:
-    if version < OLDEST:
+    if version < MIN_PYTHON_VERSION:
         import shutil
 
-        needs = "This needs Python %d.%d or newer, but this is %d.%d" % (*OLDEST, *version)
-        newer = ["python3.%d" % minor for minor in range(20, OLDEST[1] - 1, -1)]
+        needs = "This needs Python %d.%d or newer, but this is %d.%d" % (
+            *MIN_PYTHON_VERSION,
+            *version,
+        )
+        newer = ["python3.%d" % minor for minor in range(20, MIN_PYTHON_VERSION[1] - 1, -1)]
         found = [name for name in newer if shutil.which(name)]
         advice = "type: " if found else "install a newer one, then type in a new terminal: "
         usual = "python" if os.name == "nt" else "python3"
@@ -76,7 +79,7 @@ def _check_version(version: "tuple[int, int]") -> None:
 
 def _missing(group: str) -> "list[str]":
     if group != "test":
-        return missing(group)
+        return missing_requirements(group)
     from emulators.start.virtualenv import missing_for_tests
 
     return missing_for_tests()
@@ -91,32 +94,32 @@ class InstallOnImport:
     @staticmethod
     def find_spec(name, path=None, target=None):  # type: ignore[no-untyped-def]
         """Install the package if it is missing and return its import spec, or None for others."""
-        if name not in PACKAGES or name in _failed:
+        if name not in AUTO_INSTALLED_PACKAGES or name in _failed:
             return None
         if not is_installed(name):
-            from emulators.start.virtualenv import provide
+            from emulators.start.virtualenv import install_packages
 
             try:
-                provide([PACKAGES[name][0]])
+                install_packages([AUTO_INSTALLED_PACKAGES[name][0]])
             except SetupError as error:
                 _failed.add(name)
-                say(str(error))
-        return find(name)
+                print_to_stderr(str(error))
+        return find_installed_spec(name)
 
 
-CHILD = (
+CHILD_PREAMBLE = (
     "import sys; sys.path[0] = sys.argv.pop(); "
     "from emulators.start.bootstrap import library_first; library_first(); "
 )
 """Begins the code of `python -c CODE FOLDER`, for a process of the framework."""
 
 
-def calling_main(module: str) -> str:
+def child_main_code(module: str) -> str:
     """Return the code for `python -c CODE FOLDER` that calls `main` of a module.
 
     The garbage collector is off during the imports, and skips their objects afterwards.
     """
-    loading = f"import gc; gc.disable(); {CHILD} from {module} import main; gc.freeze()"
+    loading = f"import gc; gc.disable(); {CHILD_PREAMBLE} from {module} import main; gc.freeze()"
     return f"{loading}; gc.enable(); sys.exit(main())"
 
 
@@ -128,5 +131,5 @@ def library_first() -> None:
     """
     paths = sys.path[1:]
     packages = [path for path in paths if path.endswith(("site-packages", "dist-packages"))]
-    paths.insert(paths.index(packages[0]) if packages else len(paths), PROJECT)
+    paths.insert(paths.index(packages[0]) if packages else len(paths), PROJECT_DIR)
     sys.path[:] = paths

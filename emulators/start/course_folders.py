@@ -7,14 +7,19 @@ from __future__ import annotations
 
 import os
 
-from emulators.start.file_locations import COURSE_VARIABLE, INSTALLED, ORIGINALS, PROJECT
+from emulators.start.file_locations import (
+    COURSE_VARIABLE,
+    IS_INSTALLED,
+    PROJECT_DIR,
+    PROVIDED_COURSE_DIR,
+)
 
-SETTINGS = "course.toml"
-DECLARATIONS = "lectures"
-SUITES = os.path.join("tests", "lectures")
+COURSE_SETTINGS_FILE = "course.toml"
+LECTURES_FOLDER = "lectures"
+SUITES_FOLDER = os.path.join("tests", "lectures")
 
 
-def names_in(folder: str) -> list[str]:
+def list_folder(folder: str) -> list[str]:
     """Return the names in a folder in their order; none if it cannot be read."""
     try:
         return sorted(os.listdir(folder))
@@ -22,14 +27,14 @@ def names_in(folder: str) -> list[str]:
         return []
 
 
-def number_of_template(name: str) -> int | None:
+def template_lecture_number(name: str) -> int | None:
     """Return the lecture that a file such as ``exerciseN.py`` is for, or None."""
     digits = name[len("exercise") : -len(".py")]
     fits = digits.isdecimal() and name == f"exercise{int(digits)}.py"
     return int(digits) if fits else None
 
 
-def number_of_declaration(name: str) -> int | None:
+def declaration_lecture_number(name: str) -> int | None:
     """Return the lecture that ``lectureN.py`` or a folder ``lectureN_topic`` declares, or None."""
     stem = name.removesuffix(".py")
     digits = stem.removeprefix("lecture").partition("_")[0]
@@ -40,35 +45,39 @@ def number_of_declaration(name: str) -> int | None:
 def declarations_in(folder: str) -> list[tuple[int, str]]:
     """Return the declarations of a course: the number of each lecture, and its file."""
     found = []
-    for name in names_in(os.path.join(folder, DECLARATIONS)):
-        number = number_of_declaration(name)
+    for name in list_folder(os.path.join(folder, LECTURES_FOLDER)):
+        number = declaration_lecture_number(name)
         inside = () if name.endswith(".py") else ("__init__.py",)
-        file = os.path.join(folder, DECLARATIONS, name, *inside)
+        file = os.path.join(folder, LECTURES_FOLDER, name, *inside)
         if number is not None and os.path.isfile(file):
             found.append((number, file))
     return found
 
 
-def brings_lectures(folder: str) -> bool:
+def defines_lectures(folder: str) -> bool:
     """Return whether a folder has more of a course than a student's copies of our exercises."""
-    if os.path.isfile(os.path.join(folder, SETTINGS)) or declarations_in(folder):
+    if os.path.isfile(os.path.join(folder, COURSE_SETTINGS_FILE)) or declarations_in(folder):
         return True
-    if any(name.startswith("test_lecture") for name in names_in(os.path.join(folder, SUITES))):
+    if any(
+        name.startswith("test_lecture") for name in list_folder(os.path.join(folder, SUITES_FOLDER))
+    ):
         return True
-    own, given = (set(names_in(os.path.join(home, "exercises"))) for home in (folder, ORIGINALS))
-    return any(number_of_template(name) is not None for name in own - given)
+    own, given = (
+        set(list_folder(os.path.join(home, "exercises"))) for home in (folder, PROVIDED_COURSE_DIR)
+    )
+    return any(template_lecture_number(name) is not None for name in own - given)
 
 
 def _surrounding_course() -> str:
     """Return the course that the current folder belongs to, or else the project's folder."""
-    if INSTALLED and os.path.isdir(os.path.join(PROJECT, "exercises")):
-        return PROJECT
+    if IS_INSTALLED and os.path.isdir(os.path.join(PROJECT_DIR, "exercises")):
+        return PROJECT_DIR
     try:
         folder = os.getcwd()
     except OSError:  # it was removed
-        return PROJECT
+        return PROJECT_DIR
     is_checkout = os.path.isdir(os.path.join(folder, "emulators"))  # which has its own commands
-    return folder if not is_checkout and brings_lectures(folder) else PROJECT
+    return folder if not is_checkout and defines_lectures(folder) else PROJECT_DIR
 
 
 _SURROUNDING = _surrounding_course()
@@ -85,9 +94,9 @@ def choose_course(folder: str) -> str:
     global _named, _homes, _declaration_folders
     before, _named = _named, folder and os.path.abspath(folder)
     own = _named or _SURROUNDING
-    is_given = os.path.realpath(own) == os.path.realpath(ORIGINALS)
-    _homes = (ORIGINALS,) if is_given else (own, ORIGINALS)
-    _declaration_folders = tuple(os.path.join(home, DECLARATIONS, "") for home in _homes)
+    is_given = os.path.realpath(own) == os.path.realpath(PROVIDED_COURSE_DIR)
+    _homes = (PROVIDED_COURSE_DIR,) if is_given else (own, PROVIDED_COURSE_DIR)
+    _declaration_folders = tuple(os.path.join(home, LECTURES_FOLDER, "") for home in _homes)
     if _named:
         os.environ[COURSE_VARIABLE] = _named
     else:
@@ -95,7 +104,7 @@ def choose_course(folder: str) -> str:
     return before
 
 
-def homes() -> tuple[str, ...]:
+def course_roots() -> tuple[str, ...]:
     """Return the folders with the files of the course: its own, then that of the framework."""
     return _homes
 

@@ -12,34 +12,34 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-PACKAGE = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+PACKAGE_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 """The folder `emulators`."""
-COURSE = os.path.join(PACKAGE, "course", "files")
+BUNDLED_COURSE_DIR = os.path.join(PACKAGE_DIR, "course", "files")
 """The course files that an installed framework carries; a checkout has no such folder."""
-INSTALLED = os.path.isdir(COURSE)
-ORIGINALS = COURSE if INSTALLED else os.path.dirname(PACKAGE)
+IS_INSTALLED = os.path.isdir(BUNDLED_COURSE_DIR)
+PROVIDED_COURSE_DIR = BUNDLED_COURSE_DIR if IS_INSTALLED else os.path.dirname(PACKAGE_DIR)
 """The folder with the given `exercises`, `lectures`, `tests/lectures` and their data."""
 COURSE_VARIABLE = "TEACHING_FRAMEWORK_COURSE"
 """The environment variable that names a course, as ``--course`` does."""
 JOB_VARIABLE = "TEACHING_FRAMEWORK_JOB"
 """The environment variable with the folder of a job that the start window gives to a process."""
-SCRIPT = "exercise_runner.py"
-PROGRAM = "exercise-runner" if INSTALLED else SCRIPT
+RUNNER_SCRIPT = "exercise_runner.py"
+PROGRAM_NAME = "exercise-runner" if IS_INSTALLED else RUNNER_SCRIPT
 """The name of the program, for its usage and in front of its errors."""
 IN_BROWSER = sys.platform == "emscripten"
 """Whether this is the web site: it has no terminal and no window, and nothing can be installed."""
-LENIENCY = 10 if IN_BROWSER else 1
+TIME_LIMIT_FACTOR = 10 if IN_BROWSER else 1
 """The factor on limits of processor time: a browser is slower, and counts real time instead."""
 
 
-def project() -> str:
+def find_project_dir() -> str:
     """Return the folder that contains `exercises`: the checkout, or a student's folder.
 
     That is the folder of the script that was started, else the nearest above the current one.
     Processes that the framework starts have it as the first entry of `sys.path`.
     """
-    if not INSTALLED:
-        return ORIGINALS
+    if not IS_INSTALLED:
+        return PROVIDED_COURSE_DIR
     here = os.getcwd()
     folders = [*sys.path[:1], here]
     while folders[-1] != os.path.dirname(folders[-1]):
@@ -48,15 +48,17 @@ def project() -> str:
     return os.path.abspath(next(found, here))
 
 
-PROJECT = project()
+PROJECT_DIR = find_project_dir()
 """That folder, as it was when this process began."""
-if INSTALLED and COURSE not in sys.path:
-    sys.path.append(COURSE)  # the data of a lecture can be imported without a copy of it, too
+if IS_INSTALLED and BUNDLED_COURSE_DIR not in sys.path:
+    sys.path.append(
+        BUNDLED_COURSE_DIR
+    )  # the data of a lecture can be imported without a copy of it, too
 
 
-COPIES: "dict[str, str]" = {}
+SCRIPT_BY_TEMP_FILE: "dict[str, str]" = {}
 """By the path of a temporary file with classes of a script: that script, which messages name."""
-FOLDERS = "__folders__"
+IMPORT_PATHS_GLOBAL = "__folders__"
 """In such a temporary file: the variable that says where its script has found its own modules."""
 
 
@@ -67,11 +69,15 @@ def command(*arguments: object) -> str:
         first = 0 if str(arguments[0]).startswith("-") else 1
         arguments = (*arguments[:first], "--course", _nearby(course), *arguments[first:])
     if IN_BROWSER:  # its line for commands takes what follows the name of the program
-        return command_line(arguments)
-    if INSTALLED:
-        return command_line([PROGRAM, *arguments])
-    script = SCRIPT if os.path.exists(SCRIPT) else os.path.join(ORIGINALS, SCRIPT)
-    return command_line(["python" if os.name == "nt" else "python3", script, *arguments])
+        return format_command_line(arguments)
+    if IS_INSTALLED:
+        return format_command_line([PROGRAM_NAME, *arguments])
+    script = (
+        RUNNER_SCRIPT
+        if os.path.exists(RUNNER_SCRIPT)
+        else os.path.join(PROVIDED_COURSE_DIR, RUNNER_SCRIPT)
+    )
+    return format_command_line(["python" if os.name == "nt" else "python3", script, *arguments])
 
 
 def _nearby(folder: str) -> str:
@@ -83,7 +89,7 @@ _PLAIN = r"[\w./\\:=+-]+"
 """What neither cmd nor PowerShell changes; a comma, for one, makes a list in PowerShell."""
 
 
-def command_line(words: "Iterable[object]", windows: bool = os.name == "nt") -> str:
+def format_command_line(words: "Iterable[object]", windows: bool = os.name == "nt") -> str:
     """Join the words of a command, each quoted where necessary."""
     import shlex
 
@@ -101,6 +107,6 @@ def _quoted_on_windows(word: str) -> str:
     return f'"{escaped}"'
 
 
-def one_after_another(*commands: str, windows: bool = os.name == "nt") -> str:
+def chain_commands(*commands: str, windows: bool = os.name == "nt") -> str:
     """Join commands into one text that says to run them in this order."""
     return ", then ".join(commands) if windows else " && ".join(commands)

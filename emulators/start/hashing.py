@@ -9,7 +9,7 @@ call it, which is in stdlib/built_ins.py.
 import os
 import sys
 
-KEEP = "TEACHING_FRAMEWORK_HASHES"
+KEEP_HASHES_VARIABLE = "TEACHING_FRAMEWORK_HASHES"
 """The variable that, when set, keeps the hashes as they are."""
 
 
@@ -23,7 +23,12 @@ def fix_hashes() -> None:
     fixed = not sys.flags.hash_randomization
     if hasattr(sys, "ps1") or "ipykernel" in sys.modules:  # a restart would lose the input
         return
-    if fixed or os.environ.get(KEEP) or sys.gettrace() is not None or "pdb" in sys.modules:
+    if (
+        fixed
+        or os.environ.get(KEEP_HASHES_VARIABLE)
+        or sys.gettrace() is not None
+        or "pdb" in sys.modules
+    ):
         return
     if sys.flags.ignore_environment:
         print(

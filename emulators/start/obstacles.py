@@ -13,8 +13,8 @@ import sysconfig
 import tempfile
 from pathlib import Path
 
-from emulators.start.file_locations import command_line, one_after_another
-from emulators.start.required_packages import GROUPS, PACKAGES
+from emulators.start.file_locations import chain_commands, format_command_line
+from emulators.start.required_packages import AUTO_INSTALLED_PACKAGES, PACKAGE_GROUPS
 
 PYTHON_IN_VENV = "Scripts/python.exe" if os.name == "nt" else "bin/python"
 _CERTIFICATE = re.compile(r"CERTIFICATE_VERIFY_FAILED|invalid peer certificate")
@@ -29,7 +29,7 @@ def is_index_unreachable(output: str) -> bool:
     return is_empty or bool(_CERTIFICATE.search(output) or _NO_CONNECTION.search(output))
 
 
-def cause_in(output: str) -> str:
+def explain_pip_failure(output: str) -> str:
     """Return the cause of a failure of pip with the way out, or an empty text if it is unknown."""
     system = "Python {}.{} on {}".format(*sys.version_info[:2], sysconfig.get_platform())
     if _CERTIFICATE.search(output):
@@ -52,7 +52,7 @@ def cause_in(output: str) -> str:
     return ""
 
 
-def unfit_for_venv(folder: Path) -> str:
+def explain_unusable_folder(folder: Path) -> str:
     """Return why no environment can work in a folder, or an empty text."""
     if os.pathsep in str(folder):
         name = "colon" if os.pathsep == ":" else "semicolon"
@@ -73,34 +73,44 @@ def _is_noexec(path: Path) -> bool:
     return False
 
 
-def environment_elsewhere() -> str:
+def suggest_venv_elsewhere() -> str:
     """Return the commands that make an environment outside the project, and run this one there."""
     places = (Path.home(), Path(tempfile.gettempdir()))
-    home = next((one for one in places if not unfit_for_venv(one)), places[0]) / "venv-teaching"
+    home = (
+        next((one for one in places if not explain_unusable_folder(one)), places[0])
+        / "venv-teaching"
+    )
     python = home / PYTHON_IN_VENV
-    packages = GROUPS["run"][: 3 if sys.version_info < (3, 11) else 2]
+    packages = PACKAGE_GROUPS["run"][: 3 if sys.version_info < (3, 11) else 2]
     base = getattr(sys, "_base_executable", sys.executable)
-    steps = one_after_another(
-        command_line([base, "-m", "venv", home]),
-        command_line([python, "-m", "pip", "install", *packages]),
-        command_line([python, *sys.orig_argv[1:]]),
+    steps = chain_commands(
+        format_command_line([base, "-m", "venv", home]),
+        format_command_line([python, "-m", "pip", "install", *packages]),
+        format_command_line([python, *sys.orig_argv[1:]]),
     )
     return f"to create an environment elsewhere, type: {steps}"
 
 
-def unloadable(error: BaseException) -> str:
+def explain_unloadable_package(error: BaseException) -> str:
     """Return why an installed package of ours cannot be imported; for other errors nothing."""
     if not isinstance(error, ImportError):
         return ""
     places = [(error.name or "").partition(".")[0], *Path(error.path or "").parts]
-    name = next((place for place in places if place in PACKAGES), "")
+    name = next((place for place in places if place in AUTO_INSTALLED_PACKAGES), "")
     if not name:
         return ""
     if error.path and _is_noexec(Path(error.path)):
         where = "it is on a disk that does not allow running programs (noexec)"
-        return f"{name} cannot be loaded: {where}; {environment_elsewhere()}"
-    anew = command_line(
-        [sys.executable, "-m", "pip", "install", "--force-reinstall", PACKAGES[name][0]]
+        return f"{name} cannot be loaded: {where}; {suggest_venv_elsewhere()}"
+    anew = format_command_line(
+        [
+            sys.executable,
+            "-m",
+            "pip",
+            "install",
+            "--force-reinstall",
+            AUTO_INSTALLED_PACKAGES[name][0],
+        ]
     )
     is_ours = Path(sys.prefix).name == ".venv"
     advice = f"delete {sys.prefix} and type the same command again" if is_ours else f"type: {anew}"

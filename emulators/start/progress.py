@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Collection, Iterator
 from typing import TypeVar
 
-from emulators.start.status_line import showing
+from emulators.start.status_line import show_status_line
 
 Item = TypeVar("Item")
 _BAR = 12
@@ -38,7 +38,7 @@ class Progress:
         self._shown = contextlib.ExitStack()
 
     def __enter__(self) -> Progress:  # noqa: PYI034  (Self is younger than Python 3.10)
-        self._shown.enter_context(showing(self.__str__))
+        self._shown.enter_context(show_status_line(self.__str__))
         _begun.append(self)
         self._shown.callback(_begun.remove, self)
         return self
@@ -51,15 +51,15 @@ class Progress:
         self.n += count
 
     @property
-    def share(self) -> float | None:
+    def fraction_done(self) -> float | None:
         """How much of the total or of the budget is used up, from 0 to 1; None without either."""
         ends = ((self.n, self.total), (time.monotonic() - self._began, self._budget))
         return max((min(1.0, used / most) for used, most in ends if most), default=None)
 
     def __str__(self) -> str:
-        return self.in_words(with_bar=True)
+        return self.describe(with_bar=True)
 
-    def in_words(self, with_bar: bool = False) -> str:
+    def describe(self, with_bar: bool = False) -> str:
         """Return what the work is, how far it is, and how long it has taken."""
         done, total, elapsed = self.n, self.total, time.monotonic() - self._began
         count, clock = f"{done:,} {self._unit}" if done else "", _clock(elapsed)
@@ -74,12 +74,12 @@ class Progress:
         return f"{self.title}{': ' if words else ''}{words} ({clock})"
 
 
-def present_work() -> Progress | None:
+def current_progress() -> Progress | None:
     """Return the work that was begun last and still goes on."""
     return _begun[-1] if _begun else None
 
 
-def counted(title: str, items: Collection[Item], unit: str = "") -> Iterator[Item]:
+def with_progress(title: str, items: Collection[Item], unit: str = "") -> Iterator[Item]:
     """Return some items, and show how many of them have been dealt with."""
     with Progress(title, len(items), unit) as progress:
         for item in items:

@@ -6,9 +6,9 @@ The file keeps to what Python 3.6 can read, as bootstrap.py does.
 import os
 import sys
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-OLDEST = (3, 10)
-PACKAGES = {
+FRAMEWORK_ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+MIN_PYTHON_VERSION = (3, 10)
+AUTO_INSTALLED_PACKAGES = {
     "greenlet": ("greenlet>=3.2.4", 1, "a run"),
     "msgspec": ("msgspec>=0.20", 0, "a run"),
     "tomli": ("tomli>=2.0", 0, "a run"),
@@ -26,15 +26,15 @@ PACKAGES = {
     "pynput": ("pynput>=1.7.7", 1, "a presenter remote"),
 }
 """By module: the package that brings it, its size in MB, and what it is for."""
-ON_REQUEST = {
+ON_REQUEST_PACKAGES = {
     "numpy": ("numpy>=2.1", 17, "growth rates"),
     "scipy": ("scipy>=1.14.1", 35, "growth rates"),
     "matplotlib": ("matplotlib>=3.9.2", 25, "figures"),
     "PIL": ("pillow>=11.0", 7, "animations"),
 }
 """The same for packages that an import does not install: other packages try whether they exist."""
-KNOWN = {**PACKAGES, **ON_REQUEST}
-GROUPS = {
+ALL_PACKAGES = {**AUTO_INSTALLED_PACKAGES, **ON_REQUEST_PACKAGES}
+PACKAGE_GROUPS = {
     "run": ["greenlet", "msgspec", "tomli"],
     "window": ["PyQt6"],
     "real": ["zmq"],
@@ -42,33 +42,39 @@ GROUPS = {
     "laws": ["numpy", "scipy"],
     "figures": ["numpy", "matplotlib"],
     "animations": ["PIL"],
-    "all": list(KNOWN),
+    "all": list(ALL_PACKAGES),
 }
 """The modules that are needed together; pyproject.toml has the same groups."""
-PURPOSES = {"all": "all commands", "figures": "figures", "test": "the tests"}
+GROUP_PURPOSES = {"all": "all commands", "figures": "figures", "test": "the tests"}
 """What the packages of a group are for, where they are for more than one thing."""
-MAY_FAIL = {PACKAGES["pynput"][0]}
+OPTIONAL_REQUIREMENTS = {AUTO_INSTALLED_PACKAGES["pynput"][0]}
 """What everything else works without; on Linux it has to be compiled."""
-STATE = "TEACHING_FRAMEWORK_BOOTSTRAP"  # is set for a command that was started again in .venv
-UNFINISHED = "unfinished-packages.txt"  # in an environment: what is being installed there
+RESTARTED_VARIABLE = (
+    "TEACHING_FRAMEWORK_BOOTSTRAP"  # is set for a command that was started again in .venv
+)
+UNFINISHED_INSTALL_FILE = (
+    "unfinished-packages.txt"  # in an environment: what is being installed there
+)
 
 
 class SetupError(Exception):
     """Raised when a package cannot be installed; the text says in one line what to do."""
 
 
-def missing(group: str) -> "list[str]":
+def missing_requirements(group: str) -> "list[str]":
     """Return the requirements of a group that are not installed, without importing any of them."""
-    names = GROUPS[group] if group else []
-    return [KNOWN[name][0] for name in names if not is_installed(name)]
+    names = PACKAGE_GROUPS[group] if group else []
+    return [ALL_PACKAGES[name][0] for name in names if not is_installed(name)]
 
 
 def is_installed(module: str) -> bool:
     """Return whether a package can be imported, or is not needed by this Python."""
-    return (module == "tomli" and sys.version_info >= (3, 11)) or find(module) is not None
+    return (module == "tomli" and sys.version_info >= (3, 11)) or find_installed_spec(
+        module
+    ) is not None
 
 
-def find(module: str):  # type: ignore[no-untyped-def]
+def find_installed_spec(module: str):  # type: ignore[no-untyped-def]
     """Return the import spec of a module, or None if it is not completely installed."""
     from importlib.machinery import PathFinder
 
@@ -76,12 +82,12 @@ def find(module: str):  # type: ignore[no-untyped-def]
     if spec is None or spec.origin is None:  # a folder left behind has no origin
         return None
     try:
-        with open(os.path.join(sys.prefix, UNFINISHED), encoding="utf-8") as file:
-            return None if KNOWN[module][0] in file.read().splitlines() else spec
+        with open(os.path.join(sys.prefix, UNFINISHED_INSTALL_FILE), encoding="utf-8") as file:
+            return None if ALL_PACKAGES[module][0] in file.read().splitlines() else spec
     except OSError:
         return spec
 
 
-def say(text: str) -> None:
+def print_to_stderr(text: str) -> None:
     """Print a line to standard error."""
     print(text, file=sys.stderr, flush=True)

@@ -12,7 +12,7 @@ import subprocess
 import sys
 from typing import NoReturn
 
-from emulators.start.status_line import hidden
+from emulators.start.status_line import hide_status_line
 
 _EXTENDED_LIMITS = 9
 _KILL_ON_CLOSE, _WITHOUT_CHILDREN = 0x2000, 0x1000
@@ -21,7 +21,7 @@ _KILL_ON_CLOSE, _WITHOUT_CHILDREN = 0x2000, 0x1000
 def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
     """Replace this process by another command; on Windows, run it and exit with its status."""
     print(end="", flush=True)  # also where there is no standard output
-    with hidden():
+    with hide_status_line():
         if os.name != "nt":
             os.execve(command[0], command, {**os.environ, **environment})
         process = _start_in_job(command, {**os.environ, **environment})

@@ -17,7 +17,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any, TextIO
 
-SILENCE = 1.0
+SILENCE_SECONDS = 1.0
 """Seconds without output after which the line appears."""
 _LOOK = 0.2
 """Seconds between two drawings."""
@@ -42,7 +42,9 @@ class _Line:
         self.watch(sys.__stdout__)
         self.watch(self._terminal)
         self._undo.callback(setattr, builtins, "input", builtins.input)
-        builtins.input = hidden()(builtins.input)  # it writes its prompt past `sys.stdout`
+        builtins.input = hide_status_line()(
+            builtins.input
+        )  # it writes its prompt past `sys.stdout`
         thread = threading.Thread(target=self._keep_drawn, name="status line", daemon=True)
         thread.start()
         self._undo.callback(thread.join)
@@ -94,7 +96,7 @@ class _Line:
     def _keep_drawn(self) -> None:
         while not self._over.wait(_LOOK):
             with self._lock, contextlib.suppress(OSError, ValueError):  # the terminal is gone
-                is_silent = time.monotonic() - self._last_output >= SILENCE
+                is_silent = time.monotonic() - self._last_output >= SILENCE_SECONDS
                 if is_silent and self.is_free and self._is_in_foreground():
                     width = os.get_terminal_size(self._terminal.fileno()).columns or 80
                     self._draw(_fitted("".join(text() for text in self.texts[-1:]), width))
@@ -134,7 +136,7 @@ def _has_terminal() -> bool:
 
 
 @contextlib.contextmanager
-def showing(text: Callable[[], str]) -> Iterator[None]:
+def show_status_line(text: Callable[[], str]) -> Iterator[None]:
     """Context manager: let the line show what `text` returns, which another thread calls."""
     global _line
     if _line is not None:
@@ -147,7 +149,7 @@ def showing(text: Callable[[], str]) -> Iterator[None]:
             del texts[depth:]
     elif _has_terminal():
         try:
-            with _Line(sys.stderr) as _line, showing(text):
+            with _Line(sys.stderr) as _line, show_status_line(text):
                 yield
         finally:
             _line = None
@@ -156,12 +158,12 @@ def showing(text: Callable[[], str]) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def hidden() -> Iterator[None]:
+def hide_status_line() -> Iterator[None]:
     """Context manager: show no line, because it is the command that waits for a person."""
     if (line := _line) is None:
         yield
         return
-    with showing(str):
+    with show_status_line(str):
         line.make_room()
         try:
             yield
@@ -170,7 +172,7 @@ def hidden() -> Iterator[None]:
             line.is_free = True  # the answer has ended the line of the prompt
 
 
-def watch(stream: TextIO) -> None:
+def watch_stream(stream: TextIO) -> None:
     """Let the line make room for a stream that takes the place of standard output."""
     if _line is not None:
         _line.watch(stream)

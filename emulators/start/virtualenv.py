@@ -19,24 +19,29 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from emulators.start import obstacles
-from emulators.start.file_locations import INSTALLED, SCRIPT, command_line, one_after_another
+from emulators.start.file_locations import (
+    IS_INSTALLED,
+    RUNNER_SCRIPT,
+    chain_commands,
+    format_command_line,
+)
 from emulators.start.progress import Progress
 from emulators.start.required_packages import (
-    KNOWN,
-    MAY_FAIL,
-    OLDEST,
-    ROOT,
-    STATE,
-    UNFINISHED,
+    ALL_PACKAGES,
+    FRAMEWORK_ROOT,
+    MIN_PYTHON_VERSION,
+    OPTIONAL_REQUIREMENTS,
+    RESTARTED_VARIABLE,
+    UNFINISHED_INSTALL_FILE,
     SetupError,
     is_installed,
-    missing,
-    say,
+    missing_requirements,
+    print_to_stderr,
 )
 from emulators.start.restart import restart
 
-VENV = Path(ROOT, ".venv")
-PYTHON = VENV / obstacles.PYTHON_IN_VENV
+VENV = Path(FRAMEWORK_ROOT, ".venv")
+VENV_PYTHON = VENV / obstacles.PYTHON_IN_VENV
 _OPTIONS = ("--no-input", "--disable-pip-version-check", "--progress-bar=off", "--retries=2")
 _NO_INSTALLER = re.compile(r"No module named (pip|ensurepip)|no such option: --python")
 _REDIRECTIONS = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT")
@@ -44,7 +49,7 @@ _REDIRECTIONS = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT")
 _LARGE = re.compile(r"Downloading (?:\S*/)?([^-/\s]+)\S* \((\d\d+\.\d MB)\)")
 
 
-def provide(requirements: list[str], purpose: str = "", restarted: bool = False) -> None:
+def install_packages(requirements: list[str], purpose: str = "", restarted: bool = False) -> None:
     """Install packages into the running Python, or into `.venv` and restart the command there.
 
     Raises `SetupError` where one of them cannot be had.
@@ -52,20 +57,20 @@ def provide(requirements: list[str], purpose: str = "", restarted: bool = False)
     if _takes_packages():
         with _alone():
             importlib.invalidate_caches()
-            modules = {package: name for name, (package, *_) in KNOWN.items()}
+            modules = {package: name for name, (package, *_) in ALL_PACKAGES.items()}
             left = [one for one in requirements if not is_installed(modules.get(one, ""))]
             if left:  # and no other command has installed them meanwhile
                 _install(sys.executable, left, purpose)
         if sysconfig.get_path("platlib") not in sys.path:  # new, since Python was upgraded
             site.addsitedir(sysconfig.get_path("platlib"))
         importlib.invalidate_caches()
-    elif INSTALLED or restarted or _is_interactive():
-        advice = pip_install(*requirements, python=sys.executable)
+    elif IS_INSTALLED or restarted or _is_interactive():
+        advice = format_pip_command(*requirements, python=sys.executable)
         raise SetupError(f"{_names(requirements)} cannot be imported here; type: {advice}")
     else:
         if not _is_usable():
             _make(requirements, purpose)
-        restart([str(PYTHON), *sys.orig_argv[1:]], {STATE: "restarted"})
+        restart([str(VENV_PYTHON), *sys.orig_argv[1:]], {RESTARTED_VARIABLE: "restarted"})
 
 
 def _takes_packages() -> bool:
@@ -73,7 +78,7 @@ def _takes_packages() -> bool:
     if os.path.realpath(sys.prefix) == os.path.realpath(VENV):
         return True
     writable = os.access(sysconfig.get_path("purelib"), os.W_OK)
-    return writable and not _is_managed() and (INSTALLED or not missing("run"))
+    return writable and not _is_managed() and (IS_INSTALLED or not missing_requirements("run"))
 
 
 def _is_managed() -> bool:
@@ -98,12 +103,19 @@ def _is_usable() -> bool:
             line.partition("=")[0].strip(): line.partition("=")[2].strip() for line in lines
         }
         version = settings.get("version") or settings.get("version_info", "")
-        is_old = (0,) < tuple(map(int, re.findall(r"\d+", version)[:2])) < OLDEST
-        if is_old or not os.path.isdir(settings.get("home", "")) or not os.access(PYTHON, os.X_OK):
+        is_old = (0,) < tuple(map(int, re.findall(r"\d+", version)[:2])) < MIN_PYTHON_VERSION
+        if (
+            is_old
+            or not os.path.isdir(settings.get("home", ""))
+            or not os.access(VENV_PYTHON, os.X_OK)
+        ):
             return False
-        if PYTHON.is_symlink() or os.name == "nt":
+        if VENV_PYTHON.is_symlink() or os.name == "nt":
             return True
-        return subprocess.run([PYTHON, "-c", ""], capture_output=True, check=False).returncode == 0
+        return (
+            subprocess.run([VENV_PYTHON, "-c", ""], capture_output=True, check=False).returncode
+            == 0
+        )
     except OSError:
         return False
 
@@ -113,30 +125,32 @@ def _make(requirements: list[str], purpose: str) -> None:
 
     One that is there gets this Python, and keeps its packages.
     """
-    if unfit := obstacles.unfit_for_venv(VENV.parent):
-        raise SetupError(f"{unfit}; or {obstacles.environment_elsewhere()}")
+    if unfit := obstacles.explain_unusable_folder(VENV.parent):
+        raise SetupError(f"{unfit}; or {obstacles.suggest_venv_elsewhere()}")
     with _alone():
         if _is_usable():  # another command has made it meanwhile
             return
         is_new = not VENV.exists()
         try:
             _put_python_in()
-            _install(str(PYTHON), requirements, purpose)
+            _install(str(VENV_PYTHON), requirements, purpose)
         except BaseException as error:
             if is_new:
                 shutil.rmtree(VENV, ignore_errors=True)
             if isinstance(error, OSError):
-                way_out = obstacles.environment_elsewhere()
+                way_out = obstacles.suggest_venv_elsewhere()
                 raise SetupError(f"Cannot write {VENV} ({error.strerror}); {way_out}") from None
             raise
     if sys.prefix != sys.base_prefix:
-        say(f"{sys.prefix} stays as it is. To add a package of your own: {pip_install('NAME')}")
+        print_to_stderr(
+            f"{sys.prefix} stays as it is. To add a package of your own: {format_pip_command('NAME')}"
+        )
 
 
 def _put_python_in() -> None:
     import venv
 
-    for program in PYTHON.parent.glob("python*"):
+    for program in VENV_PYTHON.parent.glob("python*"):
         program.unlink()
     if sys.version_info < (3, 11) and os.name != "nt" and sys.prefix != sys.base_prefix:
         # Or `.venv` would end with the environment that is active now.
@@ -150,16 +164,16 @@ def _put_python_in() -> None:
 def _install(python: str, requirements: list[str], purpose: str = "") -> None:
     """Install packages for `python`; raise `SetupError` if a required one fails."""
     prefix = Path(sys.prefix) if python == sys.executable else VENV
-    say(_announcement(requirements, purpose, shown(prefix)))
-    unfinished = prefix / UNFINISHED
+    print_to_stderr(_announcement(requirements, purpose, relative_to_cwd(prefix)))
+    unfinished = prefix / UNFINISHED_INSTALL_FILE
     again = ["--force-reinstall"] if unfinished.exists() else []
     unfinished.write_text("\n".join(requirements), encoding="utf-8")
     problem = _pip(python, [*again, *requirements])
     if problem and len(requirements) > 1 and not obstacles.is_index_unreachable(problem):
         problems = {one: _pip(python, [*again, one]) for one in requirements}
-        for one in MAY_FAIL.intersection(requirements):
+        for one in OPTIONAL_REQUIREMENTS.intersection(requirements):
             if problems[one]:
-                say(_reason([one], problems.pop(one), python))
+                print_to_stderr(_reason([one], problems.pop(one), python))
         requirements = [one for one, problem in problems.items() if problem]
         problem = "".join(problems.values())
     unfinished.unlink()
@@ -206,7 +220,7 @@ def _run(command: list[str]) -> str:
         for line in process.stdout or ():
             lines.append(line)
             if large := _LARGE.search(line):
-                say(f"  downloading {large[1]} ({large[2]})")
+                print_to_stderr(f"  downloading {large[1]} ({large[2]})")
     return "".join(lines) or "no output" if process.returncode else ""
 
 
@@ -218,7 +232,7 @@ def _alone() -> Iterator[None]:
     with open(__file__, "rb") as file:
         file.seek(1 << 30)  # Windows locks bytes against reading: none that this file has
         if not _locked(file.fileno()):
-            say("Another command is installing packages; waiting for it.")
+            print_to_stderr("Another command is installing packages; waiting for it.")
             with Progress("Waiting"):
                 while not _locked(file.fileno()):
                     time.sleep(0.1)
@@ -247,10 +261,12 @@ def _locked(file: int) -> bool:
 
 def missing_for_tests() -> list[str]:
     """Return the packages that the tests need and that are missing or have another version."""
-    own = [package for name, (package, *_) in KNOWN.items() if not is_installed(name)]
-    lines = Path(ROOT, "tests", "requirements.txt").read_text(encoding="utf-8").splitlines()
+    own = [package for name, (package, *_) in ALL_PACKAGES.items() if not is_installed(name)]
+    lines = (
+        Path(FRAMEWORK_ROOT, "tests", "requirements.txt").read_text(encoding="utf-8").splitlines()
+    )
     tools = [line for line in lines if line and not line.startswith("#")]
-    needed = [one for one in own if one not in MAY_FAIL]
+    needed = [one for one in own if one not in OPTIONAL_REQUIREMENTS]
     return needed + [one for one in tools if not _is_satisfied(one)]
 
 
@@ -280,7 +296,7 @@ def _names(requirements: list[str]) -> str:
 
 def _announcement(requirements: list[str], purpose: str, where: str) -> str:
     """Return the line to print before packages are installed: which, how large, and for what."""
-    known = [(size, use) for package, size, use in KNOWN.values() if package in requirements]
+    known = [(size, use) for package, size, use in ALL_PACKAGES.values() if package in requirements]
     purpose = purpose or known[0][1]
     size = max(1, sum(size for size, _ in known))
     return f"Installing {_names(requirements)} ({size} MB) for {purpose} into {where}, once."
@@ -289,32 +305,34 @@ def _announcement(requirements: list[str], purpose: str, where: str) -> str:
 def _reason(requirements: list[str], output: str, python: str) -> str:
     """Return in one line why packages could not be installed, and what to do."""
     names = _names(requirements)
-    if cause := obstacles.cause_in(output):
+    if cause := obstacles.explain_pip_failure(output):
         return f"{names} could not be installed: {cause}"
     lines = [line.strip() for line in output.splitlines() if line.strip()]
     errors = [line for line in lines if line.lower().startswith(("error", "× "))]
-    command = pip_install(*requirements, python=python)
+    command = format_pip_command(*requirements, python=python)
     return f"{names} could not be installed: {(errors or lines)[-1][:200]}; to see why: {command}"
 
 
-def pip_install(*packages: str, python: str = "") -> str:
+def format_pip_command(*packages: str, python: str = "") -> str:
     """Return the command line that installs packages for this framework."""
-    here = python or (sys.executable if _takes_packages() or INSTALLED else str(PYTHON))
+    here = python or (sys.executable if _takes_packages() or IS_INSTALLED else str(VENV_PYTHON))
     names = list(map(_name, packages))
     if here == sys.executable and _is_managed():
         names.insert(0, "--break-system-packages")
-    return command_line([shown(Path(here)), "-m", "pip", "install", *names])
+    return format_command_line([relative_to_cwd(Path(here)), "-m", "pip", "install", *names])
 
 
 def advice_for_pytest(requirements: list[str]) -> str:
     """Return the line that says what the Python that runs pytest lacks, and what to type."""
-    python = shown(Path(sys.executable))
-    if INSTALLED or (os.access(sysconfig.get_path("purelib"), os.W_OK) and not _is_managed()):
-        advice = pip_install("--upgrade", *requirements, python=sys.executable)
+    python = relative_to_cwd(Path(sys.executable))
+    if IS_INSTALLED or (os.access(sysconfig.get_path("purelib"), os.W_OK) and not _is_managed()):
+        advice = format_pip_command("--upgrade", *requirements, python=sys.executable)
     else:
-        advice = one_after_another(
-            command_line([python, shown(Path(ROOT, SCRIPT)), "setup"]),
-            command_line([shown(PYTHON), "-m", "pytest", *sys.argv[1:]]),
+        advice = chain_commands(
+            format_command_line(
+                [python, relative_to_cwd(Path(FRAMEWORK_ROOT, RUNNER_SCRIPT)), "setup"]
+            ),
+            format_command_line([relative_to_cwd(VENV_PYTHON), "-m", "pytest", *sys.argv[1:]]),
         )
     return f"grading needs {' and '.join(requirements)}, which {python} lacks; type: {advice}"
 
@@ -326,7 +344,7 @@ def pip_install_into(folder: Path, package: str, *options: str) -> None:
         raise SetupError(_reason([package], problem, sys.executable))
 
 
-def shown(path: Path) -> str:
+def relative_to_cwd(path: Path) -> str:
     """Return a path as text for the user: relative if it is below the current folder."""
     with contextlib.suppress(ValueError):
         return str(path.relative_to(Path.cwd()))

@@ -12,27 +12,27 @@ from importlib import import_module
 from types import ModuleType
 from typing import Any
 
-from emulators.base.remembered import remembered
-from emulators.stdlib.refusals import REFUSED, refused_names
-from emulators.stdlib.threads import threading_names
+from emulators.base.remembered import cached_while_files_unchanged
+from emulators.stdlib.refusals import REFUSED_BY_MODULE, refusing_replacements
+from emulators.stdlib.threads import threading_replacements
 from emulators.stdlib.time_and_random_numbers import (
-    datetime_names,
-    random_names,
-    secrets_names,
-    time_names,
-    uuid_names,
+    datetime_replacements,
+    random_replacements,
+    secrets_replacements,
+    time_replacements,
+    uuid_replacements,
 )
 
 _REPLACED: dict[str, Callable[[], dict[str, Any]]] = {
-    "time": time_names,
-    "datetime": datetime_names,
-    "random": random_names,
-    "secrets": secrets_names,
-    "uuid": uuid_names,
-    "threading": threading_names,
+    "time": time_replacements,
+    "datetime": datetime_replacements,
+    "random": random_replacements,
+    "secrets": secrets_replacements,
+    "uuid": uuid_replacements,
+    "threading": threading_replacements,
 }
 """By module: a function that returns the replacements for some of its names."""
-UNAVAILABLE = ("_queue",)
+UNAVAILABLE_MODULES = ("_queue",)
 """Modules in C that wait for real threads; Python has a replacement for them in its own source."""
 
 
@@ -45,23 +45,23 @@ class StandInModules:
         self._made: dict[str, ModuleType] = {}
 
     def __contains__(self, name: str) -> bool:
-        return name in _REPLACED or name in REFUSED
+        return name in _REPLACED or name in REFUSED_BY_MODULE
 
     def __getitem__(self, name: str) -> ModuleType:
         if name not in self._made:
             real = import_module(name)
             own = _names_of(real)
-            new = refused_names(real) if name in REFUSED else _REPLACED[name]()
-            self._made[name] = module_with(real, {**own, **new, "__virtual__": True})
+            new = refusing_replacements(real) if name in REFUSED_BY_MODULE else _REPLACED[name]()
+            self._made[name] = overlay_module(real, {**own, **new, "__virtual__": True})
         return self._made[name]
 
 
-@remembered
+@cached_while_files_unchanged
 def _names_of(module: ModuleType) -> dict[str, Any]:
     return {key: getattr(module, key) for key in list(vars(module)) if key[:2] != "__"}
 
 
-def module_with(real: ModuleType, names: dict[str, Any]) -> ModuleType:
+def overlay_module(real: ModuleType, names: dict[str, Any]) -> ModuleType:
     """Return a module that has these names, and all others of a real one."""
     module = ModuleType(real.__name__, real.__doc__)
     vars(module).update(names, __getattr__=partial(getattr, real))

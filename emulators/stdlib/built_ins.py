@@ -9,14 +9,14 @@ from typing import Any
 
 from emulators.EmulatorStub import active_emulator
 from emulators.stdlib import debuggers
-from emulators.stdlib.wide_hash import wide_hash
+from emulators.stdlib.wide_hash import hash64
 
 
 def _device() -> Any:
     """Return the index of the device at work, or None while a file is loaded."""
     emulator = active_emulator()
     scheduler = None if emulator is None else emulator.scheduler
-    return None if scheduler is None else getattr(scheduler.owner(), "index", None)
+    return None if scheduler is None else getattr(scheduler.current_owner(), "index", None)
 
 
 _HASH_OF_NONE = 0xFCA86420
@@ -33,7 +33,7 @@ class BuiltIns:
         Where nobody can answer, as in a search, it is skipped. An editor's debugger is kept.
         """
         if debuggers.is_unattended():
-            debuggers.skip()
+            debuggers.skip_debugger()
             return
         if sys.breakpointhook is not sys.__breakpointhook__ or os.environ.get("PYTHONBREAKPOINT"):
             builtins.breakpoint(*arguments, **options)  # noqa: T100
@@ -77,7 +77,7 @@ class BuiltIns:
             from hashlib import blake2b
 
             digest = blake2b(value, digest_size=8).digest()
-            return wide_hash(int.from_bytes(digest, "big", signed=True))
+            return hash64(int.from_bytes(digest, "big", signed=True))
         if type(value) in (tuple, frozenset):
-            return wide_hash(type(value)(map(cls.hash, value)))
-        return wide_hash(value)
+            return hash64(type(value)(map(cls.hash, value)))
+        return hash64(value)

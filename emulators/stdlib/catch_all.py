@@ -15,19 +15,19 @@ import re
 from types import CodeType
 
 from emulators.kernel.coroutines import Killed
-from emulators.kernel.this_thread import in_this_thread
+from emulators.kernel.this_thread import thread_state
 
 _MAY_CATCH_ALL = re.compile(rb"\bexcept[\s\\]*:|\bBaseException\b")
 """Quick test that saves most files from being parsed."""
 
 
 def _end_if_insisted() -> None:
-    if in_this_thread.insists_on_end:
+    if thread_state.is_force_killing:
         raise Killed
 
 
 _CHECK = "__end_if_insisted__"
-BUILT_IN = {_CHECK: _end_if_insisted}
+REQUIRED_BUILTINS = {_CHECK: _end_if_insisted}
 """What the compiled code needs among its built-in names."""
 
 

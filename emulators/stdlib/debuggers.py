@@ -27,7 +27,7 @@ def skipping_debuggers() -> Iterator[dict[SourceLocation, None]]:
     outer = _skipped
     hook = sys.breakpointhook
     _skipped = {}
-    sys.breakpointhook = skip
+    sys.breakpointhook = skip_debugger
     try:
         yield _skipped
     finally:
@@ -40,7 +40,7 @@ def is_unattended() -> bool:
     return _skipped is not None or isinstance(sys.stdin, io.StringIO)
 
 
-class Skipped:
+class SkippedDebugger:
     """A replacement for a function that opens a prompt. Calling it only notes the calling line."""
 
     def __call__(self, *arguments: Any, **options: Any) -> None:
@@ -49,7 +49,7 @@ class Skipped:
             _skipped[place] = None
 
 
-skip = Skipped()
+skip_debugger = SkippedDebugger()
 
 
 class _Pdb:
@@ -58,20 +58,24 @@ class _Pdb:
     def __init__(self, *arguments: Any, **options: Any) -> None:
         pass
 
-    set_trace = skip
+    set_trace = skip_debugger
 
 
-_PDB_FUNCTIONS: dict[str, object] = {"set_trace": skip, "post_mortem": skip, "pm": skip}
+_PDB_FUNCTIONS: dict[str, object] = {
+    "set_trace": skip_debugger,
+    "post_mortem": skip_debugger,
+    "pm": skip_debugger,
+}
 _REPLACEMENTS: dict[str, dict[str, object]] = {
     "pdb": {**_PDB_FUNCTIONS, "Pdb": _Pdb},
-    "ipdb": {**_PDB_FUNCTIONS, "sset_trace": skip},
+    "ipdb": {**_PDB_FUNCTIONS, "sset_trace": skip_debugger},
     "pdbp": _PDB_FUNCTIONS,
     "pudb": _PDB_FUNCTIONS,
     "web_pdb": _PDB_FUNCTIONS,
-    "code": {"interact": skip},
-    "IPython": {"embed": skip},
+    "code": {"interact": skip_debugger},
+    "IPython": {"embed": skip_debugger},
     "IPython.core": {},
-    "IPython.core.debugger": {"set_trace": skip, "Pdb": _Pdb},
+    "IPython.core.debugger": {"set_trace": skip_debugger, "Pdb": _Pdb},
 }
 """For each module, the names that open a prompt. A grader need not have it installed."""
 

@@ -21,23 +21,25 @@ from weakref import WeakSet
 
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import active_scheduler
-from emulators.stdlib import module_with, threads
+from emulators.stdlib import overlay_module, threads
 from emulators.stdlib.catch_all import compile_program
-from emulators.stdlib.time_and_random_numbers import time_stamp_names
+from emulators.stdlib.time_and_random_numbers import logging_time_replacements
 
-FROM_SOURCE = ("queue", "sched", "concurrent", "logging")
+RELOADED_MODULES = ("queue", "sched", "concurrent", "logging")
 """Modules and packages whose own source works when it is executed with the stand-ins."""
 _PROCESSORS = 28
 """With so many, a pool of threads has its largest default size, 32, and that on every computer."""
 
 
-def is_from_source(name: str) -> bool:
+def is_reloaded_per_run(name: str) -> bool:
     """Return whether a module is executed for each run."""
-    return name.partition(".")[0] in FROM_SOURCE and not name.startswith("concurrent.interpreters")
+    return name.partition(".")[0] in RELOADED_MODULES and not name.startswith(
+        "concurrent.interpreters"
+    )
 
 
 @cache
-def code_of(name: str) -> tuple[Path, CodeType, bool] | None:
+def find_module_code(name: str) -> tuple[Path, CodeType, bool] | None:
     """Return the file and the code of such a module, and whether it is a package; or None."""
     try:
         spec = find_spec(name)
@@ -54,7 +56,7 @@ def code_of(name: str) -> tuple[Path, CodeType, bool] | None:
 
 
 @cache
-def private_imports(name: str) -> dict[str, ModuleType]:
+def import_overrides(name: str) -> dict[str, ModuleType]:
     """Return, by name, the modules that a library imports in place of a program's stand-ins.
 
     It leaves nothing behind in the process. Logging neither waits nor lets time pass: a line more
@@ -62,13 +64,13 @@ def private_imports(name: str) -> dict[str, ModuleType]:
     """
     processors = partial(int, _PROCESSORS)
     of_os = {"register_at_fork": _ignore, "cpu_count": processors, "process_cpu_count": processors}
-    found = {"os": module_with(os, of_os)}
+    found = {"os": overlay_module(os, of_os)}
     if name.partition(".")[0] == "logging":
-        found["time"] = module_with(time, time_stamp_names())
+        found["time"] = overlay_module(time, logging_time_replacements())
     if name == "logging":
         of_threading = {"get_ident": threads.get_ident, "current_thread": _named_thread}
-        found["threading"] = module_with(threading, of_threading)
-        found["atexit"] = module_with(atexit, {"register": _ignore})
+        found["threading"] = overlay_module(threading, of_threading)
+        found["atexit"] = overlay_module(atexit, {"register": _ignore})
     return found
 
 
@@ -77,10 +79,10 @@ def _ignore(*arguments: Any, **options: Any) -> None:
 
 
 def _named_thread() -> SimpleNamespace:
-    return SimpleNamespace(name=threads.current_name())
+    return SimpleNamespace(name=threads.current_thread_name())
 
 
-def adjust(module: ModuleType) -> None:
+def adjust_module(module: ModuleType) -> None:
     """Complete a module that has just been executed."""
     if module.__name__ in _ADJUSTMENTS:
         _ADJUSTMENTS[module.__name__](module)
@@ -91,8 +93,8 @@ def adjust(module: ModuleType) -> None:
 
 def _adjust_futures(base: Any) -> None:
     """Let sets of futures have the same order in every run; ignore threads that end with it."""
-    base.Future.__new__ = staticmethod(threads.Numbered.__new__)
-    base.Future.__hash__ = threads.Numbered.__hash__
+    base.Future.__new__ = staticmethod(threads.SerialHashMixin.__new__)
+    base.Future.__hash__ = threads.SerialHashMixin.__hash__
     base.LOGGER.addFilter(_is_worth_logging)
 
 
@@ -126,7 +128,7 @@ def _forget_handlers_of_earlier_devices(logger: Any) -> None:
 
     def addHandler(self: Any, hdlr: Any) -> None:  # noqa: N802
         scheduler = active_scheduler()
-        if scheduler is not None and scheduler.owner() is not None:
+        if scheduler is not None and scheduler.current_owner() is not None:
             self.handlers[:] = [
                 one for one in self.handlers if getattr(one, "_added_in", scheduler) is scheduler
             ]

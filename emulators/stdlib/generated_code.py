@@ -32,7 +32,7 @@ _CACHING = ((vars(dataclasses), "exec", _exec), (vars(collections), "eval", _eva
 
 
 @contextmanager
-def generated_code_kept() -> Iterator[None]:
+def caching_generated_code() -> Iterator[None]:
     """Context manager: let the two modules that write such code use the cache."""
     added = [(names, name, own) for names, name, own in _CACHING if name not in names]
     for names, name, own in added:

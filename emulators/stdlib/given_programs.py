@@ -20,7 +20,7 @@ _stand_ins = StandInModules()
 _seen: WeakSet[ModuleType] = WeakSet()
 
 
-def give_stand_ins(value: object) -> None:
+def install_stand_ins(value: object) -> None:
     """Let a given program use the stand-ins. `value` is its module, a class or a function."""
     if isinstance(value, (type, FunctionType)):
         value = sys.modules.get(value.__module__)
@@ -31,7 +31,7 @@ def give_stand_ins(value: object) -> None:
     if file and os.path.abspath(file).startswith(declaration_folders()):
         for name, used in [*vars(value).items()]:
             setattr(value, name, _stand_in(used))
-            give_stand_ins(used)
+            install_stand_ins(used)
 
 
 def _stand_in(value: object) -> object:

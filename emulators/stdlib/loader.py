@@ -21,24 +21,24 @@ from types import CodeType, ModuleType
 from typing import Any
 
 from emulators.base.errors import is_library_file
-from emulators.base.remembered import remembered
+from emulators.base.remembered import cached_while_files_unchanged
 from emulators.start import file_locations as place
-from emulators.start.course_folders import homes
+from emulators.start.course_folders import course_roots
 from emulators.stdlib import (
-    UNAVAILABLE,
+    UNAVAILABLE_MODULES,
     StandInModules,
     catch_all,
     debuggers,
     from_source,
-    module_with,
+    overlay_module,
 )
 from emulators.stdlib.built_ins import BuiltIns
-from emulators.stdlib.generated_code import generated_code_kept
-from emulators.stdlib.given_programs import give_stand_ins
-from emulators.stdlib.namesakes import joined_module
+from emulators.stdlib.generated_code import caching_generated_code
+from emulators.stdlib.given_programs import install_stand_ins
+from emulators.stdlib.namesakes import merge_with_library
 from emulators.stdlib.text_files import default_to_utf8
 
-PROJECT = Path(place.PROJECT).resolve()
+PROJECT_ROOT = Path(place.PROJECT_DIR).resolve()
 """The folder that contains ``exercises``."""
 _PACKAGE = "exercises"
 _FRAMEWORK = "emulators"
@@ -51,13 +51,13 @@ on_load: Callable[[CodeType], object] | None = None
 """Called with the code of each file, before it is executed."""
 
 
-Program = dict[Path, CodeType]
+ProgramCode = dict[Path, CodeType]
 """Code of all files that a run has loaded, so that a repetition uses the same."""
 Compiler = Callable[[Path, ast.Module | None], CodeType]
 """Compiles a file, or a syntax tree that takes the place of the file's own."""
 
 
-class RewrittenProgram(Program):
+class RewrittenProgram(ProgramCode):
     """A program whose files have a `compiler` of their own, whose code needs `built_ins`."""
 
     def __init__(self, compiler: Compiler, built_ins: dict[str, object]) -> None:
@@ -71,14 +71,14 @@ class Loader:
     Files in `program` are not read again, even if they have changed; other files are added to it.
     """
 
-    def __init__(self, folder: Path | None = None, program: Program | None = None) -> None:
-        self._program: Program = {} if program is None else program
-        self._others = _exercise_folders(homes())
+    def __init__(self, folder: Path | None = None, program: ProgramCode | None = None) -> None:
+        self._program: ProgramCode = {} if program is None else program
+        self._others = _exercise_folders(course_roots())
         self.folder = _resolved(folder) if folder else self._others[0]
         self._stand_ins = StandInModules()
         self._loaded: dict[Path, ModuleType] = {}
         default_to_utf8()
-        self._builtins = {**vars(builtins), **catch_all.BUILT_IN}
+        self._builtins = {**vars(builtins), **catch_all.REQUIRED_BUILTINS}
         self._builtins["__import__"] = self._import
         self._builtins["__lazy_import__"] = self._import_lazily
         self._builtins["hash"] = BuiltIns.hash
@@ -111,9 +111,9 @@ class Loader:
         """Return the code that was executed to make one of the `modules`."""
         return next(self._program[path] for path, known in self._loaded.items() if known is module)
 
-    def in_sys_modules(self) -> ShownModules:
+    def in_sys_modules(self) -> SysModulesPatch:
         """Return a context manager for code that needs the exercise files in ``sys.modules``."""
-        return ShownModules(self)
+        return SysModulesPatch(self)
 
     # -- executing a file
 
@@ -133,7 +133,7 @@ class Loader:
         self._loaded[path] = module
         _show(module)
         try:
-            with generated_code_kept():
+            with caching_generated_code():
                 exec(code, module.__dict__)
         except BaseException:
             del self._loaded[path], self._program[path]
@@ -163,7 +163,7 @@ class Loader:
                 module = self._stand_in(name.partition(".")[0]) or module
             if name.startswith(_DECLARATIONS):
                 for imported in (name, *(f"{name}.{part}" for part in fromlist or ())):
-                    give_stand_ins(sys.modules.get(imported))
+                    install_stand_ins(sys.modules.get(imported))
         elif fromlist:
             listed = vars(module).get("__all__", ()) if "__path__" in vars(module) else ()
             for part in listed if "*" in fromlist else fromlist:
@@ -223,12 +223,12 @@ class Loader:
         if name == _PACKAGE:
             return self._exercises()
         if importer in self._libraries:
-            private = from_source.private_imports(self._libraries[importer])
+            private = from_source.import_overrides(self._libraries[importer])
             if name in private:
                 return private[name]
         path = self._student_file(name, importer)
         package, _, child = name.rpartition(".")
-        is_own = path is not None or from_source.is_from_source(name)
+        is_own = path is not None or from_source.is_reloaded_per_run(name)
         folder = None if is_own else self._student_folder(name, importer)
         parent = self._find(package, importer) if package and (is_own or folder) else None
         module = self._module(name, path) if folder is None else self._namespace(folder, name)
@@ -237,10 +237,10 @@ class Loader:
         return module
 
     def _module(self, name: str, path: Path | None) -> ModuleType | None:
-        library = self._stand_in(name) or self.library(name)
+        library = self._stand_in(name) or self.stand_in_module(name)
         if library is not None:
             return library if path is None else self._with_names_of(path, library)
-        if path is None and name in UNAVAILABLE:
+        if path is None and name in UNAVAILABLE_MODULES:
             raise ImportError(f"{name} knows only real threads", name=name)
         return None if path is None else self._student_module(path, name)
 
@@ -251,16 +251,16 @@ class Loader:
         if name != "importlib":
             return None
         if name not in self._packages:
-            self._packages[name] = module_with(importlib, {"import_module": self._import_module})
+            self._packages[name] = overlay_module(importlib, {"import_module": self._import_module})
         return self._packages[name]
 
     def _with_names_of(self, path: Path, library: ModuleType) -> ModuleType:
         if path not in self._joined:
             load = partial(self._student_module, path, library.__name__)
-            self._joined[path] = joined_module(library, path, load)
+            self._joined[path] = merge_with_library(library, path, load)
         return self._joined[path]
 
-    def library(self, name: str) -> ModuleType | None:
+    def stand_in_module(self, name: str) -> ModuleType | None:
         """Return the replacement for a module of the standard library, or None if it needs none."""
         if name in self._stand_ins:
             return self._stand_ins[name]
@@ -270,17 +270,17 @@ class Loader:
             debugger = ModuleType(name)
             vars(debugger).update(set_trace=BuiltIns.breakpoint)
             return debugger
-        return self._from_source(name) if from_source.is_from_source(name) else None
+        return self._from_source(name) if from_source.is_reloaded_per_run(name) else None
 
     def _from_source(self, name: str) -> ModuleType | None:
-        found = from_source.code_of(name)
+        found = from_source.find_module_code(name)
         if found is None:
             return None
         path, code, is_package = found
         if path not in self._loaded:
             self._libraries[str(path)] = name
             self._program.setdefault(path, code)
-            from_source.adjust(self._load(path, name, is_package))
+            from_source.adjust_module(self._load(path, name, is_package))
             if name == "concurrent":
                 self._find("concurrent.futures", str(path))
         return self._loaded[path]
@@ -294,7 +294,7 @@ class Loader:
             return []
         inside = name.removeprefix(f"{_PACKAGE}.")
         program = next(map(vars, self._loaded.values()), {})
-        further = self._others if name != inside else program.get(place.FOLDERS, ())
+        further = self._others if name != inside else program.get(place.IMPORT_PATHS_GLOBAL, ())
         return [_stem_in(folder, inside) for folder in (self.folder, *further)]
 
     def _student_file(self, name: str, importer: str) -> Path | None:
@@ -331,7 +331,7 @@ class Loader:
         return self._load(path, own_name, path.name == "__init__.py")
 
 
-_resolved = remembered(Path.resolve)
+_resolved = cached_while_files_unchanged(Path.resolve)
 
 
 @lru_cache(maxsize=256)
@@ -340,7 +340,7 @@ def _stem_in(folder: Path | str, module: str) -> str:
     return os.path.join(folder, *module.split("."))
 
 
-@remembered
+@cached_while_files_unchanged
 def _file_of_module(stem: str) -> Path | None:
     """Return the file of the module or package at a path without a suffix, or None."""
     files = (f"{stem}.py", os.path.join(stem, "__init__.py"))
@@ -370,7 +370,7 @@ _shown: dict[str, list[ModuleType | None]] = {}
 """By name: the module that Python has imported, then those of the active runs in their order."""
 
 
-class ShownModules:
+class SysModulesPatch:
     """Context manager: puts exercise files into ``sys.modules``, for pickle and inspect."""
 
     def __init__(self, loader: Loader) -> None:

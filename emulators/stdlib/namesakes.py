@@ -11,19 +11,21 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from emulators.inspection.source import source_of_file, symbols_of
+from emulators.inspection.source import read_source, symbol_table_of
 
 
 def _defined_in(path: Path) -> frozenset[str]:
     """Return the names that a file assigns or defines; none if it cannot be read."""
     try:
-        symbols = symbols_of(source_of_file(path))
+        symbols = symbol_table_of(read_source(path))
     except SyntaxError:
         return frozenset()
     return frozenset(one.get_name() for one in symbols.get_symbols() if one.is_assigned())
 
 
-def joined_module(library: ModuleType, path: Path, load: Callable[[], ModuleType]) -> ModuleType:
+def merge_with_library(
+    library: ModuleType, path: Path, load: Callable[[], ModuleType]
+) -> ModuleType:
     """Return a module with the names of a file, which `load` executes, and those of a library."""
     names = _defined_in(path)
 

@@ -58,7 +58,7 @@ def capture_output(output: TextCapture | None = None) -> Iterator[TextCapture]:
 
 
 @contextmanager
-def without_output() -> Iterator[None]:
+def suppress_output() -> Iterator[None]:
     """Context manager: print nothing, because a repeated part of a run was printed before."""
     with capture_output():
         yield

@@ -22,8 +22,8 @@ from emulators.base.errors import is_framework_file, is_library_file
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.kernel.scheduler import Scheduler, set_active_scheduler
 from emulators.stdlib import replaced_objects
-from emulators.stdlib.from_source import private_imports
-from emulators.stdlib.given_programs import give_stand_ins
+from emulators.stdlib.from_source import import_overrides
+from emulators.stdlib.given_programs import install_stand_ins
 from emulators.stdlib.loader import Loader
 from emulators.stdlib.time_and_random_numbers import EPOCH
 
@@ -52,30 +52,32 @@ _PUBLIC_MODULES = {
 """By module in which a class is defined: the module from which it is imported."""
 
 
-class StandIns:
+class StandInResolver:
     """Finds the replacement for each module, function, class or lock of the standard library."""
 
     def __init__(self) -> None:
         self._loader = Loader()
         self._made: dict[int, tuple[Any, Any]] = {}
 
-    def of(self, value: Any) -> Any:
+    def resolve(self, value: Any) -> Any:
         """Return the replacement for the value of a global name, or the value itself."""
         if isinstance(value, ModuleType):
             real = value is sys.modules.get(value.__name__) and not _is_logging(value)
-            return (self._loader.library(value.__name__) if real else None) or value
+            return (self._loader.stand_in_module(value.__name__) if real else None) or value
         if type(value) in _REPLACED_TYPES:
-            return self.of_lock(value)
+            return self.resolve_lock(value)
         module, name = _origin_of(value)
-        return value if module is None else getattr(self._loader.library(module), name, value)
+        return (
+            value if module is None else getattr(self._loader.stand_in_module(module), name, value)
+        )
 
-    def of_lock(self, value: Any) -> Any:
+    def resolve_lock(self, value: Any) -> Any:
         """Return the replacement for a lock or queue, the same one during the whole run."""
         if type(value) not in _REPLACED_TYPES:
             return value
         if id(value) not in self._made:
             module, name, arguments = _REPLACED_TYPES[type(value)]
-            kind = getattr(self._loader.library(module), name)
+            kind = getattr(self._loader.stand_in_module(module), name)
             made = kind(*(getattr(value, argument) for argument in arguments))
             for item in _items(value):
                 made.put(item)
@@ -111,13 +113,13 @@ def _origin_of(value: Any) -> tuple[str | None, str]:
     return _PUBLIC_MODULES.get(value.__module__), value.__name__
 
 
-class PatchedNames:
+class GlobalsPatch:
     """Context manager: replaces global names in the student's files, and restores them at the end.
 
     The names are searched once. Entered again, it goes on with the values that the run has left.
     """
 
-    def __init__(self, kinds: Iterable[Any], stand_ins: StandIns) -> None:
+    def __init__(self, kinds: Iterable[Any], stand_ins: StandInResolver) -> None:
         self._names = list(_replacements(kinds, stand_ins))
         self._inside = 0
 
@@ -142,17 +144,17 @@ class PatchedNames:
                 setattr(holder, name, other)
 
 
-def _replacements(kinds: Iterable[Any], stand_ins: StandIns) -> Iterator[list[Any]]:
+def _replacements(kinds: Iterable[Any], stand_ins: StandInResolver) -> Iterator[list[Any]]:
     """Return the names to patch in the devices' modules, each as owner, name and stand-in."""
     seen: set[ModuleType] = set()
     for module in [module for kind in kinds for module in _modules_of(kind, seen)]:
         names = _contents(module)
         for _, value in names:
-            give_stand_ins(value)
+            install_stand_ins(value)
             if isinstance(value, type) and value.__module__ == module.__name__:
                 yield from _in_class(value, stand_ins)
         for name, value in names:
-            replacement = stand_ins.of(value)
+            replacement = stand_ins.resolve(value)
             if replacement is not value:
                 yield [module, name, replacement]
     logging = sys.modules.get("logging")
@@ -164,19 +166,19 @@ def _replacements(kinds: Iterable[Any], stand_ins: StandIns) -> Iterator[list[An
 
 def _clock_of(logging: Any) -> Iterator[list[Any]]:
     """Return the names by which the logging of the process shows the time of the run."""
-    stamps = private_imports("logging")["time"]
+    stamps = import_overrides("logging")["time"]
     yield [logging, "time", stamps]
     yield [logging, "_startTime", EPOCH * (10**9 if isinstance(logging._startTime, int) else 1.0)]
     if logging.Formatter.converter is time.localtime:
         yield [logging.Formatter, "converter", stamps.localtime]
 
 
-def _in_class(cls: type, stand_ins: StandIns) -> Iterator[list[Any]]:
-    bases = tuple(map(stand_ins.of, cls.__bases__))
+def _in_class(cls: type, stand_ins: StandInResolver) -> Iterator[list[Any]]:
+    bases = tuple(map(stand_ins.resolve, cls.__bases__))
     if bases != cls.__bases__:
         yield [cls, "__bases__", bases]
     for name, value in list(vars(cls).items()):
-        replacement = stand_ins.of_lock(value)
+        replacement = stand_ins.resolve_lock(value)
         if replacement is not value:
             yield [cls, name, replacement]
 
@@ -254,7 +256,7 @@ class ActiveRun:
         self,
         run: EmulatorStub,
         scheduler: Scheduler,
-        names: PatchedNames,
+        names: GlobalsPatch,
         modules: AbstractContextManager[None],
     ) -> None:
         self._run, self._scheduler = run, scheduler

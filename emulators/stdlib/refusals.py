@@ -11,7 +11,7 @@ from typing import Any
 from emulators.base.errors import Refusal, is_library_file, location_of_frame
 from emulators.kernel.scheduler import active_scheduler
 
-REFUSED = {
+REFUSED_BY_MODULE = {
     "os": (
         ("_exit", "abort"),
         "os.{}() would end all devices at once, without a result",
@@ -38,9 +38,9 @@ REFUSED = {
 """By module: its refused names, the reason, and what to try instead."""
 
 
-def refused_names(real: ModuleType) -> dict[str, Any]:
+def refusing_replacements(real: ModuleType) -> dict[str, Any]:
     """Return the classes that replace the refused names of a module."""
-    names, problem, hint = REFUSED[real.__name__]
+    names, problem, hint = REFUSED_BY_MODULE[real.__name__]
     return {
         name: _refusing(name, getattr(real, name), problem.format(name), hint)
         for name in names

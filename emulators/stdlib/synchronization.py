@@ -1,6 +1,6 @@
 """Stand-ins for the locks, semaphores, conditions, events and barriers of ``threading``.
 
-Locks and semaphores are written here; every wait goes through `block`. Conditions, events and
+Locks and semaphores are written here; every wait goes through `block_until_woken`. Conditions, events and
 barriers are Python's own classes, which use these locks.
 """
 
@@ -41,13 +41,13 @@ def _scheduler() -> Scheduler:
     return scheduler
 
 
-def block(waiters: Waiters, timeout: float | None, what: str) -> bool:
-    """Suspend the running task until `release` wakes it; return False after `timeout` seconds.
+def block_until_woken(waiters: Waiters, timeout: float | None, what: str) -> bool:
+    """Suspend the running task until `wake_next_waiter` wakes it; return False after `timeout` seconds.
 
     `what` names what it waits for, in the report of a deadlock.
     """
     scheduler = _scheduler()
-    task = scheduler.task()
+    task = scheduler.current_task()
     if task is None:
         raise StudentError(
             f"waiting for {what} outside run() would block forever",
@@ -58,7 +58,9 @@ def block(waiters: Waiters, timeout: float | None, what: str) -> bool:
     timer = None
     if timeout is not None:
         end = scheduler.time_after(ticks(max(0.0, timeout)))
-        timer = scheduler.call_for(task.owner, end, lambda: _expire(scheduler, waiters, waiter))
+        timer = scheduler.call_at_for_owner(
+            task.owner, end, lambda: _expire(scheduler, waiters, waiter)
+        )
         timer.task = task
     scheduler.park(what)
     if timer is not None:
@@ -72,7 +74,7 @@ def _expire(scheduler: Scheduler, waiters: Waiters, waiter: _Waiter) -> None:
         scheduler.wake(waiter.task)
 
 
-def release(waiters: Waiters) -> bool:
+def wake_next_waiter(waiters: Waiters) -> bool:
     """Wake the task that has waited longest; return False if none waits."""
     while waiters:
         waiter = waiters.popleft()
@@ -84,28 +86,28 @@ def release(waiters: Waiters) -> bool:
 
 
 TAKES_LOCK, TAKES_SEMAPHORE = "takes a lock", "takes a semaphore"
-HAS_STARTED = "goes on after starting a thread"
-EXPLORED = frozenset({TAKES_LOCK, TAKES_SEMAPHORE, HAS_STARTED})
+STARTED_THREAD = "goes on after starting a thread"
+EXPLORED_SWITCH_POINTS = frozenset({TAKES_LOCK, TAKES_SEMAPHORE, STARTED_THREAD})
 """The deeds before which a search switches. They suffice where locks guard all shared data."""
 
 
 def switch_point(deed: str) -> None:
     """Let other threads run before this one does a `deed`, in a run in which threads switch."""
     scheduler = active_scheduler()
-    if scheduler is not None and scheduler.at_switch_point is not None:
-        task = scheduler.task()
+    if scheduler is not None and scheduler.on_switch_point is not None:
+        task = scheduler.current_task()
         if task is not None and task.alive:
-            scheduler.at_switch_point(task, deed)
+            scheduler.on_switch_point(task, deed)
 
 
 def current_task() -> object:
     """Return the running task, or one fixed value for all code outside tasks."""
     scheduler = active_scheduler()
-    return (scheduler and scheduler.task()) or "outside"
+    return (scheduler and scheduler.current_task()) or "outside"
 
 
 class Lock:
-    """Mutual exclusion lock; `release` hands it to the task that has waited longest."""
+    """Mutual exclusion lock; `wake_next_waiter` hands it to the task that has waited longest."""
 
     _waits_for = "a lock"
     _has_switch_points = True
@@ -125,13 +127,13 @@ class Lock:
             return True
         if not blocking:
             return False
-        return block(self._waiters, None if timeout < 0 else timeout, self._waits_for)
+        return block_until_woken(self._waiters, None if timeout < 0 else timeout, self._waits_for)
 
     def release(self) -> None:
         """Release the lock, and give it to the next waiting task."""
         if not self._locked:
             raise RuntimeError("release unlocked lock")
-        self._locked = release(self._waiters)
+        self._locked = wake_next_waiter(self._waiters)
         if self._has_switch_points:
             switch_point("goes on after releasing a lock")
 
@@ -203,7 +205,7 @@ class RLock:
 
 
 class Semaphore:
-    """Semaphore: a counter of free places; `release` gives a place to the longest waiting task.
+    """Semaphore: a counter of free places; `wake_next_waiter` gives a place to the longest waiting task.
 
     Python's own class lets a newcomer take that place first, which would change recorded runs.
     """
@@ -223,14 +225,14 @@ class Semaphore:
         if self._value > 0:
             self._value -= 1
             return True
-        return blocking and block(self._waiters, timeout, "a semaphore")
+        return blocking and block_until_woken(self._waiters, timeout, "a semaphore")
 
     def release(self, n: int = 1) -> None:
         """Give `n` places to the next tasks that wait, or make them free."""
         if n < 1:
             raise ValueError("n must be one or more")
         for _ in range(n):
-            if not release(self._waiters):
+            if not wake_next_waiter(self._waiters):
                 self._value += 1
         switch_point("goes on after releasing a semaphore")
 
@@ -258,7 +260,7 @@ class BoundedSemaphore(Semaphore):
 # -- Python's own classes on top of these locks
 
 
-def copy_class(original: type, **names: Any) -> Any:
+def copy_threading_class(original: type, **names: Any) -> Any:
     """Return a copy of a class of ``threading`` that uses the locks and the clock of the run.
 
     `names` replace further global names of that module.
@@ -312,11 +314,11 @@ def _condition(waits_for: str) -> Any:
             """Wait for the notification; without `blocking`, let other tasks run once."""
             return super().acquire(True, timeout if blocking else 0)
 
-    made = copy_class(real_threading.Condition, _allocate_lock=Notification)
+    made = copy_threading_class(real_threading.Condition, _allocate_lock=Notification)
     made.wait_for = _wait_for
     return made
 
 
 Condition = _condition("a notification")
-Event = copy_class(real_threading.Event, Condition=_condition("an event"))
-Barrier = copy_class(real_threading.Barrier, Condition=_condition("a barrier"))
+Event = copy_threading_class(real_threading.Event, Condition=_condition("an event"))
+Barrier = copy_threading_class(real_threading.Barrier, Condition=_condition("a barrier"))

@@ -18,7 +18,7 @@ from typing import Any
 from emulators.base.blame import calls_program
 from emulators.kernel.scheduler import Scheduler, Task, active_scheduler
 from emulators.stdlib.synchronization import (
-    HAS_STARTED,
+    STARTED_THREAD,
     Barrier,
     BoundedSemaphore,
     Condition,
@@ -27,18 +27,18 @@ from emulators.stdlib.synchronization import (
     RLock,
     Semaphore,
     Waiters,
-    block,
-    copy_class,
+    block_until_woken,
+    copy_threading_class,
     current_task,
-    release,
     switch_point,
+    wake_next_waiter,
 )
 
-BEGINS = "begins"
+THREAD_BEGINS = "begins"
 """What a thread does after its first switch point."""
 
 
-class Numbered:
+class SerialHashMixin:
     """Object whose hash is a serial number and no address: a set has the same order in each run."""
 
     _hash_number: int
@@ -48,8 +48,8 @@ class Numbered:
         made, scheduler = object.__new__(cls), active_scheduler()
         number = id(made)
         if scheduler is not None:
-            owner = scheduler.owner()
-            number = scheduler.numbered[owner] = scheduler.numbered.get(owner, 0) + 1
+            owner = scheduler.current_owner()
+            number = scheduler.hash_counters[owner] = scheduler.hash_counters.get(owner, 0) + 1
         vars(made)["_hash_number"] = number
         return made
 
@@ -57,7 +57,7 @@ class Numbered:
         return self._hash_number
 
 
-class Thread(Numbered):
+class Thread(SerialHashMixin):
     """Thread of a device: a task of the scheduler. Outside a run it is a real thread.
 
     Subclasses have attributes of their own, so it uses no name that Python's class leaves free.
@@ -116,13 +116,13 @@ class Thread(Numbered):
         self.__main = main_thread()
         self.__task = scheduler.spawn(self.__begin, self.name, _owner(scheduler))
         _by_task[self.__task] = self
-        switch_point(HAS_STARTED)
+        switch_point(STARTED_THREAD)
         self.__is_left_alone = True
 
     @calls_program
     def __begin(self) -> None:
         if self.__is_left_alone:  # or else its starter has just let it go first
-            switch_point(BEGINS)
+            switch_point(THREAD_BEGINS)
         self.run()
 
     def run(self) -> None:
@@ -140,8 +140,8 @@ class Thread(Numbered):
             raise RuntimeError("cannot join current thread")
         if self.__task.alive:
             waiters: Waiters = deque()
-            self.__task.at_end.append(lambda: release(waiters))
-            block(waiters, timeout, f"the end of thread {self.name}")
+            self.__task.end_callbacks.append(lambda: wake_next_waiter(waiters))
+            block_until_woken(waiters, timeout, f"the end of thread {self.name}")
 
     def is_alive(self) -> bool:
         """Return whether the thread has started and not ended."""
@@ -204,7 +204,7 @@ class _ThreadsByTask(dict[Any, Thread]):
     def __setitem__(self, task: Task, thread: Thread) -> None:
         super().__setitem__(task, thread)
         if task.alive:
-            task.at_end.append(lambda: self.pop(task, None))
+            task.end_callbacks.append(lambda: self.pop(task, None))
         else:  # it asks while it is being ended
             del self[task]
 
@@ -234,7 +234,7 @@ class _BuiltIn:
         scheduler = active_scheduler()
         if scheduler is None:
             return real_threading.get_ident()
-        task = scheduler.task()
+        task = scheduler.current_task()
         return 0 if task is None else task.number
 
 
@@ -246,7 +246,7 @@ def current_thread() -> Any:
     scheduler = active_scheduler()
     if scheduler is None:
         return real_threading.current_thread()
-    task = scheduler.task()
+    task = scheduler.current_task()
     if task is None:
         return _ThreadOutsideTasks._of_task(None)
     thread = _by_task.get(task)
@@ -255,7 +255,7 @@ def current_thread() -> Any:
     return thread
 
 
-def current_name() -> str:
+def current_thread_name() -> str:
     """Return the name of `current_thread`, and take no serial number of the run as that may."""
     if active_scheduler() is None:
         return real_threading.current_thread().name
@@ -291,7 +291,7 @@ def tasks_running_methods_of(owner: object) -> list[Task]:
 
 def _owner(scheduler: Scheduler) -> Any:
     """Return the device to which the running task belongs, or which is being constructed."""
-    task = scheduler.task()
+    task = scheduler.current_task()
     return scheduler.callback_owner if task is None else task.owner
 
 
@@ -344,10 +344,10 @@ def _values_of(holder: local) -> dict[str, Any]:
     return own
 
 
-Timer = copy_class(real_threading.Timer, Event=Event, Thread=Thread)
+Timer = copy_threading_class(real_threading.Timer, Event=Event, Thread=Thread)
 
 
-def threading_names() -> dict[str, Any]:
+def threading_replacements() -> dict[str, Any]:
     """Return the functions and classes that replace those of ``threading``."""
     classes = (Lock, RLock, Condition, Event, Semaphore, BoundedSemaphore, Barrier, Thread, Timer)
     return {

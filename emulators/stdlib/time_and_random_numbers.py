@@ -41,8 +41,8 @@ class _Time:
         scheduler = active_scheduler()
         if scheduler is None:
             return None
-        scheduler.inputs += 1
-        if scheduler.task() is not None:
+        scheduler.input_count += 1
+        if scheduler.current_task() is not None:
             scheduler.pause(scheduler.actual_duration(scheduler.clock_read_duration))
         return scheduler.local_time()
 
@@ -92,7 +92,7 @@ class _Time:
             return
         if duration < 0:
             raise ValueError("sleep length must be non-negative")
-        if scheduler.task() is not None:
+        if scheduler.current_task() is not None:
             lasts = round(duration * TICKS_PER_SECOND)  # a loop that polls sleeps very often
             if scheduler.clocks:
                 lasts = scheduler.true_duration(lasts)
@@ -214,7 +214,7 @@ class date(dt.date, metaclass=_DateType):  # noqa: N801
         return cls(now.year, now.month, now.day)
 
 
-def time_names(functions: type[_Time] = _Time) -> dict[str, Any]:
+def time_replacements(functions: type[_Time] = _Time) -> dict[str, Any]:
     """Return the functions and values that replace those of ``time``."""
     own = [name for name in vars(_Time) if name[0] != "_" and hasattr(real_time, name)]
     names: dict[str, Any] = {name: getattr(functions, name) for name in own}
@@ -224,12 +224,12 @@ def time_names(functions: type[_Time] = _Time) -> dict[str, Any]:
     return {**names, "tzname": ("UTC", "UTC"), "timezone": 0, "altzone": 0, "daylight": 0}
 
 
-def time_stamp_names() -> dict[str, Any]:
-    """Return the same as `time_names`, with clocks that take no time to read."""
-    return time_names(_TimeStamps)
+def logging_time_replacements() -> dict[str, Any]:
+    """Return the same as `time_replacements`, with clocks that take no time to read."""
+    return time_replacements(_TimeStamps)
 
 
-def datetime_names() -> dict[str, Any]:
+def datetime_replacements() -> dict[str, Any]:
     """Return the classes that replace those of ``datetime``."""
     return {"datetime": datetime, "date": date}
 
@@ -273,7 +273,7 @@ class RunRandom(Random):
         scheduler = active_scheduler()
         if scheduler is None:
             return _real
-        scheduler.inputs += 1
+        scheduler.input_count += 1
         return scheduler.choices
 
     def random(self) -> float:
@@ -314,7 +314,7 @@ class RunRandom(Random):
 _real = real_random.Random()
 
 
-def random_names() -> dict[str, Any]:
+def random_replacements() -> dict[str, Any]:
     """Return the functions and classes that replace those of ``random``."""
     generator = RunRandom()
     names: dict[str, Any] = {
@@ -323,7 +323,7 @@ def random_names() -> dict[str, Any]:
     return {**names, "Random": Random, "SystemRandom": RunRandom, "_inst": generator}
 
 
-def secrets_names() -> dict[str, Any]:
+def secrets_replacements() -> dict[str, Any]:
     """Return the functions and classes that replace those of ``secrets``."""
     generator = RunRandom()
 
@@ -347,7 +347,7 @@ def secrets_names() -> dict[str, Any]:
     }
 
 
-def uuid_names() -> dict[str, Any]:
+def uuid_replacements() -> dict[str, Any]:
     """Return the functions that replace those of ``uuid``."""
     import uuid as real_uuid
 

@@ -10,58 +10,60 @@ from emulators.base.errors import SourceLocation, listed
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.kernel.time_units import seconds
 from emulators.network.attack import Attack
-from emulators.network.corners import NO_MIX, mix_in_words
+from emulators.network.corners import NO_MIX, format_mix
 from emulators.runs.config import NO_CHECKS
-from emulators.runs.failure_model import Model
-from emulators.stress.finds import Find
-from emulators.stress.repetition import REPEATS
-from emulators.stress.search import Answer
-from emulators.stress.series import Found
-from emulators.stress.size import Size, faults_in_words
-from emulators.stress.story import WAITED, Story
-from emulators.stress.trial import EFFORT, NO_FAILURE
+from emulators.runs.failure_model import FailureModel
+from emulators.stress.finds import StressCounterexample
+from emulators.stress.repetition import REPETITION_NOTE
+from emulators.stress.search import StressOutcome
+from emulators.stress.series import FoundFailure
+from emulators.stress.size import RunSize, format_fault_counts
+from emulators.stress.story import LOCAL_WAIT_TEXT, RunNarrative
+from emulators.stress.trial import EFFORT_PROPERTY, NO_FAILURE_PROPERTY
 from emulators.why.answer import Why
 from emulators.why.reporting import has_chain, indented, lacks_faults
 
-BROKEN, UNBROKEN, UNKNOWN = "broken", "not broken", "cannot tell"
-TONES = {BROKEN: BAD, UNBROKEN: GOOD, UNKNOWN: OPEN}
+BROKEN, NOT_BROKEN, UNKNOWN = "broken", "not broken", "cannot tell"
+SEVERITY_BY_VERDICT = {BROKEN: BAD, NOT_BROKEN: GOOD, UNKNOWN: OPEN}
 
 
-def verdict_of(answer: Answer) -> str:
-    """Return `BROKEN`, `UNBROKEN`, or `UNKNOWN` if nothing could be judged."""
-    if answer.found is not None or answer.lost is not None:
+def verdict_of(answer: StressOutcome) -> str:
+    """Return `BROKEN`, `NOT_BROKEN`, or `UNKNOWN` if nothing could be judged."""
+    if answer.found is not None or answer.lost_worker is not None:
         return BROKEN
     tally = answer.tally
     is_idle = bool(_checks(answer)) and not tally.judged
-    return UNKNOWN if tally.todos or not tally.runs or is_idle or _is_empty(answer) else UNBROKEN
+    return UNKNOWN if tally.todos or not tally.runs or is_idle or _is_empty(answer) else NOT_BROKEN
 
 
-def _is_empty(answer: Answer) -> bool:
+def _is_empty(answer: StressOutcome) -> bool:
     """Return whether the search had no property and no fault, and nobody said ``--check none``."""
     model = answer.models[0]
     return not model.config.checks and not model.faults
 
 
-def tone_of(answer: Answer) -> str:
+def severity_of(answer: StressOutcome) -> str:
     """Return the tone of the last line: `GOOD` only if there were promises, and all were judged."""
     verdict = verdict_of(answer)
-    is_open = verdict == UNBROKEN and (not _checks(answer) or _unjudged(answer))
-    return OPEN if is_open else TONES[verdict]
+    is_open = verdict == NOT_BROKEN and (not _checks(answer) or _unjudged(answer))
+    return OPEN if is_open else SEVERITY_BY_VERDICT[verdict]
 
 
-def last_line(answer: Answer) -> str:
+def format_summary(answer: StressOutcome) -> str:
     """Return the answer in one line."""
     tally, verdict = answer.tally, verdict_of(answer)
     if answer.found is not None:
         if answer.find is not None:
-            return find_line(answer.find, f"Broken after {_runs(answer.found.number)}")
+            return summarize_counterexample(
+                answer.find, f"Broken after {_runs(answer.found.run_number)}"
+            )
         return (
-            f"{found_line(answer.found)}, but not when that run is repeated: "
+            f"{format_unshrunk_failure(answer.found)}, but not when that run is repeated: "
             "the program is not deterministic."
         )
-    if (lost := answer.lost) is not None:
-        if lost.place is not None:
-            return endless_line(lost.place)
+    if (lost := answer.lost_worker) is not None:
+        if lost.location is not None:
+            return format_endless_loop(lost.location)
         return f"Broken: a run does not finish, even on a second try: {lost}."
     if tally.todos:
         return f"Not implemented yet: {'; '.join(tally.todos)}"
@@ -75,7 +77,7 @@ def last_line(answer: Answer) -> str:
     return " ".join([f"Not broken in {_runs(tally.runs)}.", *notes])
 
 
-def _why_unknown(answer: Answer) -> str:
+def _why_unknown(answer: StressOutcome) -> str:
     runs = answer.tally.runs
     if not runs:
         return "there was no time for a single run"
@@ -87,44 +89,51 @@ def _why_unknown(answer: Answer) -> str:
     return f"in {_runs(runs)} no property had anything to judge"
 
 
-def found_line(found: Found) -> str:
+def format_unshrunk_failure(found: FoundFailure) -> str:
     """Return what is known of a failing run before it is repeated."""
-    return f"Broken after {_runs(found.number)} ({_cause(found.kind)})"
+    return f"Broken after {_runs(found.run_number)} ({_cause(found.signature)})"
 
 
-def endless_line(place: SourceLocation) -> str:
+def format_endless_loop(place: SourceLocation) -> str:
     """Return the answer for code that catches even what ends an endless loop."""
     return f"Broken: the code at {place} does not end, and cannot be interrupted."
 
 
 def _cause(kind: tuple[str, ...]) -> str:
-    return f"a device fails: {kind[-1]}" if kind[0] == NO_FAILURE else f"{kind[0]} is violated"
+    return (
+        f"a device fails: {kind[-1]}"
+        if kind[0] == NO_FAILURE_PROPERTY
+        else f"{kind[0]} is violated"
+    )
 
 
-def find_line(find: Find, beginning: str = "Broken") -> str:
+def summarize_counterexample(find: StressCounterexample, beginning: str = "Broken") -> str:
     """Return in one line what is wrong with a run, and how much shorter it was made."""
-    violation = find.run.flaw.violation
+    violation = find.run.defect.violation
     first, _, _ = violation.reason.strip().partition("\n")
     first = re.sub("^it(?= )", lambda _: violation.property, first)  # no name stands before it
-    size, before = find.run.size, find.before
-    length = f"Shrunk from {before} to" if find.shortening else "The run has"
-    return f"{beginning}: {first.rstrip('.:; ')}. {length} {size}{REPEATS * find.repeats}."
+    size, before = find.run.size, find.original_size
+    length = f"Shrunk from {before} to" if find.shrink_summary else "The run has"
+    return f"{beginning}: {first.rstrip('.:; ')}. {length} {size}{REPETITION_NOTE * find.is_truncated}."
 
 
-def find_lines(
-    find: Find, story: Story | None, in_full: bool = False, why: Why | None = None
+def describe_counterexample(
+    find: StressCounterexample,
+    story: RunNarrative | None,
+    in_full: bool = False,
+    why: Why | None = None,
 ) -> Iterator[str]:
     """Return what a property says about a failing run, and the chain that leads to it.
 
     Its whole story is told `in_full`, or if there is no chain; else only the faults, unless the
     chain has them all.
     """
-    config, violation = find.run.config, find.run.flaw.violation
+    config, violation = find.run.config, find.run.defect.violation
     if story is not None:
         settings = (f"{name}={value!r}" for name, value in config.settings.items())
         sizes = listed([f"{config.devices} devices", *settings])
-        sizes += f" ({mix})" if (mix := mix_in_words(config.mix)) else ""
-        is_told, faults = in_full or not has_chain(why), story.faults()
+        sizes += f" ({mix})" if (mix := format_mix(config.mix)) else ""
+        is_told, faults = in_full or not has_chain(why), story.format_fault_lines()
         steps = f"{len(story.lines):,} step{'s' * (len(story.lines) != 1)}"
         length = ":" if is_told else f", has {steps} (see --show-all)."
         yield f"The run, with {sizes}{length}"
@@ -132,17 +141,17 @@ def find_lines(
             yield "  (each device has its own clock, and a message may take any time)"
         yield from _conditions(config.attack or Attack())
         if is_told:
-            yield from story.told(in_full)
+            yield from story.format_lines(in_full)
         elif lacks_faults(why, len(faults)):
             yield from ("  The steps with a fault:", *faults)
-        if config.has_own_clocks and any(WAITED in line.text for line in story.lines):
+        if config.has_own_clocks and any(LOCAL_WAIT_TEXT in line.text for line in story.lines):
             yield (
                 "  If the algorithm may assume bounded delays and clocks that do not drift: "
                 "--longest-delay"
             )
         if story.unreceived and is_told:
             yield f"  Messages not received in this run: {story.unreceived:,}"
-    is_failure = violation.property in (NO_FAILURE, EFFORT)
+    is_failure = violation.property in (NO_FAILURE_PROPERTY, EFFORT_PROPERTY)
     yield (
         "The run fails:"
         if is_failure
@@ -168,14 +177,14 @@ def _conditions(attack: Attack) -> Iterator[str]:
         )
 
 
-def tried_lines(answer: Answer) -> Iterator[str]:
+def describe_coverage(answer: StressOutcome) -> Iterator[str]:
     """Return what a search has tried: sizes, faults and their bounds, and what was judged."""
     tally, model = answer.tally, answer.models[-1]
     if not tally.runs or tally.todos:
         return
     yield "Tried:"
     received = f"{tally.messages:,} messages received"
-    yield f"  {_runs(tally.runs)} of {span(tally.sizes)} devices, with {received}"
+    yield f"  {_runs(tally.runs)} of {format_range(tally.sizes)} devices, with {received}"
     if tally.own_clocks:
         yield f"  in {tally.own_clocks:,} of them each device had its own clock"
     if tally.eased:
@@ -184,16 +193,16 @@ def tried_lines(answer: Answer) -> Iterator[str]:
             "judge"
         )
     if model.faults or tally.faults:
-        yield f"  faults: {', '.join(faults_in_words(tally.faults)) or 'none'}"
+        yield f"  faults: {', '.join(format_fault_counts(tally.faults)) or 'none'}"
     if corners := sorted(tally.corners.keys() - {NO_MIX}):
-        yield "  " + mix_in_words(f"{name} in {tally.corners[name]:,}" for name in corners)
+        yield "  " + format_mix(f"{name} in {tally.corners[name]:,}" for name in corners)
     if bounds := "; ".join(_bounds(model)):
         yield f"  bounds, with {model.config.devices} devices: {bounds}"
     for name, (runs, why) in _properties(answer).items():
         yield f"  {name}: " + (f"held in {_runs(runs)}" if runs else f"never checked: {why}")
 
 
-def _bounds(model: Model) -> Iterator[str]:
+def _bounds(model: FailureModel) -> Iterator[str]:
     faults = model.faults
     if faults & {"partition", "crash", "restart", "byzantine"}:
         yield f"victims {','.join(map(str, model.victims)) or 'none'}"
@@ -213,11 +222,11 @@ def _bounds(model: Model) -> Iterator[str]:
         yield f"no fault after {model.faults_until:g} s"
 
 
-def _checks(answer: Answer) -> list[str]:
+def _checks(answer: StressOutcome) -> list[str]:
     return [name for name in answer.models[0].config.checks if name != NO_CHECKS]
 
 
-def _properties(answer: Answer) -> dict[str, tuple[int, str]]:
+def _properties(answer: StressOutcome) -> dict[str, tuple[int, str]]:
     """Return for each property in how many runs it had something to judge, and why not."""
     tally = answer.tally
     names = dict.fromkeys([*tally.judged, *tally.unjudged])
@@ -228,7 +237,7 @@ def _properties(answer: Answer) -> dict[str, tuple[int, str]]:
     }
 
 
-def _unjudged(answer: Answer) -> list[str]:
+def _unjudged(answer: StressOutcome) -> list[str]:
     return [name for name, (runs, _) in _properties(answer).items() if not runs]
 
 
@@ -236,18 +245,18 @@ def _runs(count: int) -> str:
     return f"{count:,} run{'s' * (count != 1)}"
 
 
-def span(numbers: Iterable[int]) -> str:
+def format_range(numbers: Iterable[int]) -> str:
     """Return the smallest and the largest of some numbers, as in ``3 to 5``."""
     ordered = sorted(numbers)
     return " to ".join(map(str, sorted({ordered[0], ordered[-1]})))
 
 
-def as_dict(answer: Answer) -> dict[str, Any]:
+def outcome_to_json(answer: StressOutcome) -> dict[str, Any]:
     """Return what a search has tried as a dictionary for JSON."""
     tally = answer.tally
     return {
         "seed": answer.seed,
-        "runs": tally.runs if answer.found is None else answer.found.number,
+        "runs": tally.runs if answer.found is None else answer.found.run_number,
         "own_clocks": tally.own_clocks,
         "eased": tally.eased,
         "devices": sorted(tally.sizes),
@@ -264,9 +273,9 @@ def as_dict(answer: Answer) -> dict[str, Any]:
     }
 
 
-def find_as_dict(find: Find, story: Story) -> dict[str, Any]:
+def counterexample_to_json(find: StressCounterexample, story: RunNarrative) -> dict[str, Any]:
     """Return a failing run as a dictionary for JSON."""
-    config, violation = find.run.config, find.run.flaw.violation
+    config, violation = find.run.config, find.run.defect.violation
     return {
         "property": violation.property,
         "sentence": violation.sentence,
@@ -274,11 +283,11 @@ def find_as_dict(find: Find, story: Story) -> dict[str, Any]:
         "hint": violation.hint,
         "checks": [*find.checks],
         "own_clocks": config.has_own_clocks,
-        "before": _size_as_dict(find.before),
+        "before": _size_as_dict(find.original_size),
         "size": _size_as_dict(find.run.size),
         "steps": [line._asdict() for line in story.lines],
     }
 
 
-def _size_as_dict(size: Size) -> dict[str, Any]:
+def _size_as_dict(size: RunSize) -> dict[str, Any]:
     return {**size._asdict(), "faults": dict(sorted(size.faults.items()))}

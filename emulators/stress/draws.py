@@ -13,13 +13,13 @@ if TYPE_CHECKING:
     from emulators.kernel.scheduler import Scheduler
     from emulators.simulation.simulation import Simulation
 
-Drawn = dict[Hashable, list[Any]]
+DrawsByKind = dict[Hashable, list[Any]]
 """The results of some draws, by their kind: a range of durations, a number, a choice, bits."""
 _LUCKY = 0.99
 """What a channel draws for a message that is to be neither lost, repeated, changed nor late."""
 
 
-class KeptDraws:
+class ReplayableDraws:
     """Source of decisions that notes each one under its owner, and in one `sequence`.
 
     An owner is a device, a device in its constructor, a message in its channel, or None. It gets
@@ -27,40 +27,40 @@ class KeptDraws:
     """
 
     def __init__(
-        self, source: DecisionSource, given: Mapping[Hashable, Drawn] | None = None
+        self, source: DecisionSource, given: Mapping[Hashable, DrawsByKind] | None = None
     ) -> None:
         self._source, self._is_original = source, given is None
         self._given: dict[Hashable, dict[Hashable, deque[Any]]] = {}
         for owner, drawn in (given or {}).items():
-            self.give(owner, [drawn])
-        self.taken: dict[Hashable, Drawn] = defaultdict(dict)
+            self.queue_draws(owner, [drawn])
+        self.by_owner: dict[Hashable, DrawsByKind] = defaultdict(dict)
         self.sequence: list[Decision] = []
         self.scheduler: Scheduler | None = None
         self.run: Simulation | None = None
 
     @classmethod
-    def after(cls, given: Mapping[Hashable, Drawn], seed: int) -> KeptDraws:
+    def replaying(cls, given: Mapping[Hashable, DrawsByKind], seed: int) -> ReplayableDraws:
         """Return a source that repeats the draws of an earlier run."""
         return cls(Seeded(seed), given)
 
-    def give(self, owner: Hashable, drawn: Iterable[Drawn]) -> None:
+    def queue_draws(self, owner: Hashable, drawn: Iterable[DrawsByKind]) -> None:
         """Set the next draws of an owner."""
         queues = self._given[owner] = defaultdict(deque)
         for some in drawn:
             for kind, values in some.items():
                 queues[kind] += values
 
-    def move_to(self, drawn: Drawn, owner: Hashable) -> None:
+    def move_to(self, drawn: DrawsByKind, owner: Hashable) -> None:
         """Take away what an owner has drawn so far, and add it to other draws."""
-        for kind, values in self.taken.pop(owner, {}).items():
+        for kind, values in self.by_owner.pop(owner, {}).items():
             drawn.setdefault(kind, []).extend(values)
 
     def _owner(self) -> Hashable:
-        port = self.scheduler and self.scheduler.owner()
+        port = self.scheduler and self.scheduler.current_owner()
         if self.run is None:
             return port and ("constructor", port.index)
         injector = self.run.attack_injector
-        return (injector and injector.sending) or (port and port.index)
+        return (injector and injector.current_message) or (port and port.index)
 
     def _draw(self, kind: Hashable, fresh: Callable[[], Any], lucky: Any, below: float) -> Any:
         owner = self._owner()
@@ -69,7 +69,7 @@ class KeptDraws:
             value = queue.popleft() % below
         else:
             value = lucky if type(owner) is MessageName and not self._is_original else fresh()
-        self.taken[owner].setdefault(kind, []).append(value)
+        self.by_owner[owner].setdefault(kind, []).append(value)
         self.sequence.append(value)
         return value
 

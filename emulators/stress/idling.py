@@ -15,12 +15,12 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from emulators.kernel.time_units import ticks
-from emulators.runs.failure_model import Model
-from emulators.stress.survey import Survey
+from emulators.runs.failure_model import FailureModel
+from emulators.stress.survey import Calibration
 from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
-    from emulators.check.guard import SafeProperty
+    from emulators.check.guard import PropertyGuard
     from emulators.simulation.simulation import Simulation
 
 _REMEMBERED = 4
@@ -33,16 +33,16 @@ _LOOKS = 8
 """How often a run is looked at during the longest timeout of its program."""
 
 
-class Idling:
+class IdleDetector:
     """Tells the news of a run from its repetitions, and says when faults and run may end."""
 
-    def __init__(self, model: Model, survey: Survey, luck: Random) -> None:
+    def __init__(self, model: FailureModel, survey: Calibration, luck: Random) -> None:
         self._model, self._survey = model, survey
-        self._timeout = ticks(max([survey.timeout, *survey.waits.values()]))
+        self._timeout = ticks(max([survey.timeout, *survey.timeouts_by_class.values()]))
         self._known: dict[Hashable, deque[object]] = defaultdict(lambda: deque(maxlen=_REMEMBERED))
         self._news_until = self._next_look = self._repetitions = 0
         self._left, self._after_the_work = luck.choice(_IN_ALL), luck.choice(_AFTER_THE_WORK)
-        self._undecided: SafeProperty | None = None
+        self._undecided: PropertyGuard | None = None
         self.is_repetition = False
         """Whether the last message is equal to an earlier one on its channel."""
         self.is_at_rest = False
@@ -60,19 +60,19 @@ class Idling:
             self._left -= 1
         else:
             known.appendleft(fields)
-            self.note_news(envelope[0])
+            self.note_activity(envelope[0])
 
-    def note_news(self, time: int) -> None:
+    def note_activity(self, time: int) -> None:
         """Note that something new happens at a time."""
         self._news_until, self._repetitions = max(self._news_until, time), 0
 
     @property
-    def has_had_enough(self) -> bool:
+    def is_budget_spent(self) -> bool:
         """Whether the faults have cost all the repetitions that they may."""
         return self._left <= 0
 
-    def look(self, run: Simulation) -> bool:
-        """Bring `is_at_rest` and `has_had_enough` up to date now and then; return whether now."""
+    def update_if_due(self, run: Simulation) -> bool:
+        """Bring `is_at_rest` and `is_budget_spent` up to date now and then; return whether now."""
         now = run.scheduler.now
         if now < self._next_look or not self.is_repetition:
             return False
@@ -86,12 +86,12 @@ class Idling:
     def _is_work_done(self, run: Simulation) -> bool:
         """Return whether only servers are left. For safety alone, victims with clients count."""
         victims = self._model.victims
-        has_clients = not self._survey.judges_progress and len(victims) < len(run.ids)
-        return run.servers.are_alone or (
-            has_clients and all(port.index in victims for port in run.unfinished())
+        has_clients = not self._survey.checks_liveness and len(victims) < len(run.ids)
+        return run.server_monitor.only_servers_remain or (
+            has_clients and all(port.index in victims for port in run.running_ports())
         )
 
-    def all_hold(self, run: Simulation) -> bool:
+    def all_properties_hold(self, run: Simulation) -> bool:
         """Return whether each property holds at rest. The last that did not is asked first."""
         guards = filter(None, (self._undecided, *run.properties))
         self._undecided = next((guard for guard in guards if not guard.holds_at_rest()), None)

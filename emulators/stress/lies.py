@@ -7,39 +7,39 @@ from random import Random
 from typing import Any, NamedTuple
 
 from emulators.kernel.time_units import ROUND
-from emulators.network.actions import Word
-from emulators.network.attack import Fault, MessageName, Path
-from emulators.network.message_parts import WORDS, parts_of
+from emulators.network.actions import Scalar
+from emulators.network.attack import Fault, MessageName, PartPath
+from emulators.network.message_parts import SCALAR_TYPES, iter_message_parts
 from emulators.trace.events import RawEnvelope
 
 _MOST_WORDS, _MOST_PARTS = 12, 200
-Place = tuple[Hashable, ...]
+FieldKey = tuple[Hashable, ...]
 """The class of a message and the way to a part of it, with all items of a list as one."""
 
 
-def places_of(kind: str, fields: dict[str, Any]) -> Iterator[tuple[Place, Path, Any]]:
+def iter_keyed_parts(kind: str, fields: dict[str, Any]) -> Iterator[tuple[FieldKey, PartPath, Any]]:
     """Return the parts of a message, each with its place and the way to it."""
-    for _, (path, value) in zip(range(_MOST_PARTS), parts_of(fields), strict=False):
+    for _, (path, value) in zip(range(_MOST_PARTS), iter_message_parts(fields), strict=False):
         names = (key if isinstance(key, str) else None for key in path)
         yield (kind, *names), path, value
 
 
-class Vocabulary(dict[Place, list[Word]]):
+class ObservedValues(dict[FieldKey, list[Scalar]]):
     """The words that devices have been seen to put into each place of their messages."""
 
     def learn(self, envelope: RawEnvelope) -> None:
         """Add the words of a message."""
-        for place, _, value in places_of(envelope[4].__name__, envelope[5]):
-            if type(value) in WORDS:
+        for place, _, value in iter_keyed_parts(envelope[4].__name__, envelope[5]):
+            if type(value) in SCALAR_TYPES:
                 known = self.get(place, [])
                 if len(known) < _MOST_WORDS and value not in known:
                     self[place] = [*known, value]
 
-    def words_for(self, place: Place, value: Any, plausible: bool) -> list[Word]:
+    def candidates_for(self, place: FieldKey, value: Any, plausible: bool) -> list[Scalar]:
         """Return what a liar may put into a place, the true value perhaps among it."""
         if type(value) is bool:
             return [False, True]
-        if type(value) not in WORDS:
+        if type(value) not in SCALAR_TYPES:
             return []
         known = self.get(place, [value])
         if plausible or len(known) > 1 or value is None:
@@ -59,15 +59,15 @@ class _Lie(NamedTuple):
     is_echoed: bool
 
 
-class Lies:
+class MessageTamperer:
     """The lies of one run. A liar sticks to its story: to a device, in a round, or not at all.
 
     `plausible` lies use only words that an honest device has put into the same place.
     """
 
-    def __init__(self, luck: Random, words: Vocabulary, devices: int, plausible: bool) -> None:
+    def __init__(self, luck: Random, words: ObservedValues, devices: int, plausible: bool) -> None:
         self._luck, self._devices, self._plausible = luck, devices, plausible
-        self.words = Vocabulary(words)
+        self.observed_values = ObservedValues(words)
         self._story = luck.choice(("device", "device", "kind", "moment", "message"))
         self._omits, self._changes = luck.choice((0, 0, 0.2, 0.6)), luck.choice((0.5, 1, 1, 1))
         self._repeats = luck.choice((0, 0, 0.5, 1))
@@ -97,10 +97,13 @@ class Lies:
 
     def _changed(self, name: MessageName, envelope: RawEnvelope, salt: int) -> Iterator[Fault]:
         """Change one place in each class of messages, the same throughout a run."""
-        parts: dict[Place, list[tuple[Path, Any]]] = {}
-        for place, path, value in places_of(name.kind, envelope[5]):
+        parts: dict[FieldKey, list[tuple[PartPath, Any]]] = {}
+        for place, path, value in iter_keyed_parts(name.kind, envelope[5]):
             is_list = isinstance(value, (list, tuple)) and value and not self._plausible
-            if is_list or len(self.words.words_for(place, value, self._plausible)) > 1:
+            if (
+                is_list
+                or len(self.observed_values.candidates_for(place, value, self._plausible)) > 1
+            ):
                 parts.setdefault(place, []).append((path, value))
         if not parts:
             return
@@ -111,7 +114,7 @@ class Lies:
         for path, value in chosen if salt % 3 == 0 else [chosen[salt // 3 % len(chosen)]]:
             if isinstance(value, (list, tuple)):
                 yield Fault("shorten", message=name, path=path)
-            elif words := self.words.words_for(place, value, self._plausible):
+            elif words := self.observed_values.candidates_for(place, value, self._plausible):
                 word = words[salt // 64 % len(words)]
                 if word != value:
                     yield Fault("change", message=name, path=path, value=word)

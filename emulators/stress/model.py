@@ -10,13 +10,13 @@ from typing import Any
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.course.declaration import Assumptions
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import active
-from emulators.network.fault_kinds import FAULTS
-from emulators.runs.config import NO_CHECKS, RunConfig, check_options
-from emulators.runs.failure_model import Model, model_of
-from emulators.runs.mixed_runs import open_corners
-from emulators.runs.program import check, constant_of, load, usual_devices
-from emulators.stdlib.loader import Program
+from emulators.kernel.scheduler import activate_scheduler
+from emulators.network.fault_kinds import MODEL_FAULTS
+from emulators.runs.config import NO_CHECKS, RunConfig, validate_options
+from emulators.runs.failure_model import FailureModel, build_failure_model
+from emulators.runs.mixed_runs import eligible_edge_cases
+from emulators.runs.program import constant_of, default_device_count, load, validate_config
+from emulators.stdlib.loader import ProgramCode
 from emulators.stdlib.output_capture import capture_output
 
 _MOST_SIZES = 6
@@ -31,20 +31,20 @@ def models_of(
     devices: Iterable[int] | None = None,
     types: Iterable[str] | None = None,
     **assumed: Any,
-) -> list[Model]:
+) -> list[FailureModel]:
     """Return the models in which to attack an algorithm, those with the shortest runs first.
 
     What is not given comes from the lecture's declaration; `assumed` replace its `Assumptions`.
     The promises are judged unless `config` names checks. Raises `UsageError`.
     """
-    declared = config.declared
+    declared = config.declared_algorithm
     assumes = (declared.assumes or Assumptions())._replace(**assumed)
     allowed = _known(declared.survives or () if faults is None else faults)
-    config = replace(config, checks=named_checks(config))
+    config = replace(config, checks=resolve_check_names(config))
     kinds = [*(types or (("sync",) if declared.in_rounds else ("async",)))]
-    corners = open_corners(config, assumes, may_resize=devices is None)
+    corners = eligible_edge_cases(config, assumes, may_resize=devices is None)
     if devices is None and assumes.devices is None and declared.devices is None:
-        fewest = usual_devices(config)
+        fewest = default_device_count(config)
         devices = range(fewest, fewest + (_MOST_SIZES if declared.requires else 3))
     elif devices is None:
         low, high = assumes.devices or declared.devices or (0, 0)
@@ -57,17 +57,19 @@ def models_of(
     models = []
     for place, (run, kind) in enumerate(_runnable(candidates)):
         model, *others = (
-            model_of(replace(run, devices=size), kind, allowed, victims, assumes)
+            build_failure_model(replace(run, devices=size), kind, allowed, victims, assumes)
             for size in (run.devices, *sizes)
         )
         resized = {other.config.devices: other for other in others}
-        models.append(replace(model, rank=(run.devices, place), corners=corners, resized=resized))
+        models.append(
+            replace(model, rank=(run.devices, place), corners=corners, by_device_count=resized)
+        )
     return models
 
 
-def named_checks(config: RunConfig) -> tuple[str, ...]:
+def resolve_check_names(config: RunConfig) -> tuple[str, ...]:
     """Return what a run is judged by, one property each: its checks, or else its promises."""
-    if not config.checks or config.is_unasked:
+    if not config.checks or config.uses_default_checks:
         return config.promises
     config.chosen_properties(config.checks)
     names = [name.strip() for text in config.checks for name in text.split(",")]
@@ -77,10 +79,12 @@ def named_checks(config: RunConfig) -> tuple[str, ...]:
 
 def _known(faults: Iterable[str]) -> frozenset[str]:
     for name in (names := [*faults]):
-        if name not in FAULTS:
-            meant = closest_match(name, FAULTS)
+        if name not in MODEL_FAULTS:
+            meant = closest_match(name, MODEL_FAULTS)
             hint = f"; did you mean {meant}?" if meant else ""
-            raise UsageError(f"there is no fault {name!r}; choose from {', '.join(FAULTS)}{hint}")
+            raise UsageError(
+                f"there is no fault {name!r}; choose from {', '.join(MODEL_FAULTS)}{hint}"
+            )
     return frozenset(names)
 
 
@@ -110,15 +114,15 @@ def _runnable(configs: Sequence[RunConfig]) -> Iterator[tuple[RunConfig, object]
     """Return the configurations that fit, each with its class; raise the reason if none does."""
     if not configs:
         raise UsageError("there is no run: no number of devices was given")
-    check(configs[-1])
-    program, refusals = Program(), []
+    validate_config(configs[-1])
+    program, refusals = ProgramCode(), []
     for config in configs:
         try:
-            scheduler = config.scheduler(Seeded(0))
+            scheduler = config.create_scheduler(Seeded(0))
             scheduler.attach()
-            with capture_output(), active(scheduler):
+            with capture_output(), activate_scheduler(scheduler):
                 kind = load(config, program)[2]
-            check_options(config)
+            validate_options(config)
         except UsageError as refusal:
             refusals.append(refusal)
             if not program:  # the file itself cannot be loaded

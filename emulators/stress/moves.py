@@ -1,10 +1,10 @@
 """Moves: a run as a list of steps from which any can be left out.
 
-`Transcript` turns any asynchronous run into moves, and `Player` turns moves into the steps of a run
+`MoveRecorder` turns any asynchronous run into moves, and `MovePlayer` turns moves into the steps of a run
 in which each device has a clock of its own. A move owns its random draws, and names its message by
 the move that has sent it, so both stay the same when other moves go.
 
-Each message that a liar has changed becomes an `Invention`, so the liar's own steps can be left
+Each message that a liar has changed becomes an `ForgedMessage`, so the liar's own steps can be left
 out.
 """
 
@@ -18,24 +18,24 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from emulators.check.property import frozen
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import ticks
-from emulators.network.attack import Arguments, Attack, Cue, Invention, Step
-from emulators.runs.failure_model import Model
-from emulators.simulation.faults.cues import in_words
-from emulators.simulation.faults.inventor import Inventor
+from emulators.network.attack import Attack, AttackStep, Cue, CueArguments, ForgedMessage
+from emulators.runs.failure_model import FailureModel
+from emulators.simulation.faults.cues import describe_cue
+from emulators.simulation.faults.inventor import MessageForger
 from emulators.simulation.faults.thread_switches import ThreadSwitches
-from emulators.simulation.timing.own_clocks import listens
-from emulators.stress.draws import Drawn, KeptDraws
-from emulators.stress.novelty import kind_of
-from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
+from emulators.simulation.timing.own_clocks import can_receive
+from emulators.stress.draws import DrawsByKind, ReplayableDraws
+from emulators.stress.novelty import message_kind
+from emulators.trace.events import ForgedEnvelope, Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-ENDLESS = 1e7
+UNLIMITED_TIME = 1e7
 """Virtual seconds as the limit of a run that ends with its steps."""
-MOMENT = ticks(0.001)
+CLOCK_READ_TICKS = ticks(0.001)
 """What it takes to read the clock: a wait that belongs to the step before."""
-Call = tuple[str, Arguments]
+CueCall = tuple[str, CueArguments]
 """The method that a cue calls, and its arguments."""
 _OF_DEVICE = frozenset(
     {
@@ -55,12 +55,12 @@ _OF_DEVICE = frozenset(
 )
 
 
-class Channels:
+class ChannelTracker:
     """The messages of a run with steps, and which steps its model allows."""
 
-    def __init__(self, model: Model) -> None:
+    def __init__(self, model: FailureModel) -> None:
         self._model = model
-        self.old: dict[int, list[RawEnvelope]] = defaultdict(list)
+        self.delivered: dict[int, list[RawEnvelope]] = defaultdict(list)
         self._sent: dict[int, RawEnvelope] = {}
         self._arrived: set[int] = set()
         self._losses = 0
@@ -69,45 +69,45 @@ class Channels:
         """Set the run, once its devices are constructed."""
         self._run = run
 
-    def sent(self, envelope: RawEnvelope) -> None:
+    def record_send(self, envelope: RawEnvelope) -> None:
         """Note a new message."""
         self._sent[envelope[1]] = envelope
 
-    def received(self, serial: int) -> RawEnvelope:
+    def record_arrival(self, serial: int) -> RawEnvelope:
         """Note that a message is about to arrive, and return it."""
         envelope = self._sent[serial]
         if serial not in self._arrived:
             self._losses += len(self._overtaken(envelope))
             self._arrived.add(serial)
-            self.old[envelope[3]].append(envelope)
+            self.delivered[envelope[3]].append(envelope)
         return envelope
 
-    def is_new(self, envelope: RawEnvelope) -> bool:
+    def is_undelivered(self, envelope: RawEnvelope) -> bool:
         """Return whether a message has not arrived yet."""
         return envelope[1] not in self._arrived
 
     def _overtaken(self, envelope: RawEnvelope) -> list[RawEnvelope]:
         """Return the earlier messages that are still on the FIFO channel of a message."""
         _, serial, sender, destination = envelope[:4]
-        if not self._run.keeps_order(sender, destination):
+        if not self._run.is_fifo_channel(sender, destination):
             return []
         waiting = self._run.ports[destination].arriving
         return [
             other
             for other in waiting
-            if other[2] == sender and other[1] < serial and self.is_new(other)
+            if other[2] == sender and other[1] < serial and self.is_undelivered(other)
         ]
 
-    def first_before(self, envelope: RawEnvelope) -> RawEnvelope:
+    def next_deliverable(self, envelope: RawEnvelope) -> RawEnvelope:
         """Return a message, or the first one on its channel if it may not arrive before that."""
         return envelope if self.may_arrive(envelope) else [*self._overtaken(envelope), envelope][0]
 
     def may_arrive(self, envelope: RawEnvelope) -> bool:
         """Return whether a message may arrive now, for the first time or again."""
         model, (_, serial, sender, destination) = self._model, envelope[:4]
-        is_fifo = self._run.keeps_order(sender, destination)
+        is_fifo = self._run.is_fifo_channel(sender, destination)
         if serial in self._arrived:
-            earlier = (old for old in reversed(self.old[destination]) if old[2] == sender)
+            earlier = (old for old in reversed(self.delivered[destination]) if old[2] == sender)
             is_in_order = not is_fifo or next(earlier) is envelope
             return "duplicate" in model.faults and sender != destination and is_in_order
         if envelope not in self._run.ports[destination].arriving:
@@ -119,49 +119,49 @@ class Channels:
     def may_crash(self, device: int) -> bool:
         """Return whether a running device may crash now."""
         ports = self._run.ports
-        down = sum(port.main is None for port in ports.values())
+        down = sum(port.main_task is None for port in ports.values())
         return not ports[device].ended and down < self._model.most_crashes
 
 
-class Origin(NamedTuple):
+class MessageOrigin(NamedTuple):
     """Name of a message: its channel and kind, the move that has sent it, and as which of those."""
 
     sender: int
     destination: int
     kind: Hashable
-    move: int
-    number: int
+    sending_move: int
+    occurrence: int
 
 
 class Move(NamedTuple):
-    """A `Step` with its `number`, its draws, and at most one message.
+    """A `AttackStep` with its `occurrence`, its draws, and at most one message.
 
     One that is `joined` has a message that arrives together with that of the move before.
     In place of a message that a liar has changed or made up, it has an `invention`.
-    One that `is_guilty` has an event that shows the violation of its run. One that
-    `is_repeated` has a message that says what the last one of its kind on its channel has said.
+    One that `shows_violation` has an event that shows the violation of its run. One that
+    `repeats_message` has a message that says what the last one of its kind on its channel has said.
     """
 
     number: int
     kind: Any
     device: int
     wait: int
-    drawn: Drawn
-    message: Origin | None = None
-    is_joined: bool = False
-    sends: int = 0
-    invention: Invention | None = None
+    draws: DrawsByKind
+    message: MessageOrigin | None = None
+    arrives_with_previous: bool = False
+    crash_after_sends: int = 0
+    invention: ForgedMessage | None = None
     switches: tuple[tuple[int, int], ...] = ()
-    call: Call = ("", ())
-    is_guilty: bool = False
-    is_repeated: bool = False
+    call: CueCall = ("", ())
+    shows_violation: bool = False
+    repeats_message: bool = False
 
 
-def cues_of(attack: Attack | None) -> dict[str, Call]:
+def cue_calls_of(attack: Attack | None) -> dict[str, CueCall]:
     """Return what the cues of an attack call, by the line that the run logs for each."""
-    cues: list[Cue | Step] = [*attack.cues, *(attack.steps or ())] if attack else []
+    cues: list[Cue | AttackStep] = [*attack.cues, *(attack.steps or ())] if attack else []
     calls = ((cue.method, cue.arguments) for cue in cues if cue.method)
-    return {in_words(*call): call for call in calls}
+    return {describe_cue(*call): call for call in calls}
 
 
 class _Origins:
@@ -170,27 +170,27 @@ class _Origins:
     def __init__(self) -> None:
         self._counts: Counter[Hashable] = Counter()
 
-    def of(self, envelope: RawEnvelope, move: int) -> Origin:
-        key = envelope[2], int(envelope[3]), kind_of(envelope), move
+    def of(self, envelope: RawEnvelope, move: int) -> MessageOrigin:
+        key = envelope[2], int(envelope[3]), message_kind(envelope), move
         self._counts[key] += 1
-        return Origin(*key, self._counts[key])
+        return MessageOrigin(*key, self._counts[key])
 
 
-class Transcript(Observer):
+class MoveRecorder(Observer):
     """Observer that writes down a run as `moves`; it takes the draws of each from `draws`."""
 
-    def __init__(self, draws: KeptDraws, cues: Mapping[str, Call] | None = None) -> None:
+    def __init__(self, draws: ReplayableDraws, cues: Mapping[str, CueCall] | None = None) -> None:
         self.moves: list[Move] = []
         self._cues = cues or {}
         self._beginnings: list[int] = []
         self._contents: dict[Hashable, Hashable] = {}
         self._draws, self._origins = draws, _Origins()
-        self._names: dict[int, Origin] = {}
+        self._names: dict[int, MessageOrigin] = {}
         self._clocks: dict[int, int] = defaultdict(int)
         self._latest: dict[int, int] = {}
         self._sends: Counter[int] = Counter()
         self._last = ""
-        self._lies: dict[int, Invention] = {}
+        self._lies: dict[int, ForgedMessage] = {}
         self._points: Counter[int] = Counter()  # switch points of each device, in its moves so far
         self._first_points: dict[int, int] = {}
         self._run: Simulation | None = None
@@ -217,9 +217,9 @@ class Transcript(Observer):
         if device not in self._latest:
             self._begin("wake", device)
         elif self._time(device) == self._clocks[device]:
-            self._draws.move_to(self.moves[self._latest[device]].drawn, device)
-        if self._switches.points and self._time(device) == self._clocks[device]:
-            self._points[device] = self._switches.points[device]
+            self._draws.move_to(self.moves[self._latest[device]].draws, device)
+        if self._switches.points_passed and self._time(device) == self._clocks[device]:
+            self._points[device] = self._switches.points_passed[device]
         self._last = ""
 
     def _time(self, device: int) -> int:
@@ -230,7 +230,7 @@ class Transcript(Observer):
             return scheduler.local_time()
         return scheduler.clocks.get(self._run.ports[device], DriftingClock()).reading(scheduler.now)
 
-    def _begin(self, kind: str, device: int, message: Origin | None = None) -> None:
+    def _begin(self, kind: str, device: int, message: MessageOrigin | None = None) -> None:
         assert self._run is not None
         now, moves = self._time(device), self.moves
         self._beginnings.append(self._run.scheduler.now)
@@ -239,7 +239,7 @@ class Transcript(Observer):
         self._latest[device], self._sends[device] = len(moves), 0
         self._first_points[device] = self._points[device]
         moves.append(Move(len(moves), kind, device, wait, {}, message, is_joined and not wait))
-        self._draws.move_to(moves[-1].drawn, device)
+        self._draws.move_to(moves[-1].draws, device)
 
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the last move, or begin a new one with it."""
@@ -262,13 +262,13 @@ class Transcript(Observer):
             self._begin(kind, device, origin := self._names[subject[1]])
             content = frozen(subject[5])
             if self._contents.get(origin[:3]) == content:
-                self._change(-1, is_repeated=True)
+                self._change(-1, repeats_message=True)
             self._contents[origin[:3]] = content
-        elif kind == "crash" and self._run.lifecycle.is_cut_short:
-            self._change(self._latest[device], sends=self._sends[device])
+        elif kind == "crash" and self._run.lifecycle.is_crashing_mid_step:
+            self._change(self._latest[device], crash_after_sends=self._sends[device])
         elif kind in ("crash", "restart"):
             self._begin(kind, device)
-        elif kind == "log" and subject in self._cues and self._run.scheduler.task() is None:
+        elif kind == "log" and subject in self._cues and self._run.scheduler.current_task() is None:
             self._begin("cue", device)
             self._change(-1, call=self._cues[subject])
         elif device is not None and (kind in _OF_DEVICE or kind == "receive"):
@@ -283,10 +283,10 @@ class Transcript(Observer):
     def _is_lie(self, event: RawEvent) -> bool:
         """Return whether an event is about a changed or a made-up message, and note it if so."""
         kind, _, device, subject = event
-        if type(subject) is InventedEnvelope and kind in ("send", "corrupt"):
+        if type(subject) is ForgedEnvelope and kind in ("send", "corrupt"):
             self._lies[subject[1]] = subject.invention
         elif kind == "corrupt" and subject[2] in self._liars:
-            self._lies[subject[1]] = Inventor.of(self._run).invention_of(subject)
+            self._lies[subject[1]] = MessageForger.of(self._run).forged_message_of(subject)
         elif kind == "duplicate" and subject.original in self._lies:
             self._lies[subject[1]] = self._lies[subject.original]
         elif kind == "receive" and subject[1] in self._lies:
@@ -309,45 +309,50 @@ class Transcript(Observer):
         if device is not None and self._time(device) > self._clocks[device]:
             self._begin("wake", device)
         if device in self._latest:
-            self._change(self._latest[device], is_guilty=True)
+            self._change(self._latest[device], shows_violation=True)
 
-    def mark(self, guilty: Iterable[RawEvent]) -> None:
+    def mark_offending(self, guilty: Iterable[RawEvent]) -> None:
         """Note the moves in which some events have happened."""
         for _, time, device, _ in guilty:
             begun = range(bisect_right(self._beginnings, time))
             place = next((at for at in reversed(begun) if self.moves[at].device == device), None)
             if place is not None:
-                self._change(place, is_guilty=True)
+                self._change(place, shows_violation=True)
 
 
-class Player(Observer):
+class MovePlayer(Observer):
     """Observer that turns `moves` into steps, and leaves out those that the model does not allow.
 
     If it is `loose`, a message that was not sent is replaced by the latest one of its kind, and a
-    device is waited for as long as `longest_wait`. `cues` are as `cues_of` has them.
+    device is waited for as long as `longest_wait`. `cues` are as `cue_calls_of` has them.
     """
 
     def __init__(
-        self, moves: Sequence[Move], model: Model, draws: KeptDraws, longest_wait: int, loose: bool
+        self,
+        moves: Sequence[Move],
+        model: FailureModel,
+        draws: ReplayableDraws,
+        longest_wait: int,
+        loose: bool,
     ) -> None:
         self._moves, self._draws = moves, draws
         self._longest_wait, self._loose = longest_wait, loose
-        self._channels, self._origins = Channels(model), _Origins()
-        self._sent: dict[Origin, RawEnvelope] = {}
+        self._channels, self._origins = ChannelTracker(model), _Origins()
+        self._sent: dict[MessageOrigin, RawEnvelope] = {}
         self._alike: dict[Hashable, list[RawEnvelope]] = defaultdict(list)
         self._move = -1
-        self.cues = {in_words(*move.call): move.call for move in moves if move.kind == "cue"}
+        self.cues = {describe_cue(*move.call): move.call for move in moves if move.kind == "cue"}
 
     def on_send(self, event: RawEvent) -> None:
         """Name a new message."""
-        if type(event[3]) is InventedEnvelope:
+        if type(event[3]) is ForgedEnvelope:
             return
         origin = self._origins.of(event[3], self._move)
         self._sent[origin] = event[3]
         self._alike[origin[:3]].append(event[3])
-        self._channels.sent(event[3])
+        self._channels.record_send(event[3])
 
-    def steps(self, run: Simulation) -> Iterator[Step]:
+    def steps(self, run: Simulation) -> Iterator[AttackStep]:
         """Return the steps, each after the one before has been taken."""
         channels, moves, at = self._channels, self._moves, 0
         channels.watch(run)
@@ -356,7 +361,7 @@ class Player(Observer):
             while (at := at + 1) < len(moves) and _is_joined(moves[at], together[-1]):
                 together.append(moves[at])
             first, last = together[0], together[-1]
-            if first.kind == "receive" and not listens(run.ports[first.device], run.scheduler):
+            if first.kind == "receive" and not can_receive(run.ports[first.device], run.scheduler):
                 continue
             serials = [serial for move in together if (serial := self._arriving(move))]
             may_crash = channels.may_crash(first.device)
@@ -364,14 +369,20 @@ class Player(Observer):
                 first.kind == "crash" and not may_crash
             ):
                 continue
-            is_moment = first.wait <= 10 * MOMENT and not first.wait % MOMENT
+            is_moment = first.wait <= 10 * CLOCK_READ_TICKS and not first.wait % CLOCK_READ_TICKS
             is_patient = self._loose and first.kind == "wake" and not is_moment
             wait = max(first.wait, self._longest_wait) if is_patient else first.wait
             self._move = last.number
-            self._draws.give(first.device, [move.drawn for move in together])
-            step = first.kind, first.device, wait, tuple(serials), last.sends * may_crash
+            self._draws.queue_draws(first.device, [move.draws for move in together])
+            step = (
+                first.kind,
+                first.device,
+                wait,
+                tuple(serials),
+                last.crash_after_sends * may_crash,
+            )
             switches = tuple(switch for move in together for switch in move.switches)
-            yield Step(*step, first.invention, switches, *first.call)
+            yield AttackStep(*step, first.invention, switches, *first.call)
 
     def _arriving(self, move: Move) -> int:
         """Return the number of the message of a move; 0 if it has none, or that cannot arrive."""
@@ -382,8 +393,8 @@ class Player(Observer):
             envelope = next(iter(self._alike[move.message[:3]][-1:]), None)
         if envelope is None or not channels.may_arrive(envelope):
             return 0
-        return channels.received(envelope[1])[1]
+        return channels.record_arrival(envelope[1])[1]
 
 
 def _is_joined(move: Move, before: Move) -> bool:
-    return move.is_joined and before.kind == "receive" and before.device == move.device
+    return move.arrives_with_previous and before.kind == "receive" and before.device == move.device

@@ -14,18 +14,18 @@ from typing import Any
 from emulators.Device import Device
 from emulators.inspection.attributes import variables_of
 from emulators.Medium import Timer
-from emulators.trace.events import RawEnvelope, is_of_framework
+from emulators.trace.events import RawEnvelope, is_framework_class
 
-Shape = dict[str, Any]
+AttributeSnapshot = dict[str, Any]
 """The attributes of a device at one moment; a sequence is a tuple."""
-Changes = tuple[tuple[str, Hashable], ...]
+AttributeChanges = tuple[tuple[str, Hashable], ...]
 _SCALARS = frozenset({int, bool, str, type(None)})
 _SEQUENCES = frozenset({list, tuple, deque})
 _WITHOUT_SHAPE = frozenset({float, Timer})
 GROWN, REWRITTEN = "grown", "rewritten"
 
 
-def kind_of(envelope: RawEnvelope) -> tuple[Any, ...]:
+def message_kind(envelope: RawEnvelope) -> tuple[Any, ...]:
     """Return the kind of a message: its class, with its truth values and enumerations."""
     kind: tuple[Any, ...] = (envelope[4].__name__,)
     for value in envelope[5].values():
@@ -36,9 +36,9 @@ def kind_of(envelope: RawEnvelope) -> tuple[Any, ...]:
     return kind
 
 
-def shape_of(owner: object, prefix: str = "") -> Shape:
+def snapshot_attributes(owner: object, prefix: str = "") -> AttributeSnapshot:
     """Return the attributes of a device, and those of the objects that it holds directly."""
-    shape: Shape = {}
+    shape: AttributeSnapshot = {}
     for name, value in variables_of(owner).items():
         kind = type(value)
         if kind in _SCALARS:
@@ -53,27 +53,29 @@ def shape_of(owner: object, prefix: str = "") -> Shape:
             shape[prefix + name] = len(value)
         elif isinstance(value, Enum):
             shape[prefix + name] = value.name
-        elif not (prefix or is_of_framework(kind) or isinstance(value, Device)):
-            shape |= shape_of(value, f"{name}.")
+        elif not (prefix or is_framework_class(kind) or isinstance(value, Device)):
+            shape |= snapshot_attributes(value, f"{name}.")
     return shape
 
 
-def changes(before: Shape, now: Shape, roles: Collection[str]) -> Changes:
+def diff_attributes(
+    before: AttributeSnapshot, now: AttributeSnapshot, roles: Collection[str]
+) -> AttributeChanges:
     """Return which attributes have changed, and how. `roles` are those with few words as values."""
     found: list[tuple[str, Hashable]] = []
     for name, value in now.items():
         old = before.get(name)
-        if value is old or are_equal(value, old):
+        if value is old or safe_equals(value, old):
             continue
         if type(value) is tuple and type(old) is tuple:
-            found.append((name, GROWN if are_equal(value[: len(old)], old) else REWRITTEN))
+            found.append((name, GROWN if safe_equals(value[: len(old)], old) else REWRITTEN))
         else:
             is_word = type(value) is bool or (name in roles and type(value) is str)
             found.append((name, value if is_word else None))
     return tuple(found)
 
 
-def are_equal(first: object, second: object) -> bool:
+def safe_equals(first: object, second: object) -> bool:
     """Return whether two values of a program are equal; not if they cannot be compared."""
     try:
         return bool(first == second)

@@ -12,19 +12,19 @@ from random import Random
 
 from emulators.course.declaration import NO_LECTURE
 from emulators.kernel.time_units import ticks
-from emulators.network.attack import Step
-from emulators.runs.failure_model import Model
-from emulators.stress.survey import Survey
+from emulators.network.attack import AttackStep
+from emulators.runs.failure_model import FailureModel
+from emulators.stress.survey import Calibration
 
 _SHARE = 0.6
 """The share of runs in which threads switch, if a device has several."""
 _MOST_SWITCHES, _MOST_STALLS = 60, 6
 
 
-class Races:
+class RaceInjector:
     """The thread switches of one run."""
 
-    def __init__(self, model: Model, survey: Survey, luck: Random) -> None:
+    def __init__(self, model: FailureModel, survey: Calibration, luck: Random) -> None:
         self._luck, self._longest = luck, ticks(2 * survey.latency)
         config = model.config
         is_unbounded = model.is_asynchronous or config.lecture == NO_LECTURE
@@ -34,12 +34,12 @@ class Races:
         self._switches, self._stalls = _MOST_SWITCHES, _MOST_STALLS * may_stall
 
     @classmethod
-    def drawn(cls, model: Model, survey: Survey, seed: int) -> Races | None:
+    def from_seed(cls, model: FailureModel, survey: Calibration, seed: int) -> RaceInjector | None:
         """Return the switches of the run with a seed, unless it has none."""
         luck = Random(f"races {seed}")
         return cls(model, survey, luck) if luck.random() < _SHARE else None
 
-    def choose(self, device: int, has_rival: bool) -> int | None:
+    def choose_stall(self, device: int, has_rival: bool) -> int | None:
         """Return for how many ticks a thread stands still at a switch point, or None."""
         luck = self._luck
         if has_rival and self._switches and luck.random() < self._rate:
@@ -50,7 +50,7 @@ class Races:
             return luck.randint(1, self._longest)
         return None
 
-    def steps(self, steps: Iterable[Step]) -> Iterator[Step]:
+    def add_switches(self, steps: Iterable[AttackStep]) -> Iterator[AttackStep]:
         """Return the steps of a walk with switches at some of the first points of each."""
         for step in steps:
             points = (point for point in range(1, 9) if self._luck.random() < self._rate)

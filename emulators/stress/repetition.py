@@ -17,7 +17,7 @@ from typing import NamedTuple
 from emulators.check.property import frozen
 from emulators.check.subjects import IGNORED, MESSAGE, VALUE
 from emulators.check.violation import Violation
-from emulators.runs.recorded_violation import identity
+from emulators.runs.recorded_violation import event_key
 from emulators.trace.events import RawEvent
 
 _OF_MESSAGES = ("send", "receive", "undeliverable")
@@ -28,23 +28,23 @@ _FEW_VALUES = 8
 _LONG, _SHOWN = 12, 3
 """Messages that are received in a long stretch, and those after which it can be seen."""
 _MOST = 4
-READABLE = 40
+MAX_READABLE_MESSAGES = 40
 """Messages of a run that a person can step through."""
-REPEATS = ", after which it repeats itself and the violation remains"
+REPETITION_NOTE = ", after which it repeats itself and the violation remains"
 """What is said of a run that ends at a repetition."""
 
-Field = tuple[type, str]
+MessageField = tuple[type, str]
 """A class of messages, and the name of one of its fields."""
 
 
 class Repetition(NamedTuple):
-    """A stretch of a run without news, which can be seen at a `time`. It may go on `to_the_end`."""
+    """A stretch of a run without news, which can be seen at a `time`. It may go on `lasts_to_end`."""
 
     time: int
-    to_the_end: bool
+    lasts_to_end: bool
 
 
-def repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> list[Repetition]:
+def find_repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> list[Repetition]:
     """Return the first long stretches without news, `since` a time, of a run up to its `end`.
 
     It is news when something happens for the first time, or for the last time long before the end.
@@ -73,7 +73,7 @@ def repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> list[Re
     ][:_MOST]
 
 
-def shows_already(early: Violation, final: Violation, is_endless: bool) -> bool:
+def is_same_violation(early: Violation, final: Violation, is_endless: bool) -> bool:
     """Return whether what is missing at a repetition is what is missing when the run is over.
 
     Both have to say the same; a wrong value may still grow in a run that `is_endless`. In any other
@@ -83,7 +83,7 @@ def shows_already(early: Violation, final: Violation, is_endless: bool) -> bool:
     if is_endless:
         is_one_value = any(one.kind == VALUE and one in early.about for one in final.about[:1])
         return len({re.sub(r"\d+", "", text) if is_one_value else text for text in words}) == 1
-    events = [[*map(identity, violation.events)] for violation in (early, final)]
+    events = [[*map(event_key, violation.events)] for violation in (early, final)]
     names_message = any(subject.kind in (MESSAGE, IGNORED) for subject in final.about)
     has_evidence = (final.events and events[0] == events[1]) or (
         names_message and early.about == final.about
@@ -91,9 +91,9 @@ def shows_already(early: Violation, final: Violation, is_endless: bool) -> bool:
     return words[0] == words[1] and bool(has_evidence)
 
 
-def _counters(events: Iterable[RawEvent], late: int) -> set[Field]:
+def _counters(events: Iterable[RawEvent], late: int) -> set[MessageField]:
     """Return the fields that have many values, and still get new ones at a `late` time."""
-    values: dict[Field, set[Hashable]] = defaultdict(set)
+    values: dict[MessageField, set[Hashable]] = defaultdict(set)
     counters = set()
     for _, time, _, envelope in (event for event in events if event[0] == "send"):
         for name, value in envelope[5].items():
@@ -105,7 +105,7 @@ def _counters(events: Iterable[RawEvent], late: int) -> set[Field]:
     return counters
 
 
-def _deed(event: RawEvent, counters: Collection[Field]) -> tuple[Hashable, ...]:
+def _deed(event: RawEvent, counters: Collection[MessageField]) -> tuple[Hashable, ...]:
     """Return what is equal for events in which a device does the same, or else nothing."""
     kind, _, device, subject = event
     if kind in _OF_MESSAGES:

@@ -17,22 +17,22 @@ from random import Random
 from typing import NamedTuple
 
 from emulators.check.judgement import BLOCKED, HOLDS
-from emulators.network.attack import Step
+from emulators.network.attack import AttackStep
 from emulators.runs.config import RunConfig
-from emulators.runs.failure_model import Model
-from emulators.runs.many_runs import many_runs
+from emulators.runs.failure_model import FailureModel
+from emulators.runs.many_runs import optimized_for_many_runs
 from emulators.simulation.timing.own_clocks import StepTiming
-from emulators.stdlib.loader import Program
-from emulators.stress.constellations import Constellation
-from emulators.stress.easing import Ease, Easing
-from emulators.stress.long_outage import timed_adversary
-from emulators.stress.other_walks import EasedWalk, RandomWalk
-from emulators.stress.survey import Survey, survey
+from emulators.stdlib.loader import ProgramCode
+from emulators.stress.constellations import ListComparisons
+from emulators.stress.easing import FaultThrottle, ThrottleLevel
+from emulators.stress.long_outage import create_timed_adversary
+from emulators.stress.other_walks import RandomWalkAdversary, ThrottledStepAdversary
+from emulators.stress.survey import Calibration, calibrate
 from emulators.stress.timed_adversary import TimedAdversary
-from emulators.stress.traits import is_random_walk
-from emulators.stress.trial import Flaw, Trial
-from emulators.stress.walk import Walk
-from emulators.stress.walk_extras import WalkExtras
+from emulators.stress.traits import uses_random_walk
+from emulators.stress.trial import Defect, Trial
+from emulators.stress.walk import StepAdversary
+from emulators.stress.walk_extras import ExtraStepFaults
 
 _SHORT, _SHORT_ONES = 16, 12
 """Runs of a series that learns nothing, and how many of these come first."""
@@ -45,15 +45,17 @@ _ENOUGH_SEEN = 150
 
 
 class Series(NamedTuple):
-    """The `runs` of a search that follow its `first` so many."""
+    """The `runs` of a search that follow its `offset` so many."""
 
-    models: Sequence[Model]
+    models: Sequence[FailureModel]
     seed: int
-    first: int
+    offset: int
     runs: int
 
 
-def all_series(models: Sequence[Model], seed: int, runs: int | None) -> Iterator[Series]:
+def split_into_series(
+    models: Sequence[FailureModel], seed: int, runs: int | None
+) -> Iterator[Series]:
     """Return the series of a search with so many runs, or of one without an end."""
     first, learns = 0, any(model.is_asynchronous for model in models)
     for number in count(-_SHORT_ONES):
@@ -64,17 +66,17 @@ def all_series(models: Sequence[Model], seed: int, runs: int | None) -> Iterator
         first += length
 
 
-class Found(NamedTuple):
+class FoundFailure(NamedTuple):
     """A run with a flaw: its number in the search, its model, and what repeats it."""
 
-    number: int
-    model: Model
+    run_number: int
+    model: FailureModel
     config: RunConfig
-    kind: tuple[str, ...]
+    signature: tuple[str, ...]
 
 
 @dataclass
-class Tally:
+class StressTally:
     """What some runs have had: received `messages`, and `faults` by kind.
 
     `judged` counts the runs in which each property has held of something.
@@ -94,7 +96,7 @@ class Tally:
     corners: Counter[str] = field(default_factory=Counter)
     eased: int = 0
 
-    def note(self, trial: Trial, is_at_rest: bool = False) -> None:
+    def add_trial(self, trial: Trial, is_at_rest: bool = False) -> None:
         """Add a run that is over. One that was cut off counts for its end only if it is at rest."""
         emulator = trial.emulator
         is_cut_off = emulator.stopped_by == "moves" and not is_at_rest
@@ -106,15 +108,15 @@ class Tally:
         self.corners.update(emulator.run_options.mix)
         self.todos = self.todos or emulator.todos
         for guard in emulator.properties:
-            if is_cut_off and guard.judge.is_of_the_end():
+            if is_cut_off and guard.checker.is_checked_only_at_end():
                 continue
-            judgement = guard.judgement()
+            judgement = guard.verdict()
             if judgement.outcome in (HOLDS, BLOCKED):
                 self.judged[guard.name] += 1
             elif judgement.violation is None:
                 self.unjudged.setdefault(guard.name, judgement.detail)
 
-    def add(self, later: Tally) -> None:
+    def add(self, later: StressTally) -> None:
         """Add the runs of a later series."""
         self.runs += later.runs
         self.own_clocks += later.own_clocks
@@ -128,77 +130,79 @@ class Tally:
         self.todos = self.todos or later.todos
 
 
-class Report(NamedTuple):
+class SeriesResult(NamedTuple):
     """Result of a series, which ends at its first find."""
 
-    first: int
-    tally: Tally
-    found: Found | None
+    offset: int
+    tally: StressTally
+    failure: FoundFailure | None
 
 
-class Attacker:
+class SeriesRunner:
     """Makes the runs of series. It keeps the program's code, and a survey for each network.
 
     With `full_length`, no run is cut short because it only repeats itself.
     """
 
-    def __init__(self, models: Sequence[Model], full_length: bool = False) -> None:
-        self.models, self.program, self._full_length = models, Program(), full_length
-        self._surveys: dict[str, Survey] = {}
+    def __init__(self, models: Sequence[FailureModel], full_length: bool = False) -> None:
+        self.models, self.program, self._full_length = models, ProgramCode(), full_length
+        self._surveys: dict[str, Calibration] = {}
 
-    def survey_of(self, model: Model) -> Survey:
+    def calibration_for(self, model: FailureModel) -> Calibration:
         """Return the survey for a model: that of a middling one with the same type of network."""
         kind = model.config.type
         if kind not in self._surveys:
             alike = [other for other in self.models if other.config.type == kind] or [model]
-            self._surveys[kind] = survey(alike[len(alike) // 2], self.program)
+            self._surveys[kind] = calibrate(alike[len(alike) // 2], self.program)
         return self._surveys[kind]
 
-    def do(self, series: Series, go_on: Callable[[], bool] = lambda: True) -> Report:
+    def run_series(self, series: Series, go_on: Callable[[], bool] = lambda: True) -> SeriesResult:
         """Do the runs of a series, as long as `go_on`, which is called before each."""
-        tally = Tally()
-        with many_runs():
-            for number, model, trial, flaw in self.runs(series, tally, go_on):
+        tally = StressTally()
+        with optimized_for_many_runs():
+            for number, model, trial, flaw in self.iter_trials(series, tally, go_on):
                 if flaw is not None:
-                    return Report(
-                        series.first, tally, Found(number, model, trial.config, flaw.kind)
+                    return SeriesResult(
+                        series.offset,
+                        tally,
+                        FoundFailure(number, model, trial.config, flaw.signature),
                     )
                 if tally.todos:
                     break
                 del trial
-        return Report(series.first, tally, None)
+        return SeriesResult(series.offset, tally, None)
 
-    def runs(
-        self, series: Series, tally: Tally, go_on: Callable[[], bool] = lambda: True
-    ) -> Iterator[tuple[int, Model, Trial, Flaw | None]]:
+    def iter_trials(
+        self, series: Series, tally: StressTally, go_on: Callable[[], bool] = lambda: True
+    ) -> Iterator[tuple[int, FailureModel, Trial, Defect | None]]:
         """Do the runs of a series one by one; return each with its number, from 1 on."""
         models = series.models
         ways: dict[int, _Ways] = defaultdict(_Ways)
-        easing = Easing()
-        for number in range(series.first + 1, series.first + series.runs + 1):
+        easing = FaultThrottle()
+        for number in range(series.offset + 1, series.offset + series.runs + 1):
             if not go_on():
                 return
             luck, place = _luck_of(series, number)
             model = models[place]
-            known = self.survey_of(model)
+            known = self.calibration_for(model)
             ease = easing.begin_run(f"{series.seed} {number}")
             adversary = None
-            if is_walk := number > 1 and luck.random() < _share_of_walks(model, known):
-                kept = ways[place] if series.first >= _SHORT * _SHORT_ONES else None
+            if is_walk := number > 1 and luck.random() < _step_adversary_probability(model, known):
+                kept = ways[place] if series.offset >= _SHORT * _SHORT_ONES else None
                 model, trial = self._walk(model, luck, kept, ease, easing)
             else:
                 seed = luck.getrandbits(32)
-                model = model.mixed(seed) if number > 1 else model
-                adversary = timed_adversary(
-                    model, known, seed, known.judges_progress, number == 1, ease
+                model = model.with_drawn_mix(seed) if number > 1 else model
+                adversary = create_timed_adversary(
+                    model, known, seed, known.checks_liveness, number == 1, ease
                 )
                 if number > 1 and not self._full_length:
-                    adversary.skip_idling()
+                    adversary.stop_when_idle()
                 trial = Trial(adversary.config, self.program, None, adversary, [easing]).build()
             flaw, before = trial.run(), tally.judged.total()
-            tally.note(trial, adversary is not None and adversary.has_come_to_rest)
+            tally.add_trial(trial, adversary is not None and adversary.has_come_to_rest)
             tally.eased += bool(ease)
-            if trial.emulator.properties and (known.judges_safety or not is_walk):
+            if trial.emulator.properties and (known.checks_safety or not is_walk):
                 easing.end_run(tally.judged.total() > before)
             yield number, model, trial, flaw
             trial.emulator.observers.clear()
@@ -211,36 +215,45 @@ class Attacker:
 
         The run is not cut off, and has no early timeout: whatever judges it may read the clock.
         """
-        for number in range(series.first + 1, series.first + series.runs + 1):
+        for number in range(series.offset + 1, series.offset + series.runs + 1):
             luck, place = _luck_of(series, number)
             model, seed = series.models[place], luck.getrandbits(32)
-            known = replace(self.survey_of(model), bears_early_timeouts=False)
-            yield partial(timed_adversary, model.mixed(seed), known, seed, True)
+            known = replace(self.calibration_for(model), tolerates_early_timeouts=False)
+            yield partial(create_timed_adversary, model.with_drawn_mix(seed), known, seed, True)
 
     storms = timed_adversaries  # its name in earlier releases
 
     def _walk(
-        self, model: Model, luck: Random, ways: _Ways | None, ease: Ease, easing: Easing
-    ) -> tuple[Model, Trial]:
+        self,
+        model: FailureModel,
+        luck: Random,
+        ways: _Ways | None,
+        ease: ThrottleLevel,
+        easing: FaultThrottle,
+    ) -> tuple[FailureModel, Trial]:
         seed, first = (ways and ways.choose(luck)) or (luck.getrandbits(32), ())
-        model = model.mixed(seed)
+        model = model.with_drawn_mix(seed)
 
-        def reached(state: Constellation, steps: int) -> None:
+        def reached(state: ListComparisons, steps: int) -> None:
             assert ways is not None
-            ways.note(state, seed, walk.taken, steps)
+            ways.note(state, seed, walk.steps_taken, steps)
 
-        known = self.survey_of(model)
-        extras = WalkExtras() if first else WalkExtras.drawn(model, known, seed)
+        known = self.calibration_for(model)
+        extras = ExtraStepFaults() if first else ExtraStepFaults.from_seed(model, known, seed)
         is_kept = ways and not extras  # a way has only the steps of the walk itself
-        make: Callable[..., Walk] = partial(EasedWalk, ease) if ease else Walk
-        if not (ease or first) and is_random_walk(model, known, seed):
-            make = RandomWalk
-        walk = make(extras.model_of(model), known, seed, luck, first, reached if is_kept else None)
+        make: Callable[..., StepAdversary] = (
+            partial(ThrottledStepAdversary, ease) if ease else StepAdversary
+        )
+        if not (ease or first) and uses_random_walk(model, known, seed):
+            make = RandomWalkAdversary
+        walk = make(
+            extras.remaining_model(model), known, seed, luck, first, reached if is_kept else None
+        )
         trial = Trial(
             walk.config, self.program, observers=[walk, easing, *extras.observers]
         ).build()
         assert isinstance(trial.emulator.timing, StepTiming)
-        trial.emulator.timing.steps = extras.steps(walk.steps(trial.emulator), trial.emulator)
+        trial.emulator.timing.steps = extras.apply_to(walk.steps(trial.emulator), trial.emulator)
         return model, trial
 
 
@@ -250,23 +263,25 @@ def _luck_of(series: Series, number: int) -> tuple[Random, int]:
     return luck, min(luck.randrange(len(series.models)) for _ in range(luck.choice((1, 1, 2))))
 
 
-def _share_of_walks(model: Model, known: Survey) -> float:
+def _step_adversary_probability(model: FailureModel, known: Calibration) -> float:
     """Return how many runs are walks, which judge safety only."""
     if not model.is_asynchronous:
         return 0.0
-    if "byzantine" in model.faults and model.most_liars and known.judges_progress:
+    if "byzantine" in model.faults and model.most_liars and known.checks_liveness:
         return 0.15  # liars get further where all devices hear each other
-    return 0.15 if not known.judges_safety else 0.5 if known.judges_progress else 0.85
+    return 0.15 if not known.checks_safety else 0.5 if known.checks_liveness else 0.85
 
 
 class _Ways:
     """Short ways to each state that walks have reached, and how common the state is."""
 
     def __init__(self) -> None:
-        self._ways: dict[Constellation, list[tuple[int, int, list[Step]]]] = defaultdict(list)
+        self._ways: dict[ListComparisons, list[tuple[int, int, list[AttackStep]]]] = defaultdict(
+            list
+        )
         self._visits: Counter[Hashable] = Counter()
 
-    def note(self, state: Constellation, seed: int, steps: list[Step], length: int) -> None:
+    def note(self, state: ListComparisons, seed: int, steps: list[AttackStep], length: int) -> None:
         """Note that the first `length` of some steps lead to a state."""
         self._visits[state] += 1
         if length <= _DEEPEST:
@@ -274,14 +289,14 @@ class _Ways:
             shortest = {way[1]: way for way in reversed(ways)}  # of each first run, for variety
             self._ways[state] = sorted(shortest.values(), key=lambda way: way[0])[:8]
 
-    def choose(self, luck: Random) -> tuple[int, list[Step]] | None:
+    def choose(self, luck: Random) -> tuple[int, list[AttackStep]] | None:
         """Return the seed and the steps that lead to a rare state, or None to begin anew."""
         is_new = max(0.2, 1 - self._visits.total() / _ENOUGH_SEEN)
         if len(self._ways) < 2 or luck.random() < is_new:
             return None
         states = [*self._ways]
         (state,) = luck.choices(
-            states, [3**state.discord / self._visits[state] for state in states]
+            states, [3**state.conflict_score / self._visits[state] for state in states]
         )
         self._visits[state] += 1
         length, seed, steps = luck.choice(self._ways[state])

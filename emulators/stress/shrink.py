@@ -16,23 +16,27 @@ from operator import itemgetter
 from typing import Any, NamedTuple
 
 from emulators.check.violation import Violation
-from emulators.explore.counterexample.delta_debugging import grouped_by_device, minimize, with_fewer
+from emulators.explore.counterexample.delta_debugging import (
+    minimize,
+    regrouped_variants,
+    shorter_variants,
+)
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.network.attack import Attack, MessageName
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
-from emulators.runs.failure_model import Model
-from emulators.runs.mixed_runs import without_corner
+from emulators.runs.failure_model import FailureModel
+from emulators.runs.mixed_runs import without_edge_case
 from emulators.simulation.timing.own_clocks import StepTiming
-from emulators.stdlib.loader import Program
-from emulators.stress.draws import Drawn, KeptDraws
-from emulators.stress.moves import ENDLESS, Move, Player, Transcript, cues_of
-from emulators.stress.size import Size
-from emulators.stress.trial import NO_FAILURE, Flaw, Trial
+from emulators.stdlib.loader import ProgramCode
+from emulators.stress.draws import DrawsByKind, ReplayableDraws
+from emulators.stress.moves import UNLIMITED_TIME, Move, MovePlayer, MoveRecorder, cue_calls_of
+from emulators.stress.size import RunSize
+from emulators.stress.trial import NO_FAILURE_PROPERTY, Defect, Trial
 from emulators.trace.events import Observer, RawEvent
 
-EFFORT = 80_000
+DEFAULT_SHRINK_EFFORT = 80_000
 """Steps of the scheduler that shrinking one run may cost: about ten seconds."""
 _OF_SETUP = 40
 """What it costs to load a program and construct its devices, in such steps."""
@@ -41,7 +45,7 @@ _START = Move(-1, "wake", -1, 0, {})
 """Stands for the construction of the devices, which `minimize` never leaves out."""
 _IN_COMMON = (itemgetter(1), itemgetter(2), itemgetter(1, 2), itemgetter(0, 1, 2))
 """Parts of an `Origin`, the largest groups first: a receiver, a kind, both, a kind on a channel."""
-Confirms = Callable[[RunConfig], bool]
+FailurePredicate = Callable[[RunConfig], bool]
 """Says whether a run that has the flaw also fails as somebody else wants it to."""
 
 
@@ -49,8 +53,8 @@ class FailingRun(NamedTuple):
     """A run with a flaw. Its `config` repeats it, and ends at a flaw of safety."""
 
     config: RunConfig
-    flaw: Flaw
-    size: Size
+    defect: Defect
+    size: RunSize
 
 
 class _Cause(NamedTuple):
@@ -65,7 +69,7 @@ class _Outcome(NamedTuple):
     """A failing run, with what is needed to vary it."""
 
     run: FailingRun
-    drawn: Mapping[Hashable, Drawn]
+    drawn: Mapping[Hashable, DrawsByKind]
     moves: list[Move]
     unlucky: list[MessageName]
 
@@ -82,7 +86,7 @@ class _CuedClients(Observer):
         self.overlap = False
 
     def on_invoke(self, event: RawEvent) -> None:
-        earlier, task = self._callers.get(event[2]), self._scheduler.task()
+        earlier, task = self._callers.get(event[2]), self._scheduler.current_task()
         if earlier is not None and earlier is not task and earlier.alive:
             self.overlap = True
             self._scheduler.stop("interrupted")
@@ -100,44 +104,50 @@ class Shrinker:
 
     def __init__(
         self,
-        model: Model,
-        program: Program,
-        effort: int = EFFORT,
+        model: FailureModel,
+        program: ProgramCode,
+        effort: int = DEFAULT_SHRINK_EFFORT,
         go_on: Callable[[], bool] = lambda: True,
-        confirms: Confirms | None = None,
+        confirms: FailurePredicate | None = None,
     ) -> None:
         self._go_on, self._confirms = go_on, confirms
         self._model, self._program, self._effort = model, program, effort
         self._left = 0
         self._kind: tuple[str, ...] | None = None
 
-    def measured(self, config: RunConfig) -> FailingRun | None:
+    def reproduce(self, config: RunConfig) -> FailingRun | None:
         """Do a run, and return it if it has a flaw."""
         self._kind = None
-        outcome = self._run(config, KeptDraws(config.choices(Seeded(config.seed or 0))))
+        outcome = self._run(
+            config, ReplayableDraws(config.decision_source(Seeded(config.seed or 0)))
+        )
         return outcome and outcome.run
 
-    def shrunk(self, failing: FailingRun) -> FailingRun:
+    def shrink(self, failing: FailingRun) -> FailingRun:
         """Return the shortest variant of a run that was found to fail in the same way."""
-        self._kind, self._left, checks = failing.flaw.kind, self._effort, failing.config.checks
-        config = replace(failing.config, checks=only(checks, failing.flaw))
-        if failing.flaw.is_costly or config.plan is not None or config.real_run is not None:
+        self._kind, self._left, checks = (
+            failing.defect.signature,
+            self._effort,
+            failing.config.checks,
+        )
+        config = replace(failing.config, checks=checks_that_detect(checks, failing.defect))
+        if failing.defect.is_costly or config.plan is not None or config.real_run is not None:
             return failing
         start = self._with_fewer_corners(failing._replace(config=config))
         found = self._with_less(start)
         best = found.run if found else start
         if best.config is config or (
-            failing.size.is_below(best.size) and not best.size.is_below(failing.size)
+            failing.size.is_smaller_than(best.size) and not best.size.is_smaller_than(failing.size)
         ):
             return failing
         return best._replace(config=replace(best.config, checks=checks))
 
-    shortened = shrunk  # its name in earlier releases
+    shortened = shrink  # its name in earlier releases
 
     def _with_fewer_corners(self, run: FailingRun) -> FailingRun:
         """Return a run without those corners of its workload that its flaw does not need."""
         for name in run.config.mix:
-            variant = without_corner(run.config, name)
+            variant = without_edge_case(run.config, name)
             found = self._first(variant) if variant is not run.config and self._go_on() else None
             if found is not None and found.run.size.weight <= run.size.weight:
                 run = found.run
@@ -146,7 +156,7 @@ class Shrinker:
     def _with_less(self, run: FailingRun) -> _Outcome | None:
         """Leave moves out of a run where its model allows that, and else faults and cues."""
         best, config = None, run.config
-        if run.flaw.is_safety and self._model.is_asynchronous and _is_without_rounds(config):
+        if run.defect.is_safety and self._model.is_asynchronous and _is_without_rounds(config):
             if config.attack and config.attack.cues:  # with one clock, others take a cue's place
                 self._left = self._effort // 3
                 best = self._with_fewer_faults(config)
@@ -160,38 +170,46 @@ class Shrinker:
     # -- one run
 
     def _run(
-        self, config: RunConfig, draws: KeptDraws, player: Player | None = None, moves: bool = False
+        self,
+        config: RunConfig,
+        draws: ReplayableDraws,
+        player: MovePlayer | None = None,
+        moves: bool = False,
     ) -> _Outcome | None:
         """Do a run; return it if it has the flaw. With `moves` it is written down."""
         if config.attack is None and config.plan is None and config.real_run is None:
             config = replace(config, attack=Attack())
-        cues = player.cues if player else cues_of(config.attack)
-        transcript = Transcript(draws, cues)
+        cues = player.cues if player else cue_calls_of(config.attack)
+        transcript = MoveRecorder(draws, cues)
         trial = _trial(config, self._program, draws, transcript if moves else None, player)
         clients = _CuedClients(trial.scheduler)
         if self._kind is not None and cues:
             trial.emulator.observe(clients)
         flaw, run = trial.run(), trial.emulator
-        self._left -= cost_of(trial)
-        if flaw is None or self._kind not in (None, flaw.kind) or clients.overlap:
+        self._left -= trial_cost(trial)
+        if flaw is None or self._kind not in (None, flaw.signature) or clients.overlap:
             return None
         if moves:
             transcript.close(trial.last_device)
-            transcript.mark(flaw.violation.events)
+            transcript.mark_offending(flaw.violation.events)
         repeated = replace(trial.config, decisions=tuple(draws.sequence))
         if run.stopped_by == "moves" and repeated.attack and not repeated.has_own_clocks:
             repeated = replace(repeated, attack=repeated.attack._replace(end=trial.scheduler.now))
         if self._confirms is not None and not (moves and player is None):
-            self._left -= cost_of(trial)
+            self._left -= trial_cost(trial)
             if not self._confirms(repeated):
                 return None
-        names = run.attack_injector.names if run.attack_injector else {}
-        unlucky = [names[serial] for serial in trial.measure.unlucky if serial in names]
+        names = run.attack_injector.message_names if run.attack_injector else {}
+        unlucky = [
+            names[serial] for serial in trial.size_observer.faulty_serials if serial in names
+        ]
         failing = FailingRun(repeated, flaw, trial.size)
-        return _Outcome(failing, draws.taken, transcript.moves, [*dict.fromkeys(unlucky)])
+        return _Outcome(failing, draws.by_owner, transcript.moves, [*dict.fromkeys(unlucky)])
 
     def _first(self, config: RunConfig, moves: bool = False) -> _Outcome | None:
-        return self._run(config, KeptDraws(config.choices(Seeded(config.seed or 0))), None, moves)
+        return self._run(
+            config, ReplayableDraws(config.decision_source(Seeded(config.seed or 0))), None, moves
+        )
 
     def _affordable(self, change: Callable[[Any], Iterator[Any]]) -> Callable[[Any], Iterator[Any]]:
         return lambda best: takewhile(
@@ -212,9 +230,11 @@ class Shrinker:
 
         def replay(moves: list[Move], loose: bool) -> tuple[tuple[int, ...], list[Move]] | None:
             nonlocal best
-            draws = KeptDraws.after(given, config.seed or 0)
-            found = self._run(config, draws, Player(moves[1:], model, draws, longest, loose), True)
-            if found is None or not found.run.flaw.is_safety:
+            draws = ReplayableDraws.replaying(given, config.seed or 0)
+            found = self._run(
+                config, draws, MovePlayer(moves[1:], model, draws, longest, loose), True
+            )
+            if found is None or not found.run.defect.is_safety:
                 return None
             if best is None or _length(found) <= _length(best):
                 best = found
@@ -225,9 +245,9 @@ class Shrinker:
             first = replay([_START, *(best or original).moves], loose) if has_time else None
             if first is not None:
                 at_once = (_causal_past, _without_switches, _without_heartbeats, _without_waits)
-                in_parts = (_later_start, _without_groups, with_fewer, _causal_past)
-                changes = (*at_once, *in_parts, _simpler, with_fewer)
-                late = () if loose else (grouped_by_device,)
+                in_parts = (_later_start, _without_groups, shorter_variants, _causal_past)
+                changes = (*at_once, *in_parts, _simpler, shorter_variants)
+                late = () if loose else (regrouped_variants,)
                 affordable = map(self._affordable, (*changes, *late))
                 minimize(first, partial(replay, loose=loose), affordable, self._effort)
         return best
@@ -245,40 +265,45 @@ class Shrinker:
             spared = {*best.unlucky} - {cause.item for cause in causes if cause.table == "luck"}
             given = {owner: drawn for owner, drawn in best.drawn.items() if owner not in spared}
             variant = _with_causes(best.run.config, causes)
-            found = self._run(variant, KeptDraws.after(given, config.seed or 0))
+            found = self._run(variant, ReplayableDraws.replaying(given, config.seed or 0))
             if found is None or _burden(found) > _burden(best):
                 return None
             best = found
             return _burden(found), _causes(found)
 
-        changes = map(self._affordable, (lambda causes: iter([causes[:1]]), with_fewer))
+        changes = map(self._affordable, (lambda causes: iter([causes[:1]]), shorter_variants))
         minimize((_burden(best), _causes(best)), replay, changes, self._effort)
         return best
 
 
-def cost_of(trial: Trial) -> int:
+def trial_cost(trial: Trial) -> int:
     """Return what a trial has cost, in steps of the scheduler; a message counts as one."""
     return _OF_SETUP + trial.scheduler.steps + trial.emulator.sent
 
 
-def causal_past(model: Model, config: RunConfig, violation: Violation) -> RunConfig | None:
+def restrict_to_causal_past(
+    model: FailureModel, config: RunConfig, violation: Violation
+) -> RunConfig | None:
     """Return a run of only those moves that lead to a violation; None if it has rounds.
 
     No device can tell it from the beginning of the given run, whatever bounds the `model` has.
     """
     if not _is_without_rounds(config):
         return None
-    program, draws = Program(), KeptDraws(config.choices(Seeded(config.seed or 0)))
-    transcript = Transcript(draws, cues_of(config.attack))
+    program, draws = (
+        ProgramCode(),
+        ReplayableDraws(config.decision_source(Seeded(config.seed or 0))),
+    )
+    transcript = MoveRecorder(draws, cue_calls_of(config.attack))
     whole = _trial(replace(config, attack=config.attack or Attack()), program, draws, transcript)
     whole.run()
     transcript.close(violation.changed)
-    transcript.mark(violation.events)
-    last = max((move.number for move in transcript.moves if move.is_guilty), default=-1)
+    transcript.mark_offending(violation.events)
+    last = max((move.number for move in transcript.moves if move.shows_violation), default=-1)
     ((_, *moves),) = _causal_past([_START, *transcript.moves[: last + 1]])
-    given = {owner: drawn for owner, drawn in draws.taken.items() if _is_before_run(owner)}
-    draws = KeptDraws.after(given, config.seed or 0)
-    player = Player(moves, _allowing(model, whole.size), draws, 0, loose=False)
+    given = {owner: drawn for owner, drawn in draws.by_owner.items() if _is_before_run(owner)}
+    draws = ReplayableDraws.replaying(given, config.seed or 0)
+    player = MovePlayer(moves, _allowing(model, whole.size), draws, 0, loose=False)
     part = _trial(_on_own_clocks(config), program, draws, None, player)
     part.run()
     return replace(part.config, decisions=tuple(draws.sequence))
@@ -286,10 +311,10 @@ def causal_past(model: Model, config: RunConfig, violation: Violation) -> RunCon
 
 def _trial(
     config: RunConfig,
-    program: Program,
-    draws: KeptDraws,
-    transcript: Transcript | None,
-    player: Player | None = None,
+    program: ProgramCode,
+    draws: ReplayableDraws,
+    transcript: MoveRecorder | None,
+    player: MovePlayer | None = None,
 ) -> Trial:
     """Return a trial that is about to begin; a `transcript` writes it down, a `player` moves it."""
     trial = Trial(config, program, draws, observers=[*filter(None, [player, transcript])])
@@ -311,16 +336,16 @@ def _on_own_clocks(config: RunConfig) -> RunConfig:
         steps=None,
         decisions=(),
         attack=Attack(steps=()),
-        max_time=ENDLESS,
+        max_time=UNLIMITED_TIME,
         max_rounds=None,
         network=_without_faults(config.network),
     )
 
 
-def only(checks: tuple[str, ...], flaw: Flaw) -> tuple[str, ...]:
+def checks_that_detect(checks: tuple[str, ...], flaw: Defect) -> tuple[str, ...]:
     """Return those of some checks that find a flaw; all of them for a failure."""
-    own = tuple(text for text in checks if flaw.kind[0] in (text, text.partition("=")[0]))
-    return checks if flaw.kind[0] == NO_FAILURE and not flaw.is_safety else own
+    own = tuple(text for text in checks if flaw.signature[0] in (text, text.partition("=")[0]))
+    return checks if flaw.signature[0] == NO_FAILURE_PROPERTY and not flaw.is_safety else own
 
 
 def _is_without_rounds(config: RunConfig) -> bool:
@@ -330,7 +355,7 @@ def _is_without_rounds(config: RunConfig) -> bool:
     )
 
 
-def _allowing(model: Model, size: Size) -> Model:
+def _allowing(model: FailureModel, size: RunSize) -> FailureModel:
     """Return a model in which the faults that a run has had are allowed, too."""
     had = {*size.faults, *(["loss"] if size.faults["partition"] else [])}
     return replace(
@@ -346,7 +371,7 @@ def _without_faults(network: Network | None) -> Network | None:
     if network is None:
         return None
     kept = replace(network, loss=0.0, duplicate=0.0, crashes=(), partitions=(), pauses=())
-    return replace(kept, stated=network.stated)
+    return replace(kept, explicit_keys=network.explicit_keys)
 
 
 def _length(outcome: _Outcome) -> tuple[int, ...]:
@@ -357,7 +382,7 @@ def _causal_past(moves: list[Move]) -> Iterator[list[Move]]:
     """Leave out all moves of which neither the last one nor a guilty one knows."""
     devices, senders, kept = {moves[-1].device}, set(), []
     for move in reversed(moves[1:]):
-        if move.device in devices or move.number in senders or move.is_guilty:
+        if move.device in devices or move.number in senders or move.shows_violation:
             devices.add(move.device)
             senders.add(move.message and move.message.move)
             kept.append(move)
@@ -372,7 +397,7 @@ def _without_switches(moves: list[Move]) -> Iterator[list[Move]]:
 
 def _without_heartbeats(moves: list[Move]) -> Iterator[list[Move]]:
     """Leave out the receipts that bring nothing new, and then the timeouts."""
-    yield from _without_idle(moves, lambda move: move.is_repeated)
+    yield from _without_idle(moves, lambda move: move.repeats_message)
     yield from _without_idle(moves, lambda move: move.kind == "wake" and move.wait > 0)
 
 
@@ -382,7 +407,7 @@ def _without_idle(moves: list[Move], may_go: Callable[[Move], bool]) -> Iterator
     for device in (None, *sorted({move.device for move in moves if may_go(move)})):
         senders, kept = set(), []
         for move in reversed(moves):
-            is_idle = may_go(move) and device in (None, move.device) and not move.is_guilty
+            is_idle = may_go(move) and device in (None, move.device) and not move.shows_violation
             if not is_idle or move.number in senders:
                 senders.add(move.message and move.message.move)
                 kept.append(move)
@@ -397,7 +422,7 @@ def _without_idle(moves: list[Move], may_go: Callable[[Move], bool]) -> Iterator
 def _later_start(moves: list[Move]) -> Iterator[list[Move]]:
     """Leave out the beginning of a run, up to the first guilty move, or not quite as far."""
     length = len(moves)
-    kept = length - next((at for at, move in enumerate(moves) if move.is_guilty), length - 1)
+    kept = length - next((at for at, move in enumerate(moves) if move.shows_violation), length - 1)
     while len(moves) == length and 3 * kept < 2 * length:
         yield [moves[0], *moves[-kept:]]
         kept += max(8, kept // 2)
@@ -411,7 +436,11 @@ def _without_groups(moves: list[Move]) -> Iterator[list[Move]]:
         for value, _ in sizes.most_common():
             group = [move for move in moves if move.message and common(move.message) == value]
             numbers, length = frozenset(move.number for move in group), len(moves)
-            if numbers not in tried and group[1:] and not any(move.is_guilty for move in group):
+            if (
+                numbers not in tried
+                and group[1:]
+                and not any(move.shows_violation for move in group)
+            ):
                 tried.add(numbers)
                 yield [move for move in moves if move.number not in numbers]
             if len(moves) < length:
@@ -429,10 +458,14 @@ def _simpler(moves: list[Move]) -> Iterator[list[Move]]:
         if place >= len(moves):
             continue
         move, before, after = moves[place], moves[:place], moves[place + 1 :]
-        if move.sends or move.kind == "crash":
+        if move.crash_after_sends or move.kind == "crash":
             back = next((later for later in after if later.device == move.device), None)
             rest = [later for later in after if later is not back]
-            yield [*before, *([move._replace(sends=0)] if move.sends else []), *rest]
+            yield [
+                *before,
+                *([move._replace(crash_after_sends=0)] if move.crash_after_sends else []),
+                *rest,
+            ]
         for switch in move.switches:
             others = tuple(other for other in move.switches if other != switch)
             yield [*before, move._replace(switches=others), *after]

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 
-class Size(NamedTuple):
+class RunSize(NamedTuple):
     """The `messages` that are received in a run, its `faults` by kind, and its `devices`."""
 
     messages: int
@@ -30,7 +30,7 @@ class Size(NamedTuple):
         """How hard the run is to read: a fault weighs as much as ten messages."""
         return self.messages + 10 * self.faults.total()
 
-    def is_below(self, other: Size) -> bool:
+    def is_smaller_than(self, other: RunSize) -> bool:
         """Return whether a run is smaller than another one, in its total or in its weight."""
         return self.total < other.total or self.weight < other.weight
 
@@ -41,26 +41,26 @@ class Size(NamedTuple):
             if self.messages
             else "no message received"
         )
-        faults = faults_in_words(self.faults)
+        faults = format_fault_counts(self.faults)
         return listed(
             [messages, *(faults if len(faults) < 3 else [f"{self.faults.total()} faults"])]
         )
 
 
-def faults_in_words(faults: Counter[str]) -> list[str]:
+def format_fault_counts(faults: Counter[str]) -> list[str]:
     """Return how many faults of each kind there are."""
     counted = ((faults[name], kind) for name, kind in FAULT_KINDS.items() if faults[name])
-    return [kind.one if count == 1 else f"{count:,} {kind.many}" for count, kind in counted]
+    return [kind.singular if count == 1 else f"{count:,} {kind.plural}" for count, kind in counted]
 
 
-class Measure(Observer):
+class SizeObserver(Observer):
     """Observer that measures a run. A message lost by a crash or a partition is no extra fault."""
 
     def __init__(self) -> None:
         self._received = 0
         self._messages: list[tuple[str, int]] = []
         self._faults: Counter[str] = Counter()
-        self.unlucky: list[int] = []
+        self.faulty_serials: list[int] = []
 
     def on_receive(self, event: RawEvent) -> None:
         """Count a message."""
@@ -82,7 +82,7 @@ class Measure(Observer):
 
     def _note(self, kind: str, sender: int, serial: int) -> None:
         self._messages.append((kind, sender))
-        self.unlucky.append(serial)
+        self.faulty_serials.append(serial)
 
     def on_partition(self, event: RawEvent) -> None:
         """Count a partition."""
@@ -104,7 +104,7 @@ class Measure(Observer):
         """Count a restart in place of its crash."""
         self._faults.update(crash=-1, restart=1)
 
-    def of(self, run: Simulation) -> Size:
+    def size_of(self, run: Simulation) -> RunSize:
         """Return the size of the run that this observer has observed."""
         liars = run.liars if self._messages else ()
         faults = Counter("byzantine" if who in liars else kind for kind, who in self._messages)
@@ -112,4 +112,4 @@ class Measure(Observer):
             faults["delay"] = sum(
                 fault.kind == "hold" for fault in run.attack_injector.attack.faults
             )
-        return Size(self._received, faults + self._faults, len(run.ids))
+        return RunSize(self._received, faults + self._faults, len(run.ids))

@@ -18,12 +18,12 @@ from emulators.picture.telling.student_calls import beside_run
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.simulation.suite_time import program_time
-from emulators.stdlib.loader import Program
+from emulators.stdlib.loader import ProgramCode
 from emulators.stdlib.output_capture import capture_output
-from emulators.stress.moves import MOMENT, cues_of
-from emulators.stress.trial import MOST_SECONDS, Trial
-from emulators.trace.console_and_log_files import marked
-from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
+from emulators.stress.moves import CLOCK_READ_TICKS, cue_calls_of
+from emulators.stress.trial import MAX_CPU_SECONDS, Trial
+from emulators.trace.console_and_log_files import format_device_index
+from emulators.trace.events import ForgedEnvelope, Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -31,11 +31,11 @@ if TYPE_CHECKING:
 _FIRST, _LAST = 20, 50
 """Lines that are shown of a long story."""
 _LONGEST_MESSAGE = 140
-_AT_ONCE = 5 * MOMENT
+_AT_ONCE = 5 * CLOCK_READ_TICKS
 """Ticks that still belong to a step: reading the clock takes a moment."""
-WAITED = "on its clock"
+LOCAL_WAIT_TEXT = "on its clock"
 _LOST, _HELD = " (lost)", " (held back)"
-_LONG_WAIT = 200 * MOMENT
+_LONG_WAIT = 200 * CLOCK_READ_TICKS
 """A device with its own clock that gets a message after so long may have been waiting for it."""
 _DEEDS = frozenset(
     {"ask", "enter", "leave", "cut", "invoke", "respond", "refuse", "undeliverable", "end"}
@@ -43,7 +43,7 @@ _DEEDS = frozenset(
 _OF_NETWORK = frozenset({"partition", "heal", "pause", "resume", "restart", "timeout"})
 
 
-class Line(NamedTuple):
+class NarrativeLine(NamedTuple):
     """A step of a `device`, or something that the network does.
 
     `when` is empty where each device has its own clock. `state` is the text of the device's
@@ -57,13 +57,13 @@ class Line(NamedTuple):
     has_fault: bool = False
 
 
-class Story(NamedTuple):
+class RunNarrative(NamedTuple):
     """The `lines` of a run, and how many of its messages are `unreceived` when it ends."""
 
-    lines: Sequence[Line]
+    lines: Sequence[NarrativeLine]
     unreceived: int
 
-    def told(self, in_full: bool = False) -> Iterator[str]:
+    def format_lines(self, in_full: bool = False) -> Iterator[str]:
         """Return the lines as text, with numbers; of a long story its beginning and its end."""
         left_out = 0 if in_full else len(self.lines) - _FIRST - _LAST
         for number, text in enumerate(self._numbered(), start=1):
@@ -72,7 +72,7 @@ class Story(NamedTuple):
             elif number == _FIRST + 1:
                 yield f"       ... {left_out:,} more steps (--show-all prints them)"
 
-    def faults(self) -> list[str]:
+    def format_fault_lines(self) -> list[str]:
         """Return the lines that tell of a fault as text, with their numbers."""
         return [*compress(self._numbered(), (line.has_fault for line in self.lines))]
 
@@ -83,27 +83,27 @@ class Story(NamedTuple):
             yield f"{number:5}  {when}{line.text}" + f"  [{line.state}]" * bool(line.state)
 
 
-def story_of(config: RunConfig) -> Story:
+def narrate_run(config: RunConfig) -> RunNarrative:
     """Do a run as far as its first flaw, and return its story. Raises `UsageError`."""
     narrator = _Narrator(config.attack or Attack())
-    trial = Trial(config, Program(), observers=[narrator]).build()
+    trial = Trial(config, ProgramCode(), observers=[narrator]).build()
     narrator.watch(trial.emulator)
     trial.run()
     return narrator.story()
 
 
-def save(config: RunConfig, path: Path) -> None:
+def record_to_file(config: RunConfig, path: Path) -> None:
     """Write a run to a file; of one that takes too long, the beginning. Raises `UsageError`."""
     with capture_output(), prepared(config, quiet=True, record=path) as run:
         scheduler = run.emulator.scheduler
-        end = program_time() + 2 * MOST_SECONDS
+        end = program_time() + 2 * MAX_CPU_SECONDS
 
         def stop_in_time(item: Resumable | None) -> None:
             if program_time() > end:
                 scheduler.stop("interrupted")
 
         scheduler.after_step.append(stop_in_time)
-        run.save()
+        run.run_and_record()
 
 
 @dataclass
@@ -136,7 +136,7 @@ class _Narrator(Observer):
         self._originals: dict[int, int] = {}
         self._received: set[int] = set()
         self._lost: dict[int, str] = {}
-        self._cues = cues_of(attack)
+        self._cues = cue_calls_of(attack)
         self._held = {fault.message for fault in attack.faults if fault.kind == "hold"}
 
     def watch(self, run: Simulation) -> None:
@@ -180,7 +180,7 @@ class _Narrator(Observer):
             )
             waited = self._clocks[device] - before
             if waited >= _LONG_WAIT and deeds and deeds[0].startswith("receives"):
-                self._steps[-1].deeds.insert(0, f"waits {seconds(waited):.3g} s {WAITED}")
+                self._steps[-1].deeds.insert(0, f"waits {seconds(waited):.3g} s {LOCAL_WAIT_TEXT}")
         return self._steps[-1]
 
     def _step_of(self, device: int, time: int) -> _Step:
@@ -207,7 +207,7 @@ class _Narrator(Observer):
             self._originals[subject[1]] = self._original(subject.original)
         elif kind == "lose":
             self._lost[subject[1]] = getattr(subject, "reason", "")
-        elif kind == "crash" and self._run is not None and self._run.lifecycle.is_cut_short:
+        elif kind == "crash" and self._run is not None and self._run.lifecycle.is_crashing_mid_step:
             step = self._step_of(device, time)
             step.deeds.append("crashes right after that")
             step.has_fault = True
@@ -229,7 +229,7 @@ class _Narrator(Observer):
     def on_send(self, event: RawEvent) -> None:
         """Add a message to the step of its sender; a made-up one is told where it arrives."""
         _, time, device, envelope = event
-        if type(envelope) is InventedEnvelope:
+        if type(envelope) is ForgedEnvelope:
             self._sent[envelope[1]] = envelope, self._when(time)
             return
         step = self._step_of(device, time)
@@ -239,7 +239,7 @@ class _Narrator(Observer):
     def on_switch(self, event: RawEvent) -> None:
         """Add a switch between threads to the step of their device, with its line."""
         assert self._run is not None
-        step, place = self._step_of(event[2], event[1]), self._run.findings.present_line()
+        step, place = self._step_of(event[2], event[1]), self._run.diagnostics.current_location()
         step.deeds.append(_deed(event) + (f" (line {place.line})" if place else ""))
         step.has_fault = True
 
@@ -254,7 +254,7 @@ class _Narrator(Observer):
         notes = [
             *["again"] * (serial in self._received),
             *[f"a copy, from {when}" if when else "a copy"] * is_first_copy,
-            *["a lie: made up"] * (type(sent) is InventedEnvelope),
+            *["a lie: made up"] * (type(sent) is ForgedEnvelope),
             *_lies(sent[5], envelope[5]),
             *[f"late: sent {'in' if self._round else 'at'} {when}"] * self._is_held(serial),
         ]
@@ -263,21 +263,27 @@ class _Narrator(Observer):
 
     def _is_held(self, serial: int) -> bool:
         injector = self._run.attack_injector if self._run else None
-        return injector is not None and injector.names[serial] in self._held
+        return injector is not None and injector.message_names[serial] in self._held
 
-    def story(self) -> Story:
+    def story(self) -> RunNarrative:
         """Return the story of the run, which is over."""
         assert self._run is not None
         scheduler, lines = self._run.scheduler, []
-        if self._woken is not None and scheduler.stopped == "moves":  # the flaw needs no event
+        if self._woken is not None and scheduler.stop_reason == "moves":  # the flaw needs no event
             self._step_of(self._woken, scheduler.now)
         for step in self._steps:
-            who = "" if step.device is None else f"device {marked(step.device, self._run.liars)} "
+            who = (
+                ""
+                if step.device is None
+                else f"device {format_device_index(step.device, self._run.liars)} "
+            )
             deeds = ", ".join(self._words(step.deeds)) or "continues"
             fates = (self._fate(deed[1]) for deed in step.deeds if not isinstance(deed, str))
             has_fault = step.has_fault or not {_LOST, _HELD}.isdisjoint(fates)
-            lines.append(Line(step.when, step.device, f"{who}{deeds}", step.state, has_fault))
-        return Story(lines, len(self._sent.keys() - self._received))
+            lines.append(
+                NarrativeLine(step.when, step.device, f"{who}{deeds}", step.state, has_fault)
+            )
+        return RunNarrative(lines, len(self._sent.keys() - self._received))
 
     def _words(self, deeds: list[str | RawEnvelope]) -> Iterator[str]:
         for is_text, alike in groupby(deeds, key=lambda deed: isinstance(deed, str)):

@@ -16,13 +16,13 @@ from typing import Any
 
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.runs.config import RunConfig
-from emulators.runs.failure_model import Model
+from emulators.runs.failure_model import FailureModel
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.faults.thread_switches import ThreadSwitches
-from emulators.stdlib.loader import Program
-from emulators.stress.byzantine.repertoire import Repertoire
-from emulators.stress.lies import Vocabulary
-from emulators.stress.novelty import shape_of
+from emulators.stdlib.loader import ProgramCode
+from emulators.stress.byzantine.repertoire import MessageCatalog
+from emulators.stress.lies import ObservedValues
+from emulators.stress.novelty import snapshot_attributes
 from emulators.stress.trial import Trial
 from emulators.trace.events import RawEvent
 
@@ -34,43 +34,43 @@ _AT_ONCE = ticks(0.02)
 
 
 @dataclass(frozen=True)
-class Survey:
+class Calibration:
     """What is usual for an algorithm; times are virtual seconds.
 
     A calm run has `messages` until `duration`, each on its way for `latency`. A victim waits for
-    `timeout` before it acts by itself, and no device for longer than `waits` has
-    for its class. `roles` are
-    attributes with few words as values. `liars` and `crashes` are those of the run's own network.
+    `timeout` before it acts by itself, and no device for longer than `timeouts_by_class` has
+    for its class. `role_attributes` are
+    attributes with few words as values. `byzantine_devices` and `crashes` are those of the run's own network.
     """
 
     duration: float
     messages: int
     latency: float
     timeout: float
-    waits: dict[str, float]
-    roles: frozenset[str]
-    words: Vocabulary
-    liars: frozenset[int]
+    timeouts_by_class: dict[str, float]
+    role_attributes: frozenset[str]
+    observed_values: ObservedValues
+    byzantine_devices: frozenset[int]
     crashes: int
-    judges_progress: bool
-    judges_safety: bool
-    repertoire: Repertoire = field(default_factory=Repertoire)
+    checks_liveness: bool
+    checks_safety: bool
+    message_catalog: MessageCatalog = field(default_factory=MessageCatalog)
     switch_points: int = 0
     """How often a thread of the calm run could have let another one run."""
-    bears_early_timeouts: bool = False
+    tolerates_early_timeouts: bool = False
 
-    def wait_of(self, device: object) -> float:
+    def wake_delay_of(self, device: object) -> float:
         """Return after how many seconds a device has acted by itself, if it ever does."""
-        return 2 * self.waits.get(type(device).__name__, min(self.timeout, 1.0))
+        return 2 * self.timeouts_by_class.get(type(device).__name__, min(self.timeout, 1.0))
 
 
-def length_of(config: RunConfig) -> float:
+def time_limit_of(config: RunConfig) -> float:
     """Return the virtual seconds after which a run stops."""
     limits = config.limits
     return limits.time or (limits.rounds or 1000) * seconds(ROUND)
 
 
-def survey(model: Model, program: Program) -> Survey:
+def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
     """Return the survey of an algorithm. Raises `UsageError` if it cannot be run."""
     config = replace(model.config, seed=0)
     calm, deaf = _Calm("byzantine" in model.faults), _Deaf()
@@ -78,7 +78,7 @@ def survey(model: Model, program: Program) -> Survey:
     unjudged = replace(config, checks=(), max_messages=_MOST_MESSAGES)
     trial = Trial(unjudged, program, adversary=calm).build()
     if not ((flaw := trial.run()) and flaw.is_costly):
-        silence = min(length_of(config), _LONGEST_SILENCE)
+        silence = min(time_limit_of(config), _LONGEST_SILENCE)
         alone = replace(unjudged, max_rounds=None, max_time=silence, max_messages=_MOST_IN_VAIN)
         Trial(alone, program, adversary=deaf).build().run()
     latency = max(seconds(round(median(calm.ways or [0]))), 0.01)
@@ -93,23 +93,23 @@ def survey(model: Model, program: Program) -> Survey:
             longest[name] = max(longest.get(name, 0.25), *own)
     injector = trial.emulator.fault_injector
     assert injector is not None
-    return Survey(
+    return Calibration(
         duration=max(seconds(calm.last), 5 * latency),
         messages=max(trial.emulator.sent, 1),
         latency=latency,
         timeout=max(timeout, 8 * latency),
-        waits=longest,
-        roles=frozenset(
+        timeouts_by_class=longest,
+        role_attributes=frozenset(
             name for name, words in calm.words.items() if 1 < len(words) <= _MOST_ROLES
         ),
-        words=calm.vocabulary,
-        liars=frozenset(trial.emulator.liars),
+        observed_values=calm.vocabulary,
+        byzantine_devices=frozenset(trial.emulator.liars),
         crashes=len(injector.network.crashes),
-        judges_progress=judged.judges_progress,
-        judges_safety=judged.judges_safety,
-        repertoire=calm.repertoire,
-        switch_points=ThreadSwitches.of(trial.emulator).contested,
-        bears_early_timeouts=judged.bears_early_timeouts,
+        checks_liveness=judged.checks_liveness,
+        checks_safety=judged.checks_safety,
+        message_catalog=calm.repertoire,
+        switch_points=ThreadSwitches.of(trial.emulator).contested_points,
+        tolerates_early_timeouts=judged.tolerates_early_timeouts,
     )
 
 
@@ -122,18 +122,18 @@ class _Calm(Adversary):
     """Adversary that only watches; `for_liars` also which kinds of messages there are."""
 
     def __init__(self, for_liars: bool) -> None:
-        self._for_liars, self.repertoire = for_liars, Repertoire()
+        self._for_liars, self.repertoire = for_liars, MessageCatalog()
         self.last = 0
         self.ways: list[int] = []
         self.words: dict[str, set[Any]] = defaultdict(set)
-        self.vocabulary = Vocabulary()
+        self.vocabulary = ObservedValues()
 
     def on_send(self, event: RawEvent) -> None:
         self.last = event[1]
         self.vocabulary.learn(event[3])
         if self._for_liars:
             self.repertoire.learn(event[3], self.run)
-        for name, value in shape_of(self.run.device_at(event[2])).items():
+        for name, value in snapshot_attributes(self.run.device_at(event[2])).items():
             if type(value) in (str, bool):
                 self.words[name].add(value)
 

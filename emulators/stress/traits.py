@@ -14,16 +14,16 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from emulators.kernel.time_units import ticks
-from emulators.runs.failure_model import Model
+from emulators.runs.failure_model import FailureModel
 from emulators.simulation.faults.adversary import Adversary
-from emulators.stress.survey import Survey
+from emulators.stress.survey import Calibration
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.faults.attack_injector import AttackInjector
     from emulators.simulation.simulation import Simulation
 
-_SHARES = {
+_FEATURE_PROBABILITIES = {
     "long outage": 0.12,
     "slow faults": 0.2,
     "early timeouts": 0.25,
@@ -36,67 +36,74 @@ _SHARES = {
 """How many of the runs have each trait, where their model allows it."""
 
 
-def luck_of(trait: str, seed: int, weight: float = 1) -> Random | None:
+def feature_rng(trait: str, seed: int, weight: float = 1) -> Random | None:
     """Return the generator of a trait in the run with a seed; None if that run does not have it."""
     luck = Random(f"{trait} {seed}")
-    return luck if luck.random() < weight * _SHARES[trait] else None
+    return luck if luck.random() < weight * _FEATURE_PROBABILITIES[trait] else None
 
 
-def equal_latency(model: Model, seed: int) -> int:
+def draw_fixed_latency(model: FailureModel, seed: int) -> int:
     """Return the ticks that all messages of a run take, so that times are equal; mostly 0."""
     config = model.config
     is_drawn = config.type == "async" and not (config.network and config.network.latency)
-    if not is_drawn or (luck := luck_of("equal times", seed)) is None:
+    if not is_drawn or (luck := feature_rng("equal times", seed)) is None:
         return 0
     low, high = config.latency
     return ticks(low + (high - low) * luck.choice((0.2, 0.5, 0.5, 0.8)))
 
 
-def slowness(seed: int) -> int:
+def draw_outage_factor(seed: int) -> int:
     """Return how many times longer than usual the outages of a run, and their pauses, last.
 
     The survey sees no timeout after which a device sends nothing, as that of a failure detector.
     """
-    luck = luck_of("slow faults", seed)
+    luck = feature_rng("slow faults", seed)
     return 1 if luck is None else luck.choice((3, 3, 6))
 
 
-def is_random_walk(model: Model, survey: Survey, seed: int) -> bool:
+def uses_random_walk(model: FailureModel, survey: Calibration, seed: int) -> bool:
     """Return whether a walk is a random one. Episodes do better with roles or clients."""
-    has_parts = survey.roles or len(model.victims) < model.config.devices
-    return luck_of("random walk", seed, 1 if has_parts else 3) is not None
+    has_parts = survey.role_attributes or len(model.victims) < model.config.devices
+    return feature_rng("random walk", seed, 1 if has_parts else 3) is not None
 
 
-def traits_of(model: Model, survey: Survey, seed: int) -> list[Trait]:
+def draw_side_adversaries(
+    model: FailureModel, survey: Calibration, seed: int
+) -> list[SideAdversary]:
     """Return the traits of a run that cause faults of their own."""
     allowed = {
-        "early timeouts": (Impatience, model.is_asynchronous and survey.bears_early_timeouts),
-        "stale answers": (StaleAnswers, "duplicate" in model.faults),
+        "early timeouts": (
+            EarlyTimeoutAdversary,
+            model.is_asynchronous and survey.tolerates_early_timeouts,
+        ),
+        "stale answers": (StaleReplyAdversary, "duplicate" in model.faults),
     }
     return [
         kind(model, survey, luck)
         for name, (kind, is_allowed) in allowed.items()
-        if is_allowed and (luck := luck_of(name, seed))
+        if is_allowed and (luck := feature_rng(name, seed))
     ]
 
 
-class Trait(Adversary):
+class SideAdversary(Adversary):
     """Base class of adversaries that act beside the one of a timed run."""
 
-    def __init__(self, model: Model, survey: Survey, luck: Random) -> None:
+    def __init__(self, model: FailureModel, survey: Calibration, luck: Random) -> None:
         self._model, self._survey, self._luck = model, survey, luck
 
-    def join(self, run: Simulation, injector: AttackInjector, is_time: Callable[[], bool]) -> None:
+    def join_run(
+        self, run: Simulation, injector: AttackInjector, is_time: Callable[[], bool]
+    ) -> None:
         """Take part in a run; `is_time` says whether a fault may begin."""
         self.attach_to(run, injector)
         self._is_time = is_time
         run.observe(self)
 
 
-class Impatience(Trait):
+class EarlyTimeoutAdversary(SideAdversary):
     """A few early timeouts, each for a device that has just sent a message."""
 
-    def __init__(self, model: Model, survey: Survey, luck: Random) -> None:
+    def __init__(self, model: FailureModel, survey: Calibration, luck: Random) -> None:
         super().__init__(model, survey, luck)
         self._left = luck.choice((1, 2, 3))
         self._blind = self._left / min(survey.messages, 200)
@@ -116,18 +123,18 @@ class Impatience(Trait):
         self._seen.add((device, event[3][4]))
         if luck.random() < self._blind + self._at_first * is_first:
             self._left -= 1
-            most = max(4 * survey.timeout, survey.wait_of(self.run.device_at(device)))
+            most = max(4 * survey.timeout, survey.wake_delay_of(self.run.device_at(device)))
             wait = survey.latency * luck.choice((0, 0, luck.uniform(1, 3)))
             self.after(wait, lambda: self.time_out(device, most))
 
 
-class StaleAnswers(Trait):
+class StaleReplyAdversary(SideAdversary):
     """A request is lost, and copies of the answers to earlier ones of its class come instead.
 
     An answer is what a device sends back to the sender of the last message that it has received.
     """
 
-    def __init__(self, model: Model, survey: Survey, luck: Random) -> None:
+    def __init__(self, model: FailureModel, survey: Calibration, luck: Random) -> None:
         super().__init__(model, survey, luck)
         self._last: dict[int, tuple[int, type]] = {}
         self._answers: dict[tuple[int, type], list[RawEvent]] = defaultdict(list)
@@ -146,7 +153,7 @@ class StaleAnswers(Trait):
         asker, request = self._last.get(sender, (sender, object))
         if asker == envelope[3]:
             del self._last[sender]
-            if not self.run.keeps_order(sender, asker):
+            if not self.run.is_fifo_channel(sender, asker):
                 self._answers[asker, request].append(event)
         luck, model, kind = self._luck, self._model, envelope[4]
         if self._left[kind] and luck.random() < self._rate:

@@ -6,43 +6,47 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from emulators.network.attack import Step
-from emulators.runs.failure_model import Model
-from emulators.stress.byzantine.conspiracy import Conspiracy, with_liars
-from emulators.stress.byzantine.liars import OF_WALKS, WalkingLiars
-from emulators.stress.races import Races
-from emulators.stress.survey import Survey
+from emulators.network.attack import AttackStep
+from emulators.runs.failure_model import FailureModel
+from emulators.stress.byzantine.conspiracy import CollusionStrategy, add_byzantine_devices
+from emulators.stress.byzantine.liars import STEP_COLLUSION_RATE, StepCollusionInjector
+from emulators.stress.races import RaceInjector
+from emulators.stress.survey import Calibration
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 
-class WalkExtras:
+class ExtraStepFaults:
     """The conspiracy and the races of one walk; false if it has neither."""
 
-    def __init__(self, conspiracy: Conspiracy | None = None, races: Races | None = None) -> None:
-        self._liars: Sequence[int] = conspiracy.liars if conspiracy else ()
+    def __init__(
+        self, conspiracy: CollusionStrategy | None = None, races: RaceInjector | None = None
+    ) -> None:
+        self._liars: Sequence[int] = conspiracy.byzantine_devices if conspiracy else ()
         self._races = races
-        self.observers = [WalkingLiars(conspiracy)] if conspiracy else []
+        self.observers = [StepCollusionInjector(conspiracy)] if conspiracy else []
 
     @classmethod
-    def drawn(cls, model: Model, survey: Survey, seed: int) -> WalkExtras:
+    def from_seed(cls, model: FailureModel, survey: Calibration, seed: int) -> ExtraStepFaults:
         """Return those of the walk with a seed."""
-        races = Races.drawn(model, survey, seed) if survey.switch_points else None
-        return cls(Conspiracy.drawn(model, survey, seed, OF_WALKS), races)
+        races = RaceInjector.from_seed(model, survey, seed) if survey.switch_points else None
+        return cls(CollusionStrategy.from_seed(model, survey, seed, STEP_COLLUSION_RATE), races)
 
     def __bool__(self) -> bool:
         return bool(self._liars or self._races)
 
-    def model_of(self, model: Model) -> Model:
+    def remaining_model(self, model: FailureModel) -> FailureModel:
         """Return the model that is left for the walk: a liar counts as a device that is down."""
         if not self._liars:
             return model
         crashes = max(0, model.most_crashes - len(self._liars))
-        return replace(model, config=with_liars(model.config, self._liars), most_crashes=crashes)
+        return replace(
+            model, config=add_byzantine_devices(model.config, self._liars), most_crashes=crashes
+        )
 
-    def steps(self, steps: Iterable[Step], run: Simulation) -> Iterable[Step]:
+    def apply_to(self, steps: Iterable[AttackStep], run: Simulation) -> Iterable[AttackStep]:
         """Return the steps of the walk with the extras."""
         for liars in self.observers:
-            steps = liars.steps(steps, run)
-        return self._races.steps(steps) if self._races else steps
+            steps = liars.apply_to(steps, run)
+        return self._races.add_switches(steps) if self._races else steps

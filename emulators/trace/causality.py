@@ -13,7 +13,7 @@ from typing import Any
 
 from emulators.trace.events import Event
 
-STEPS = frozenset(
+CLOCKED_KINDS = frozenset(
     {"send", "receive", "undeliverable", "ask", "enter", "leave"}
     | {"cut", "log", "invoke", "respond", "refuse", "end", "fail"}
 )
@@ -37,7 +37,7 @@ def lamport_clocks(
     clocks: dict[int, int] = {}
     sent: dict[Hashable, int] = {}
     for event in events:
-        if event.device is None or event.kind not in STEPS:
+        if event.device is None or event.kind not in CLOCKED_KINDS:
             yield 0
             continue
         time = clocks.get(event.device, 0)
@@ -62,7 +62,7 @@ def vector_clocks(
     clocks: dict[int, VectorClock] = {}
     sent: dict[Hashable, VectorClock] = {}
     for event in events:
-        if event.device is None or event.kind not in STEPS:
+        if event.device is None or event.kind not in CLOCKED_KINDS:
             yield {}
             continue
         clock = dict(clocks.get(event.device, {}))

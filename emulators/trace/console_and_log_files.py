@@ -8,7 +8,7 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import TextIO
 
-from emulators.base.errors import legible, safe_str
+from emulators.base.errors import replace_unprintable, safe_str
 from emulators.base.usage_error import UsageError
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import Observer, RawEnvelope, RawEvent, open_envelope
@@ -17,7 +17,7 @@ _COLORS = {"red": "31", "green": "32", "yellow": "33", "bold": "1", "dim": "2"}
 _OF_DEVICES = (32, 166, 29, 168, 244, 136, 30, 131)
 """Colors of the devices: the hues of window and page, legible in a light and a dark terminal."""
 
-DEVICE_EVENTS = {
+DEVICE_EVENT_PHRASES = {
     "ask": "wants to enter the critical section",
     "enter": "enters the critical section",
     "leave": "leaves the critical section",
@@ -30,7 +30,7 @@ DEVICE_EVENTS = {
 """What a device does at events that concern no message."""
 
 
-def wants_color(stream: TextIO) -> bool:
+def supports_color(stream: TextIO) -> bool:
     """Return whether to print colors: only on a terminal, and only without ``NO_COLOR``."""
     isatty = getattr(stream, "isatty", None)
     if not isatty or not isatty():
@@ -38,23 +38,23 @@ def wants_color(stream: TextIO) -> bool:
     return not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
 
-def colored(text: str, color: str, stream: TextIO) -> str:
+def colorize(text: str, color: str, stream: TextIO) -> str:
     """Return `text` with the control codes of a color if `stream` is a terminal."""
-    return f"\x1b[{_COLORS[color]}m{text}\x1b[0m" if wants_color(stream) else text
+    return f"\x1b[{_COLORS[color]}m{text}\x1b[0m" if supports_color(stream) else text
 
 
-def colored_device(text: str, device: int, stream: TextIO) -> str:
+def colorize_for_device(text: str, device: int, stream: TextIO) -> str:
     """Return `text` in the color of a device if `stream` is a terminal."""
     code = _OF_DEVICES[device % len(_OF_DEVICES)]
-    return f"\x1b[38;5;{code}m{text}\x1b[0m" if wants_color(stream) else text
+    return f"\x1b[38;5;{code}m{text}\x1b[0m" if supports_color(stream) else text
 
 
-def refusal_text(reason: str | None) -> str:
+def format_refusal(reason: str | None) -> str:
     """Return what happens to a client, or an operation, that is refused for a reason."""
-    return f"is refused: {legible(reason)}" if reason else "is refused"
+    return f"is refused: {replace_unprintable(reason)}" if reason else "is refused"
 
 
-def reason_text(envelope: object) -> str:
+def format_fault_reason(envelope: object) -> str:
     """Return why a message is lost or delayed, in parentheses after a space, or nothing."""
     reason = getattr(envelope, "reason", "")
     if reason == "on its way":  # recordings store these words, and a replay compares them
@@ -62,26 +62,26 @@ def reason_text(envelope: object) -> str:
     return f" ({reason})" if reason else ""
 
 
-def groups_as_text(groups: list[list[int]]) -> str:
+def format_groups(groups: list[list[int]]) -> str:
     """Return the groups of a partition as text: ``0 1 | 2``."""
     return " | ".join(" ".join(map(str, group)) for group in groups)
 
 
-LIAR = "(byzantine)"
+BYZANTINE_LABEL = "(byzantine)"
 """The mark of a device that the scenario lets lie."""
 
 
-def marked(device: int, liars: Collection[int]) -> str:
+def format_device_index(device: int, liars: Collection[int]) -> str:
     """Return the index of a device, with a mark if it lies."""
-    return f"{device} {LIAR}" if device in liars else str(device)
+    return f"{device} {BYZANTINE_LABEL}" if device in liars else str(device)
 
 
-def from_liar(envelope: RawEnvelope, liars: Collection[int]) -> str:
+def byzantine_sender_note(envelope: RawEnvelope, liars: Collection[int]) -> str:
     """Return the mark to put behind a message if its sender lies, or else an empty text."""
     return f" (device {envelope[2]} is byzantine)" if envelope[2] in liars else ""
 
 
-class Console(Observer):
+class ConsolePrinter(Observer):
     """Prints the events of a run to the terminal while it runs.
 
     Without `messages` only log lines, missing parts and failures are printed, without `logs` no log
@@ -89,7 +89,7 @@ class Console(Observer):
     at the end. The `liars` are marked. With `operations`, those of clients are printed too.
     """
 
-    liars: Collection[int] = ()
+    byzantine_devices: Collection[int] = ()
 
     def __init__(
         self,
@@ -117,16 +117,19 @@ class Console(Observer):
             self.on_cut, self.on_switch = self._on_cut, self._on_switch
 
     def _who(self, device: int) -> str:
-        return f"Device {marked(device, self.liars)}"
+        return f"Device {format_device_index(device, self.byzantine_devices)}"
 
     def _on_message(self, event: RawEvent) -> None:
         kind, _, device, envelope = event
-        text, why = safe_str(open_envelope(envelope)), reason_text(envelope)
-        _say(device, f"{kind.capitalize()} {text}{why}{from_liar(envelope, self.liars)}")
+        text, why = safe_str(open_envelope(envelope)), format_fault_reason(envelope)
+        _say(
+            device,
+            f"{kind.capitalize()} {text}{why}{byzantine_sender_note(envelope, self.byzantine_devices)}",
+        )
 
     def _on_device(self, event: RawEvent) -> None:
         kind, _, device, how = event
-        deed = f"is {how}" if how and kind != "timeout" else DEVICE_EVENTS[kind]
+        deed = f"is {how}" if how and kind != "timeout" else DEVICE_EVENT_PHRASES[kind]
         _say(device, f"{self._who(device)} {deed}")
 
     def _on_operation(self, event: RawEvent) -> None:
@@ -136,16 +139,16 @@ class Console(Observer):
         _say(device, f"{self._who(device)} {deed}")
 
     def _on_refuse(self, event: RawEvent) -> None:
-        _say(event[2], f"{self._who(event[2])} {refusal_text(event[3])}")
+        _say(event[2], f"{self._who(event[2])} {format_refusal(event[3])}")
 
     def _on_request(self, event: RawEvent) -> None:
-        _say(event[2], f"{self._who(event[2])} is asked to {legible(event[3])}")
+        _say(event[2], f"{self._who(event[2])} is asked to {replace_unprintable(event[3])}")
 
     def _on_idle(self, event: RawEvent) -> None:
         print(f"\t{event[3][:1].upper()}{event[3][1:]}")
 
     def _on_live(self, event: RawEvent) -> None:
-        print(colored("## LIVE ##" if event[3] else "## ON TO THE END ##", "bold", sys.stdout))
+        print(colorize("## LIVE ##" if event[3] else "## ON TO THE END ##", "bold", sys.stdout))
 
     def _on_cut(self, event: RawEvent) -> None:
         _say(event[2], f"{self._who(event[2])} records its state for snapshot {event[3]}")
@@ -154,14 +157,14 @@ class Console(Observer):
         _say(event[2], f"{self._who(event[2])} switches threads: {event[3]}")
 
     def _on_round(self, event: RawEvent) -> None:
-        print(colored(f"## ROUND {event[3]} ##", "bold", sys.stdout))
+        print(colorize(f"## ROUND {event[3]} ##", "bold", sys.stdout))
 
     def _on_groups(self, event: RawEvent) -> None:
         what = "PARTITION" if event[0] == "partition" else "HEALED"
-        print(colored(f"## {what} {groups_as_text(event[3])} ##", "bold", sys.stdout))
+        print(colorize(f"## {what} {format_groups(event[3])} ##", "bold", sys.stdout))
 
     def _on_swap(self, event: RawEvent) -> None:
-        print(colored(f"## NOW {event[3].upper()} ##", "bold", sys.stdout))
+        print(colorize(f"## NOW {event[3].upper()} ##", "bold", sys.stdout))
 
     def _on_log(self, event: RawEvent) -> None:
         name = getattr(event[3], "name", "")
@@ -170,7 +173,7 @@ class Console(Observer):
     def on_todo(self, event: RawEvent) -> None:
         """Print which part of an exercise is not implemented yet."""
         text, file, line = event[3]
-        print(colored(f"Not implemented yet: {text} ({file}, line {line})", "yellow", sys.stdout))
+        print(colorize(f"Not implemented yet: {text} ({file}, line {line})", "yellow", sys.stdout))
 
     def on_fail(self, event: RawEvent) -> None:
         """Print why a device failed, to the standard error."""
@@ -178,13 +181,13 @@ class Console(Observer):
             return
         sys.stdout.flush()
         text = event[3].text if self._reports else event[3].headline
-        print(colored(text, "red", sys.stderr), file=sys.stderr)
+        print(colorize(text, "red", sys.stderr), file=sys.stderr)
 
     on_fault = on_fail
 
 
 def _say(device: int, text: str) -> None:
-    print(f"\t{colored_device(text, device, sys.stdout)}")
+    print(f"\t{colorize_for_device(text, device, sys.stdout)}")
 
 
 class LogLine(str):
@@ -194,7 +197,7 @@ class LogLine(str):
     name: str
 
 
-def log_line(text: str, name: str) -> str:
+def make_log_line(text: str, name: str) -> str:
     """Return a line for the log file called `name`, or the text itself without a name."""
     if not name:
         return text
@@ -203,11 +206,11 @@ def log_line(text: str, name: str) -> str:
     return line
 
 
-class LogFiles(Observer):
+class LogFileWriter(Observer):
     """Writes the lines that devices log to files such as ``device-2.log``.
 
     Each line begins with the round or the virtual time in seconds, and the device. Files of an
-    earlier run are replaced. When the disk is full, `fault` says so, and nothing more is written.
+    earlier run are replaced. When the disk is full, `write_error` says so, and nothing more is written.
     Raises `UsageError` if the folder cannot be made.
     """
 
@@ -219,7 +222,7 @@ class LogFiles(Observer):
         self._folder = folder
         self._round = 0
         self._begun: set[str] = set()
-        self.fault = ""
+        self.write_error = ""
 
     def on_round(self, event: RawEvent) -> None:
         """Store the number of the round."""
@@ -233,10 +236,10 @@ class LogFiles(Observer):
         mode = "a" if name in self._begun else "w"
         self._begun.add(name)
         path = self._folder / f"{name}.log"
-        if self.fault:
+        if self.write_error:
             return
         try:
             with path.open(mode, encoding="utf-8", errors="backslashreplace") as file:
                 file.write(f"{when}, device {device}: {text}\n")
         except OSError as error:
-            self.fault = f"{error.strerror}, in {path}"
+            self.write_error = f"{error.strerror}, in {path}"

@@ -14,28 +14,32 @@ from typing import Any
 
 from emulators.base.errors import StudentError, describe
 from emulators.inspection.attributes import (
-    IMMUTABLE,
+    IMMUTABLE_TYPES,
     attributes_of,
     is_written_in_python,
     set_attributes,
-    slots,
+    slots_of,
 )
-from emulators.inspection.generated_messages import fields_of_model, is_model, restore_model
-from emulators.inspection.legacy_syntax import PLAIN_TYPES
+from emulators.inspection.generated_messages import (
+    is_pydantic_model,
+    pydantic_model_fields,
+    restore_pydantic_model,
+)
+from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
 from emulators.MessageStub import MessageStub
 
-all_immutable = IMMUTABLE.issuperset
+all_immutable = IMMUTABLE_TYPES.issuperset
 Memo = dict[int, Any]
 """The copies that were made so far, by the `id` of their originals."""
 
 
-def is_frozen(value: Any) -> bool:
+def is_deeply_immutable(value: Any) -> bool:
     """Return whether a value cannot change: it is a number, a text, or tuples of these."""
     kind = type(value)
     if kind is not tuple and (not isinstance(value, tuple) or kind.__dictoffset__):
-        return kind in IMMUTABLE
-    for item in value:  # noqa: SIM110  (a loop takes less time)
-        if type(item) not in IMMUTABLE and not is_frozen(item):
+        return kind in IMMUTABLE_TYPES
+    for item in value:  # a loop is faster than all()
+        if type(item) not in IMMUTABLE_TYPES and not is_deeply_immutable(item):
             return False
     return True
 
@@ -50,12 +54,14 @@ def deep_copy(value: Any, memo: Memo) -> Any:
         made = memo[id(value)] = value.copy()
         if made and not all_immutable(map(type, made)):
             for place, item in enumerate(value):
-                made[place] = item if type(item) in IMMUTABLE else deep_copy(item, memo)
+                made[place] = item if type(item) in IMMUTABLE_TYPES else deep_copy(item, memo)
         return made
-    if kind is dict and (all_immutable(map(type, value)) or all(map(is_frozen, value))):
+    if kind is dict and (all_immutable(map(type, value)) or all(map(is_deeply_immutable, value))):
         made = table = memo[id(value)] = value.copy()
-    elif isinstance(value, (tuple, Enum)) or kind in IMMUTABLE:
-        return value if isinstance(value, Enum) or is_frozen(value) else _tuple(value, memo)
+    elif isinstance(value, (tuple, Enum)) or kind in IMMUTABLE_TYPES:
+        return (
+            value if isinstance(value, Enum) or is_deeply_immutable(value) else _tuple(value, memo)
+        )
     elif _is_simple(kind):
         made = memo[id(value)] = object.__new__(kind)
         table, value = made.__dict__, value.__dict__
@@ -63,7 +69,7 @@ def deep_copy(value: Any, memo: Memo) -> Any:
     else:
         return _object(value, memo) if _is_plain(kind) else copy.deepcopy(value, memo)
     for key, item in value.items():
-        if type(item) not in IMMUTABLE:
+        if type(item) not in IMMUTABLE_TYPES:
             table[key] = deep_copy(item, memo)
     return made
 
@@ -71,7 +77,7 @@ def deep_copy(value: Any, memo: Memo) -> Any:
 def _tuple(value: Any, memo: Memo) -> Any:
     if type(value) is not tuple:
         return copy.deepcopy(value, memo)
-    items = [item if type(item) in IMMUTABLE else deep_copy(item, memo) for item in value]
+    items = [item if type(item) in IMMUTABLE_TYPES else deep_copy(item, memo) for item in value]
     return memo.setdefault(id(value), tuple(items))  # it may be a part of itself
 
 
@@ -94,7 +100,7 @@ _PROTOCOL = frozenset(
 @lru_cache(maxsize=64)
 def _is_simple(kind: type) -> bool:
     """Return whether the objects of a class are nothing but their ``__dict__``."""
-    return bool(kind.__dictoffset__) and _is_plain(kind) and not slots(kind)
+    return bool(kind.__dictoffset__) and _is_plain(kind) and not slots_of(kind)
 
 
 @lru_cache(maxsize=64)
@@ -120,7 +126,11 @@ def copy_message_fields(message: MessageStub) -> dict[str, Any]:
 
 def message_fields(message: MessageStub) -> dict[str, Any]:
     """Return the attributes of a message, slots included, in a new dictionary."""
-    return fields_of_model(message) if is_model(type(message)) else attributes_of(message).copy()
+    return (
+        pydantic_model_fields(message)
+        if is_pydantic_model(type(message))
+        else attributes_of(message).copy()
+    )
 
 
 def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
@@ -130,12 +140,12 @@ def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
     try:
         for name, value in fields.items():
             kind = type(value)
-            if kind in IMMUTABLE:
+            if kind in IMMUTABLE_TYPES:
                 continue
             if kind is set and id(value) not in memo and all_immutable(map(type, value)):
                 copied[name] = memo[id(value)] = value.copy()  # recordings rest on its order
-            elif kind in PLAIN_TYPES:
-                copied[name] = PLAIN_TYPES[kind](value)
+            elif kind in BUILTIN_BY_LEGACY_TYPE:
+                copied[name] = BUILTIN_BY_LEGACY_TYPE[kind](value)
             else:
                 copied[name] = deep_copy(value, memo)
     except StudentError:
@@ -158,6 +168,8 @@ def _not_copied(name: str, value: Any, error: Exception) -> StudentError:
     )
 
 
-def restore(message: MessageStub, fields: dict[str, Any]) -> None:
+def restore_fields(message: MessageStub, fields: dict[str, Any]) -> None:
     """Give a new message its attributes."""
-    (restore_model if is_model(type(message)) else set_attributes)(message, fields)
+    (restore_pydantic_model if is_pydantic_model(type(message)) else set_attributes)(
+        message, fields
+    )

@@ -12,14 +12,14 @@ from collections.abc import Callable, Iterator
 from itertools import compress, islice
 from typing import Any, NamedTuple
 
-from emulators.inspection.readers import DEEPEST, class_names, parts, required, value_of
-from emulators.kernel.this_thread import in_this_thread
+from emulators.inspection.readers import MAX_PARTS_DEPTH, class_names, parts, read_or_call, required
+from emulators.kernel.this_thread import thread_state
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
-from emulators.network.fault_kinds import OF_EVENT
-from emulators.trace.copies import copy_fields, restore
+from emulators.network.fault_kinds import FAULT_BY_EVENT
+from emulators.trace.copies import copy_fields, restore_fields
 
-new, new_tuple = object.__new__, tuple.__new__
+new_object, new_tuple = object.__new__, tuple.__new__
 _ADDRESSES = ("_source", "_destination")
 
 
@@ -77,7 +77,7 @@ class Envelope(NamedTuple):
         `event.message`.
         """
         fields = self.fields
-        return fields[name] if name in fields else self._find(name, value_of)
+        return fields[name] if name in fields else self._find(name, read_or_call)
 
     def required(self, name: str) -> Any:
         """Return a field as `field` does, but raise `Missing` if there is no such field."""
@@ -87,18 +87,18 @@ class Envelope(NamedTuple):
     def carried(self) -> Iterator[Any]:
         """Return all values in the message, at any depth, except its sender and destination."""
         values = [value for name, value in self.fields.items() if name not in _ADDRESSES]
-        return islice(parts(values, DEEPEST + 1), 1, None)
+        return islice(parts(values, MAX_PARTS_DEPTH + 1), 1, None)
 
     def _find(self, name: str, read: Callable[[Any, str], Any]) -> Any:
         """Return the field with an underscore, or what `read` finds, out of the run's reach."""
         fields = self.fields
         if (private := "_" + name) in fields:
             return fields[private]
-        before, in_this_thread.active = in_this_thread.active, (None, None, {})
+        before, thread_state.active = thread_state.active, (None, None, {})
         try:
             return read(open_envelope(self), name)
         finally:
-            in_this_thread.active = before
+            thread_state.active = before
 
 
 class LostEnvelope(Envelope):
@@ -114,20 +114,20 @@ def lost_envelope(envelope: RawEnvelope, reason: str) -> RawEnvelope:
     return made
 
 
-class CopiedEnvelope(Envelope):
+class DuplicateEnvelope(Envelope):
     """Envelope of a duplicate, which has a `serial` of its own."""
 
     original: int = 0
 
 
-def copied_envelope(envelope: RawEnvelope, serial: int) -> RawEnvelope:
+def duplicate_envelope(envelope: RawEnvelope, serial: int) -> RawEnvelope:
     """Return the envelope of a duplicate, with a number of its own."""
-    made = new_tuple(CopiedEnvelope, (envelope[0], serial, *envelope[2:]))
+    made = new_tuple(DuplicateEnvelope, (envelope[0], serial, *envelope[2:]))
     made.original = envelope[1]
     return made
 
 
-class InventedEnvelope(Envelope):
+class ForgedEnvelope(Envelope):
     """Envelope of a message that a liar has made up, at the moment when it is sent."""
 
     reason = "made up"
@@ -136,11 +136,11 @@ class InventedEnvelope(Envelope):
 
 def open_envelope(envelope: RawEnvelope) -> MessageStub:
     """Return the message in an envelope as a new object of the student's class."""
-    message: MessageStub = new(envelope[4])
+    message: MessageStub = new_object(envelope[4])
     if envelope[6]:
         message.__dict__ = envelope[5].copy()
     else:
-        restore(message, copy_fields(envelope[5]))
+        restore_fields(message, copy_fields(envelope[5]))
     return message
 
 
@@ -151,7 +151,7 @@ RawEvent = tuple[str, int, Any, Any]
 AnyEvent = Any
 """What a method gets that lectures may replace: a `RawEvent`, but in their classes an `Event`."""
 
-KINDS = (
+EVENT_KINDS = (
     "send",  # a message leaves a device; subject: its envelope
     "receive",  # a device takes a message out of its inbox; subject: its envelope
     "undeliverable",  # a message is addressed to nobody; subject: its envelope
@@ -168,7 +168,7 @@ KINDS = (
     "end",  # `run` of a device has returned
     "fail",  # a device failed; subject: the Failure
     "pick",  # a person chooses the next message; subject: its envelope
-    *OF_EVENT,  # a fault begins or ends: see below
+    *FAULT_BY_EVENT,  # a fault begins or ends: see below
     "swap",  # the timing model changes; subject: sync or async
     "request",  # a device begins with the request of a person; subject: what it is asked to do
     "live",  # a person switches the automatic clients off, or ends that run; subject: True, False
@@ -188,24 +188,24 @@ switch             which threads of the device run before which, in words
 CALL = "call"
 """Kind of a method call of a device that a property wants to see, as `Observer.on_call` gets it.
 The subject is the name of the method with its argument or result. No trace keeps such calls."""
-FAULT = "fault"
+INTERNAL_ERROR = "fault"
 """Kind of a fault of the framework or of an observer, as `Observer.on_fault` gets it. The subject
 is the `Failure`. It is no event of the run, and no trace keeps it."""
 CHANGE, QUIET = "change", "quiet"
 """Kinds that only a property is told of: attributes of a device have other values than before;
 nothing is in transit, and no device can act without a timeout."""
-FAULTS_OF_CHANNELS = frozenset(
-    {"pick", *(event for event, fault in OF_EVENT.items() if fault.hits_message)}
+CHANNEL_FAULT_KINDS = frozenset(
+    {"pick", *(event for event, fault in FAULT_BY_EVENT.items() if fault.affects_message)}
 )
 """The kinds of events that happen to a message on its way, and that no device takes part in."""
-MESSAGE_KINDS = FAULTS_OF_CHANNELS | {"send", "receive", "undeliverable"}
+MESSAGE_KINDS = CHANNEL_FAULT_KINDS | {"send", "receive", "undeliverable"}
 """The kinds of events whose subject is an envelope."""
 
 
 _STEP_KINDS = frozenset({"send", "receive", "undeliverable", "request", "timeout", "idle"})
 
 
-def is_step(event: RawEvent) -> bool:
+def is_step_event(event: RawEvent) -> bool:
     """Return whether an event begins a step: a message, an operation, or a person's turn."""
     kind = event[0]
     return kind in _STEP_KINDS or (kind == "invoke" and getattr(event[3], "is_step", True))
@@ -261,7 +261,7 @@ class Event(NamedTuple):
     @property
     def envelope(self) -> Envelope | Any:
         """The `Envelope` of the message, or None for an event without a message."""
-        return named_envelope(self.subject) if self.kind in MESSAGE_KINDS else None
+        return as_envelope(self.subject) if self.kind in MESSAGE_KINDS else None
 
     @property
     def message(self) -> MessageStub | Any:
@@ -279,12 +279,12 @@ class _MessageEvent(Event):
         return repr(Event(*self))
 
 
-def named_envelope(envelope: RawEnvelope) -> Envelope:
+def as_envelope(envelope: RawEnvelope) -> Envelope:
     """Return an envelope with named fields."""
     return envelope if isinstance(envelope, Envelope) else new_tuple(Envelope, envelope)
 
 
-def named(event: RawEvent) -> Event:
+def as_event(event: RawEvent) -> Event:
     """Return an event with named fields, and so its envelope, if it has one."""
     kind, time, device, subject = event
     if type(subject) is tuple and kind in MESSAGE_KINDS:
@@ -307,7 +307,7 @@ Listeners = dict[str, list[Callable[[RawEvent], Any]]]
 """The methods of observers to call for each kind of event."""
 
 
-def is_of_framework(kind: type) -> bool:
+def is_framework_class(kind: type) -> bool:
     """Return whether a class is defined in the framework."""
     return kind.__module__.startswith("emulators.")
 
@@ -338,10 +338,10 @@ class Trace(Observer):
             number += len(self)
         if not 0 <= number < len(self):
             raise IndexError(f"the trace has {len(self)} events")
-        return named(tuple(self._parts[4 * number : 4 * number + 4]))
+        return as_event(tuple(self._parts[4 * number : 4 * number + 4]))
 
     def __iter__(self) -> Iterator[Event]:
-        return map(named, self._raw())
+        return map(as_event, self._raw())
 
     def _raw(self) -> Iterator[RawEvent]:
         flat = iter(self._parts)
@@ -350,4 +350,4 @@ class Trace(Observer):
     def of(self, *kinds: str) -> Iterator[Event]:
         """Return the events of the given kinds, in order."""
         wanted = map(frozenset(kinds).__contains__, islice(self._parts, 0, None, 4))
-        return map(named, compress(self._raw(), wanted))
+        return map(as_event, compress(self._raw(), wanted))

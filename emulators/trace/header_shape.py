@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal
 
 import msgspec
 
-from emulators.base.input_limits import DEVICES, LONGEST_TIME, has_large_number
+from emulators.base.input_limits import MAX_DEVICES, MAX_DURATION, has_large_number
 from emulators.base.usage_error import UsageError
 from emulators.network.actions import Action
 from emulators.network.attack import Attack
@@ -16,7 +16,7 @@ from emulators.options.values import BadValue
 
 _Count = Annotated[int, msgspec.Meta(ge=0)]
 _Limit = Annotated[float, msgspec.Meta(ge=0)]
-_Time = Annotated[float, msgspec.Meta(ge=0, le=LONGEST_TIME)]
+_Time = Annotated[float, msgspec.Meta(ge=0, le=MAX_DURATION)]
 _Channels = list[tuple[_Count, _Count]] | None
 
 
@@ -53,11 +53,11 @@ EventKey = tuple[str, int, int | None, int | None]
 """Kind, time and device of an event, and the number of its message if it has one."""
 
 
-KeptSubject = tuple[str, int | None, tuple[str, ...]]
+StoredSubject = tuple[str, int | None, tuple[str, ...]]
 """Kind and device of a subject, and each key of its path as Python writes it."""
 
 
-class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
+class StoredViolation(msgspec.Struct, frozen=True, omit_defaults=True):
     """A violation as a recording keeps it, with the digest of the `program` that has it.
 
     `calls` has the method and the value, as text, of each call among the `events`.
@@ -70,7 +70,7 @@ class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
     events: tuple[EventKey, ...]
     at_end: bool
     program: str
-    about: tuple[KeptSubject, ...] = ()
+    about: tuple[StoredSubject, ...] = ()
     changed: int | None = None
     calls: tuple[tuple[str, str], ...] = ()
 
@@ -96,17 +96,17 @@ class _Options(msgspec.Struct):
     operation_steps: bool = False
     file: str = ""
     course: str = ""
-    finding: Finding | msgspec.UnsetType = msgspec.UNSET
+    finding: StoredViolation | msgspec.UnsetType = msgspec.UNSET
 
 
 class _Header(msgspec.Struct):
     type: Literal["sync", "async", "stepping", "process", "zeromq"]
-    devices: Annotated[int, msgspec.Meta(ge=2, le=DEVICES)]
+    devices: Annotated[int, msgspec.Meta(ge=2, le=MAX_DEVICES)]
     options: _Options
     actions: list[StoredAction]
 
 
-OWN_SHAPES = frozenset(_Options.__struct_fields__)
+SCHEMA_KEYS = frozenset(_Options.__struct_fields__)
 """Keys with a shape of their own. Any other option of a run is checked as it is declared."""
 
 
@@ -117,11 +117,11 @@ def recorded_options(recorded: dict[str, Any]) -> dict[str, Any]:
         if option.key in recorded:
             value = recorded[option.key]
             value = tuple(value) if isinstance(value, list) else value
-            found[name] = value if option.key in OWN_SHAPES else option.checked(value)
+            found[name] = value if option.key in SCHEMA_KEYS else option.parse(value)
     return found
 
 
-def is_intact(fields: dict[str, Any]) -> bool:
+def is_valid_header(fields: dict[str, Any]) -> bool:
     """Return whether the fields of a header have the right types, and fit together."""
     try:
         header = msgspec.convert(fields, _Header)
@@ -151,4 +151,8 @@ def _is_attack(plain: dict[str, Any], header: _Header) -> bool:
     options = header.options
     is_simulated = options.plan is msgspec.UNSET and options.lives is msgspec.UNSET
     in_rounds = header.type == "sync" or (header.type == "stepping" and options.synchronous)
-    return is_simulated and attack.fits(header.devices) and (attack.steps is None or not in_rounds)
+    return (
+        is_simulated
+        and attack.is_valid_for(header.devices)
+        and (attack.steps is None or not in_rounds)
+    )

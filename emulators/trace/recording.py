@@ -23,21 +23,21 @@ from zlib import crc32
 import msgspec
 
 from emulators.base import input_limits
-from emulators.base.errors import DEADLOCK, Failure, UsageError
-from emulators.inspection.attributes import IMMUTABLE
+from emulators.base.errors import DEADLOCK_PROBLEM, Failure, UsageError
+from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.kernel.decisions import Decision, Recording
 from emulators.trace.console_and_log_files import LogLine
-from emulators.trace.events import KINDS, MESSAGE_KINDS, Observer, RawEvent
-from emulators.trace.header_shape import is_intact
+from emulators.trace.events import EVENT_KINDS, MESSAGE_KINDS, Observer, RawEvent
+from emulators.trace.header_shape import is_valid_header
 
-FORMAT = "distributed-run"
-VERSION = 1
+RECORDING_FORMAT = "distributed-run"
+RECORDING_VERSION = 1
 _BARE_MESSAGE = re.compile(rb"\w \w+ -> \w+\b(?!: \w+=)")
 _CHUNK = 8192
 """So many events and decisions are collected before they are written."""
 
 
-class Header(msgspec.Struct, omit_defaults=True):
+class RecordingHeader(msgspec.Struct, omit_defaults=True):
     """First line of a recording: the configuration of the run.
 
     `program` is a digest of the exercise file, `options` are those of the network.
@@ -56,12 +56,12 @@ class Header(msgspec.Struct, omit_defaults=True):
     version: int = 0
 
     @property
-    def follows(self) -> bool:
+    def has_explicit_schedule(self) -> bool:
         """Whether the schedule comes from no seed: a checksum in the last line tells of damage."""
         return bool(self.options.get("follow"))
 
 
-class Line(msgspec.Struct, omit_defaults=True, gc=False):
+class RecordingLine(msgspec.Struct, omit_defaults=True, gc=False):
     """Line of a recording: an event with the decisions that were taken before it.
 
     In this order: kind, time in ticks, device; number, class and fields of a message; subject of
@@ -86,13 +86,13 @@ class Recorder(Observer):
 
     Events and decisions are collected in one list in the order of the run: events are tuples,
     decisions are numbers. `close` writes the rest, and calls `on_whole`. When the disk is full,
-    `fault` says so, and nothing more is written.
+    `write_error` says so, and nothing more is written.
     """
 
     def __init__(
         self,
         file: BinaryIO,
-        header: Header,
+        header: RecordingHeader,
         decisions: Recording,
         on_whole: Callable[[], object] = lambda: None,
     ) -> None:
@@ -102,14 +102,14 @@ class Recorder(Observer):
         self._written = 0
         self._last = -1
         self._is_at_work = False
-        self.fault = ""
+        self.write_error = ""
         self._sum: int | None = None
-        header.format, header.version = FORMAT, VERSION
+        header.format, header.version = RECORDING_FORMAT, RECORDING_VERSION
         self._write(_encoder.encode(header) + b"\n")
-        if header.follows:
+        if header.has_explicit_schedule:
             self._sum = 0
         self.on_event = self._taken.append
-        for kind in KINDS:
+        for kind in EVENT_KINDS:
             if kind != "receive":  # there are no more of these than of messages sent
                 setattr(self, f"on_{kind}", self._flush_when_long)
 
@@ -133,13 +133,13 @@ class Recorder(Observer):
 
     def _flush(self) -> None:
         """Write all events that were collected since the last call."""
-        lines: list[Line] = []
+        lines: list[RecordingLine] = []
         decisions: list[Decision] = []
         for item in self._taken:
             if type(item) is not tuple:
                 decisions.append(item)
                 continue
-            line = line_of_event(item)
+            line = event_to_line(item)
             if decisions:
                 line.c = decisions
                 decisions = []
@@ -156,20 +156,20 @@ class Recorder(Observer):
         if self._last >= 0:
             del self._taken[self._last :]
         self._flush()
-        last = Line("finish", time, s=[ended, self._written], c=list(self._taken) or None)
+        last = RecordingLine("finish", time, s=[ended, self._written], c=list(self._taken) or None)
         if self._sum is not None:
             last.s.append(self._sum)
         self._write(encode_lines([last]))
         self._last = 0  # what happens after the end is not written
-        self.fault = self.fault or why_missing(self._file)
+        self.write_error = self.write_error or deleted_file_error(self._file)
         try:
-            if not self.fault:
+            if not self.write_error:
                 self._on_whole()
         except OSError as error:
-            self.fault = error.strerror or str(error)
+            self.write_error = error.strerror or str(error)
 
     def _write(self, data: bytes) -> None:
-        if self.fault:
+        if self.write_error:
             return
         if self._sum is not None:
             self._sum = crc32(data, self._sum)
@@ -177,10 +177,10 @@ class Recorder(Observer):
             self._file.write(data)
             self._file.flush()
         except OSError as error:
-            self.fault = error.strerror or str(error)
+            self.write_error = error.strerror or str(error)
 
 
-def why_missing(file: BinaryIO) -> str:
+def deleted_file_error(file: BinaryIO) -> str:
     """Return an error if a file was deleted while it was written, else an empty text."""
     with contextlib.suppress(OSError, ValueError):  # it is no file of the system
         status = os.fstat(file.fileno())
@@ -189,9 +189,11 @@ def why_missing(file: BinaryIO) -> str:
     return ""
 
 
-def write_recording(file: BinaryIO, header: Header, lines: Iterable[Line]) -> None:
+def write_recording(
+    file: BinaryIO, header: RecordingHeader, lines: Iterable[RecordingLine]
+) -> None:
     """Write a complete recording; its last line is the ``finish`` line."""
-    header.format, header.version = FORMAT, VERSION
+    header.format, header.version = RECORDING_FORMAT, RECORDING_VERSION
     file.write(_encoder.encode(header) + b"\n")
     total = 0
     for line in lines:
@@ -203,7 +205,7 @@ def write_recording(file: BinaryIO, header: Header, lines: Iterable[Line]) -> No
     file.flush()
 
 
-def encode_lines(lines: list[Line]) -> bytes:
+def encode_lines(lines: list[RecordingLine]) -> bytes:
     """Convert lines of a recording to bytes of JSON Lines."""
     try:
         data = _encoder.encode_lines(lines)
@@ -214,33 +216,33 @@ def encode_lines(lines: list[Line]) -> bytes:
             return data
         unknown = [line for line in lines if _has_unwritable(line.f)]
     for line in unknown:
-        line.f = canonical(line.f)
-        line.s = canonical(line.s)
+        line.f = to_canonical_json(line.f)
+        line.s = to_canonical_json(line.s)
     return _encoder.encode_lines(lines) if unknown else data
 
 
-def line_of_event(event: RawEvent) -> Line:
+def event_to_line(event: RawEvent) -> RecordingLine:
     """Convert an event to a line of a recording, without decisions."""
     kind, time, device, subject = event
     if kind == "receive":
-        return Line(kind, time, device, subject[1])
+        return RecordingLine(kind, time, device, subject[1])
     if kind in MESSAGE_KINDS:
-        fields = subject[5] if subject[6] else canonical(subject[5])
+        fields = subject[5] if subject[6] else to_canonical_json(subject[5])
         reason = getattr(subject, "reason", None)
-        return Line(kind, time, device, subject[1], subject[4].__name__, fields, reason)
+        return RecordingLine(kind, time, device, subject[1], subject[4].__name__, fields, reason)
     if isinstance(subject, LogLine):
-        return Line(kind, time, device, type=subject.name, s=str(subject))
+        return RecordingLine(kind, time, device, type=subject.name, s=str(subject))
     if isinstance(subject, Failure):
-        return Line(kind, time, device, s=subject.problem)
+        return RecordingLine(kind, time, device, s=subject.problem)
     if kind == "todo":  # the file without its folder: a recording names no machine
         text, file, number = subject
-        return Line(kind, time, device, s=(text, PurePosixPath(file).name, number))
-    return Line(kind, time, device, s=subject)
+        return RecordingLine(kind, time, device, s=(text, PurePosixPath(file).name, number))
+    return RecordingLine(kind, time, device, s=subject)
 
 
-_DEADLOCKS = (DEADLOCK, "all devices wait for ever (deadlock)")
+_DEADLOCKS = (DEADLOCK_PROBLEM, "all devices wait for ever (deadlock)")
 """A deadlock in a recording, as this release and earlier ones word it."""
-NOT_FINITE = ("NaN", "Infinity", "-Infinity")
+NON_FINITE_NAMES = ("NaN", "Infinity", "-Infinity")
 """Numbers that JSON does not have, as they are written; the encoder itself would write null."""
 
 
@@ -280,9 +282,9 @@ class _Visited:
         return known and self._count > _MOST_PARTS
 
 
-def canonical(value: Any, seen: _Visited | None = None) -> Any:
+def to_canonical_json(value: Any, seen: _Visited | None = None) -> Any:
     """Convert a value to JSON types; equal values give the same result in every process."""
-    if type(value) in IMMUTABLE:
+    if type(value) in IMMUTABLE_TYPES:
         return _canonical_plain(value)
     seen = seen or _Visited()
     if seen.leaves_out(value):
@@ -298,14 +300,16 @@ def _canonical_parts(value: Any, seen: _Visited) -> Any:
     if isinstance(value, dict):
         return _canonical_dict(value, seen)
     if isinstance(value, (list, tuple)):
-        return [canonical(item, seen) for item in value]
+        return [to_canonical_json(item, seen) for item in value]
     if isinstance(value, (set, frozenset)):
-        items = [canonical(item, seen) for item in value]
+        items = [to_canonical_json(item, seen) for item in value]
         return sorted(items, key=_encoder.encode)
     if isinstance(value, Enum):
         return f"{type(value).__name__}.{value.name}"
     if isinstance(value, (int, float, str)):
-        return canonical(next(base for base in type(value).__mro__ if base in IMMUTABLE)(value))
+        return to_canonical_json(
+            next(base for base in type(value).__mro__ if base in IMMUTABLE_TYPES)(value)
+        )
     return _canonical_object(value, seen)
 
 
@@ -316,14 +320,16 @@ def _canonical_plain(value: Any) -> Any:
     if type(value) is int and value.bit_length() > _MOST_BITS:
         return hex(value)
     if type(value) is float and not isfinite(value):
-        return NOT_FINITE[0 if isnan(value) else 1 if value > 0 else 2]
+        return NON_FINITE_NAMES[0 if isnan(value) else 1 if value > 0 else 2]
     return value
 
 
 def _canonical_dict(value: dict[Any, Any], seen: _Visited) -> Any:
     if all(type(key) is str for key in value):
-        return {_canonical_plain(key): canonical(item, seen) for key, item in value.items()}
-    return [[canonical(key, seen), canonical(item, seen)] for key, item in value.items()]
+        return {_canonical_plain(key): to_canonical_json(item, seen) for key, item in value.items()}
+    return [
+        [to_canonical_json(key, seen), to_canonical_json(item, seen)] for key, item in value.items()
+    ]
 
 
 def _canonical_object(value: Any, seen: _Visited) -> Any:
@@ -346,7 +352,7 @@ def _canonical_object(value: Any, seen: _Visited) -> Any:
             fields |= part
         elif part is not None:
             parts.append(part)
-    made_of = {"parts": canonical(parts, seen)} if parts else {}
+    made_of = {"parts": to_canonical_json(parts, seen)} if parts else {}
     return {"class": name, **made_of, **_canonical_dict(fields, seen)}
 
 
@@ -356,13 +362,13 @@ def _canonical_object(value: Any, seen: _Visited) -> Any:
 def is_recording(path: Path) -> bool:
     """Return whether a file is a recording, of any version of the format."""
     with path.open("rb") as file:
-        return _MARK in first_line(file)
+        return _MARK in read_header_line(file)
 
 
-_MARK = f'"format":"{FORMAT}"'.encode()
+_MARK = f'"format":"{RECORDING_FORMAT}"'.encode()
 
 
-def first_line(file: BinaryIO) -> bytes:
+def read_header_line(file: BinaryIO) -> bytes:
     """Return the first line of a file if it can be the header of a recording, else nothing."""
     begin = file.readline(_PIECE)
     is_json = begin.removeprefix(BOM_UTF8).lstrip().startswith(b"{")
@@ -376,7 +382,7 @@ def _whole_line(file: BinaryIO, begin: bytes) -> bytes | None:
     start, length = file.tell(), len(begin)
     while (piece := file.read(_PIECE)) and b"\n" not in piece:
         length += len(piece)
-        if length > input_limits.LINE_BYTES:
+        if length > input_limits.MAX_LINE_BYTES:
             return None
     file.seek(start)
     return begin + file.readline()
@@ -388,24 +394,24 @@ _UNREADABLE = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, MemoryE
 
 
 def _is_too_deep(text: bytes, value: Any) -> bool:
-    most = input_limits.RECORDED_NESTING
+    most = input_limits.MAX_RECORDING_NESTING
     may_be = len(text) > most and text.count(b"[") + text.count(b"{") > most
-    return may_be and input_limits.is_deeper(value, most)
+    return may_be and input_limits.is_nested_deeper_than(value, most)
 
 
 class Recorded:
-    """Reads a recording: first its `header`, then the `events` line by line.
+    """Reads a recording: first its `header`, then the `event_count` line by line.
 
-    `is_cut`: the run was killed while it was recorded; what is there counts as interrupted.
-    `is_whole`: no line is missing, repeated or, where the last line has a checksum, changed.
+    `is_truncated`: the run was killed while it was recorded; what is there counts as interrupted.
+    `is_undamaged`: no line is missing, repeated or, where the last line has a checksum, changed.
     Raises `UsageError` for a file that is no recording, has another version, or is damaged.
     """
 
     def __init__(self, path: Path) -> None:
         self.path = path
-        self.is_cut = False
-        self.is_whole = True
-        self.events = 0
+        self.is_truncated = False
+        self.is_undamaged = True
+        self.event_count = 0
         self.longest_round = 0
         self.has_bare_message = False  # as text: its class and route, and no fields
         self.in_transit = 0  # messages that are neither received nor lost in the end
@@ -425,45 +431,47 @@ class Recorded:
             self.close()
             raise
 
-    def _read_header(self) -> Header:
-        text = first_line(self._file).removeprefix(BOM_UTF8)
+    def _read_header(self) -> RecordingHeader:
+        text = read_header_line(self._file).removeprefix(BOM_UTF8)
         try:
-            header = msgspec.json.decode(text, type=Header)
+            header = msgspec.json.decode(text, type=RecordingHeader)
         except _UNREADABLE:
             header = None
         if header is None and (_MARK in text or text.startswith(b'{"lecture":')):
-            raise self.damaged(1)
-        if header is None or header.format != FORMAT:
+            raise self.damaged_line_error(1)
+        if header is None or header.format != RECORDING_FORMAT:
             raise UsageError(f"{self.path} is not a recording of a run; --record FILE makes one")
-        if header.version != VERSION:
+        if header.version != RECORDING_VERSION:
             raise UsageError(
                 f"{self.path} was recorded by version {header.version} of the format, but this is "
-                f"version {VERSION}: record the run again with --seed {header.seed}"
+                f"version {RECORDING_VERSION}: record the run again with --seed {header.seed}"
             )
         fields = msgspec.structs.asdict(header)
-        if _is_too_deep(text, fields) or not is_intact(fields):
-            raise self.damaged(1)
-        if os.fstat(self._file.fileno()).st_size > input_limits.RECORDING_BYTES:
-            raise input_limits.too_large(self.path, "a recording", input_limits.RECORDING_BYTES)
+        if _is_too_deep(text, fields) or not is_valid_header(fields):
+            raise self.damaged_line_error(1)
+        if os.fstat(self._file.fileno()).st_size > input_limits.MAX_RECORDING_BYTES:
+            raise input_limits.too_large_error(
+                self.path, "a recording", input_limits.MAX_RECORDING_BYTES
+            )
         return header
 
-    def _decoded(self) -> Iterator[tuple[bytes, Line]]:
+    def _decoded(self) -> Iterator[tuple[bytes, RecordingLine]]:
         """Return the text and the content of each line that was written completely."""
-        decode, most = msgspec.json.Decoder(Line).decode, input_limits.LINE_BYTES
+        decode, most = msgspec.json.Decoder(RecordingLine).decode, input_limits.MAX_LINE_BYTES
         while begin := self._file.readline(_PIECE):
             if (text := _whole_line(self._file, begin)) is None:
-                raise input_limits.too_large(self.path, "a line of a recording", most)
+                raise input_limits.too_large_error(self.path, "a line of a recording", most)
             try:
                 line = decode(text)
             except _UNREADABLE:
                 if text.endswith(b"\n"):
-                    raise self.damaged(self.events + 2) from None
+                    raise self.damaged_line_error(self.event_count + 2) from None
                 return
             if _is_too_deep(text, [line.f, line.s]) or not 0 <= line.t < 1 << 100:
-                raise self.damaged(self.events + 2)
+                raise self.damaged_line_error(self.event_count + 2)
             yield text, line
 
-    def _check(self) -> Line:
+    def _check(self) -> RecordingLine:
         """Check all lines for damage; return the last one, or a substitute if it is cut off."""
         time, total, round_began = 0, 0, 0
         for text, line in self._decoded():
@@ -477,17 +485,17 @@ class Recorded:
             self.has_key_error |= line.e == "fail" and line.s == f"KeyError: {line.d}"
             if line.e == "finish":
                 if not isinstance(line.s, list) or not line.s:
-                    raise self.damaged(self.events + 2)
+                    raise self.damaged_line_error(self.event_count + 2)
                 if self._file.read(1 << 16).strip():
-                    raise self.damaged(self.events + 3)
-                self.is_whole = line.s[1:] in ([self.events], [self.events, total])
+                    raise self.damaged_line_error(self.event_count + 3)
+                self.is_undamaged = line.s[1:] in ([self.event_count], [self.event_count, total])
                 return line
-            if line.e not in KINDS or line.t < time:
-                raise self.damaged(self.events + 2)
-            self.events, time = self.events + 1, line.t
+            if line.e not in EVENT_KINDS or line.t < time:
+                raise self.damaged_line_error(self.event_count + 2)
+            self.event_count, time = self.event_count + 1, line.t
             total = crc32(text.rstrip() + b"\n", total)
-        self.is_cut = True
-        return Line("finish", time, s=["interrupted", self.events])
+        self.is_truncated = True
+        return RecordingLine("finish", time, s=["interrupted", self.event_count])
 
     @property
     def duration(self) -> int:
@@ -499,14 +507,16 @@ class Recorded:
         """How the run ended: ``done``, ``failed``, ``interrupted`` or ``limit``."""
         return str(self._finish.s[0])
 
-    def damaged(self, line: int) -> UsageError:
+    def damaged_line_error(self, line: int) -> UsageError:
         """Return the `UsageError` for a damaged line of the recording."""
         return UsageError(f"{self.path}, line {line} is damaged: record the run again")
 
-    def lines(self) -> Iterator[Line]:
+    def lines(self) -> Iterator[RecordingLine]:
         """Return the lines after the header, the ``finish`` line last."""
         self._file.seek(self._begin)
-        yield from map(msgspec.json.Decoder(Line).decode, islice(self._file, self.events))
+        yield from map(
+            msgspec.json.Decoder(RecordingLine).decode, islice(self._file, self.event_count)
+        )
         yield self._finish
 
     def close(self) -> None:

@@ -23,7 +23,7 @@ class Statistics(Observer):
     `sent + duplicated` always equals `received + lost + undeliverable + in_flight`.
     """
 
-    clock = "Simulated time"
+    clock_label = "Simulated time"
 
     def __init__(self, number_of_devices: int) -> None:
         self.devices = number_of_devices
@@ -61,7 +61,7 @@ class Statistics(Observer):
         """The number of messages that each device sent, by index."""
         self.received_by = [0] * number_of_devices
         """The number of messages that each device received, by index."""
-        self.types: defaultdict[type, int] = defaultdict(int)
+        self.sent_by_class: defaultdict[type, int] = defaultdict(int)
         self._waiting = [0] * number_of_devices
 
     def on_send(self, event: RawEvent) -> None:
@@ -69,7 +69,7 @@ class Statistics(Observer):
         _, _, sender, destination, cls, fields, _, _ = event[3]
         self.sent += 1
         self.sent_by[sender] += 1
-        self.types[cls] += 1
+        self.sent_by_class[cls] += 1
         unsized = self._unsized
         unsized.append(fields)
         if not len(unsized) % _SAMPLE:
@@ -139,7 +139,7 @@ class Statistics(Observer):
         """Count a message to a device that does not exist."""
         self.sent += 1
         self.sent_by[event[2]] += 1
-        self.types[event[3][4]] += 1
+        self.sent_by_class[event[3][4]] += 1
         self.undeliverable += 1
 
     def on_round(self, event: RawEvent) -> None:
@@ -149,7 +149,7 @@ class Statistics(Observer):
     def by_type(self) -> dict[str, int]:
         """Return the number of messages sent, by class name."""
         found: dict[str, int] = {}
-        for cls, number in self.types.items():
+        for cls, number in self.sent_by_class.items():
             found[cls.__name__] = found.get(cls.__name__, 0) + number
         return dict(sorted(found.items()))
 
@@ -158,7 +158,7 @@ class Statistics(Observer):
         """The number of messages that are in transit or in an inbox."""
         return self.sent + self.duplicated - self.received - self.lost - self.undeliverable
 
-    def faults(self) -> dict[str, int]:
+    def fault_counts(self) -> dict[str, int]:
         """Return how often each kind of fault has happened."""
         return {
             "corrupted": self.corrupted,
@@ -176,7 +176,7 @@ class Statistics(Observer):
             "undeliverable": self.undeliverable,
             "lost": self.lost,
             "duplicated": self.duplicated,
-            **self.faults(),
+            **self.fault_counts(),
             "bytes": self.bytes,
             "rounds": self.rounds,
             "virtual_seconds": seconds(self.time),
@@ -187,7 +187,7 @@ class Statistics(Observer):
             "received_by_device": self.received_by,
         }
 
-    def lines(self) -> Iterable[str]:
+    def format_lines(self) -> Iterable[str]:
         """Return the statistics as lines of text, as they are printed after a run."""
         others = {
             "lost": self.lost,
@@ -210,8 +210,8 @@ class Statistics(Observer):
         counted = [_count(number, name) for name, number in faults if number]
         if counted:
             yield f"Network: {', '.join(counted)}"
-        took = f" (took {self.elapsed:.3f} s)" if self.clock == Statistics.clock else ""
-        yield f"{self.clock} {seconds(self.time):.3f} s{took}"
+        took = f" (took {self.elapsed:.3f} s)" if self.clock_label == Statistics.clock_label else ""
+        yield f"{self.clock_label} {seconds(self.time):.3f} s{took}"
         types = self.by_type()
         if len(types) > 1:
             yield from (f"  {name}: {number:,}" for name, number in types.items())

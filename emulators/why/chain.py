@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from msgspec import structs
 
-from emulators.base.errors import legible
+from emulators.base.errors import replace_unprintable
 from emulators.check import subjects
 from emulators.check.subjects import Subject
 from emulators.why.answer import MOST_LINES, Why
@@ -72,7 +72,7 @@ def answer_to(history: History, subject: Subject, step: int | None) -> Why:
     why = _told(
         graph, [lead], reached, shown, max([clock, *(change.clock for change in lead.changes)])
     )
-    return structs.replace(why, sentence=legible(sentence_on(graph, lead)), notes=())
+    return structs.replace(why, sentence=replace_unprintable(sentence_on(graph, lead)), notes=())
 
 
 def _is_telling(line: Shown) -> bool:
@@ -122,7 +122,7 @@ def _told(
     }
     why = Why(
         steps=tuple(steps.values()),
-        notes=tuple(map(legible, notes_on(graph, leads))),
+        notes=tuple(map(replace_unprintable, notes_on(graph, leads))),
         step=_step_of(graph.history, leads[0]) if leads else None,
         message=_message_behind(leads[0]) if leads else 0,
     )

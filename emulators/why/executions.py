@@ -13,7 +13,7 @@ from typing import Any, Protocol
 
 import msgspec
 
-from emulators.inspection.attributes import IMMUTABLE, variables_of
+from emulators.inspection.attributes import IMMUTABLE_TYPES, variables_of
 from emulators.Medium import Timer
 from emulators.trace.events import RawEvent
 from emulators.why.snapshots import ABSENT, CONTAINERS, OPAQUE, is_whole, part_of, snapshot
@@ -264,12 +264,12 @@ class Call:
         """Note the value of a part of the statement."""
         values = self.now.values
         if len(values) < MOST_NOTED:
-            values.append((part, value if type(value) in IMMUTABLE else self._taken(value)))
+            values.append((part, value if type(value) in IMMUTABLE_TYPES else self._taken(value)))
         return value
 
     def _taken(self, value: Any) -> Any:
         """Return the snapshot of a value that is used as a whole."""
-        if type(value) in IMMUTABLE:
+        if type(value) in IMMUTABLE_TYPES:
             return value
         tracer, identity = self._tracer, id(value)
         if identity in tracer.received:
@@ -370,7 +370,7 @@ def _is_key(owner: Any, key: Any) -> bool:
     if key is None or not issubclass(type(owner), dict):
         return False
     parts = key if type(key) is tuple else (key,)
-    return all(type(part) in IMMUTABLE for part in parts)
+    return all(type(part) in IMMUTABLE_TYPES for part in parts)
 
 
 def _value_at(owner: Any, key: Any, is_attribute: bool) -> Any:

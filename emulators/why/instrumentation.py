@@ -14,8 +14,8 @@ from itertools import count, takewhile
 from types import CodeType
 from typing import Any, NamedTuple, TypeVar
 
-from emulators.inspection.attributes import mangled
-from emulators.inspection.source import decoded, syntax_tree
+from emulators.inspection.attributes import mangle_private_name
+from emulators.inspection.source import cached_syntax_tree, decode_source_leniently
 from emulators.inspection.syntax import called_name
 from emulators.stdlib.catch_all import compile_tree
 from emulators.why.scope_functions import hook_variable
@@ -50,8 +50,8 @@ class InstrumentedFile(NamedTuple):
 @lru_cache(maxsize=8)
 def instrumented(source: bytes, file: str, tree: ast.Module | None = None) -> InstrumentedFile:
     """Return a file with hooks; a `tree` takes the place of its own. Raises SyntaxError."""
-    tree = tree or syntax_tree(source)
-    rewriter = _Rewriter(file, decoded(source).split("\n"), tree)
+    tree = tree or cached_syntax_tree(source)
+    rewriter = _Rewriter(file, decode_source_leniently(source).split("\n"), tree)
     with warnings.catch_warnings():  # the first run has shown them
         warnings.simplefilter("ignore")
         return InstrumentedFile(
@@ -478,7 +478,8 @@ class _Rewriter:
     def _attribute(self, node: ast.Attribute) -> ast.expr:
         hook = "get" if isinstance(node.ctx, ast.Load) else "put"
         return _like(
-            node, value=self._access(hook, node, node.value, mangled(node.attr, self._class))
+            node,
+            value=self._access(hook, node, node.value, mangle_private_name(node.attr, self._class)),
         )
 
     def _subscript(self, node: ast.Subscript) -> ast.expr:

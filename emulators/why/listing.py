@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from msgspec import structs
 
-from emulators.base.errors import legible, shown_path
+from emulators.base.errors import display_path, replace_unprintable
 from emulators.why.answer import MOST_ROWS, Why, WhyLine
 from emulators.why.executions import Cause, Execution
 from emulators.why.line_text import effect_of, values_of
@@ -69,7 +69,7 @@ def listing_of(
         if len(devices) > 1 and (values or homes.get(execution) == line.line):
             values = ": ".join(filter(None, (_whose(execution.cause), values)))
         is_marked = any(other.statement in marked for other in told)
-        file, code = shown_path(function.file), _code_of(function.source[line.line - 1])
+        file, code = display_path(function.file), _code_of(function.source[line.line - 1])
         yield (
             line,
             WhyLine(
@@ -77,7 +77,7 @@ def listing_of(
                 line.line,
                 function.title,
                 code,
-                legible(values),
+                replace_unprintable(values),
                 is_marked,
                 execution.cause.device,
                 execution.step,
@@ -130,4 +130,6 @@ def _code_of(line: str) -> str:
             if token.type == tokenize.COMMENT:
                 line = line[: token.start[1]]
     code = line.rstrip().expandtabs(4)
-    return legible(code if len(code) <= _LONGEST_LINE else f"{code[: _LONGEST_LINE - 1]}…")
+    return replace_unprintable(
+        code if len(code) <= _LONGEST_LINE else f"{code[: _LONGEST_LINE - 1]}…"
+    )

@@ -13,9 +13,9 @@ from emulators.check import subjects
 from emulators.check.subjects import Subject
 from emulators.check.violation import Violation
 from emulators.course.catalog import current_course
-from emulators.course.given_code import GivenCode
+from emulators.course.given_code import UnchangedCode
 from emulators.runs.config import RunConfig, exercise_file
-from emulators.stdlib.loader import Program
+from emulators.stdlib.loader import ProgramCode
 from emulators.why.answer import Why
 from emulators.why.chain import answer_to, chain
 from emulators.why.dependences import IsGiven
@@ -46,7 +46,7 @@ def explain(
     violation: Violation,
     *,
     recording: Path | None = None,
-    program: Program | None = None,
+    program: ProgramCode | None = None,
     repeat: Repetition | None = None,
 ) -> Why:
     """Return why the run of a configuration, or of a recording, has a violation. Never raises.
@@ -78,7 +78,7 @@ def ask(
     step: int | None = None,
     *,
     recording: Path | None = None,
-    program: Program | None = None,
+    program: ProgramCode | None = None,
     read: Callable[[Any], str | None] | None = None,
 ) -> Why:
     """Return why something is as it is at a step of a run, or at its end. Never raises.
@@ -102,11 +102,11 @@ def ask(
 
 def _given_code(config: RunConfig) -> IsGiven:
     """Return what tells the statements that are as in the template, or in a file of the course."""
-    template, folder = GivenCode(config.lecture), exercise_file(config).parent.resolve()
-    homes = {Path(home, "exercises").resolve() for home in current_course().homes} - {folder}
+    template, folder = UnchangedCode(config.lecture), exercise_file(config).parent.resolve()
+    homes = {Path(home, "exercises").resolve() for home in current_course().roots} - {folder}
 
     def is_given(statement: Statement) -> bool:
         file = statement.function.file
-        return Path(file).parent in homes or template.has_line(file, statement.lines[0])
+        return Path(file).parent in homes or template.is_provided_line(file, statement.lines[0])
 
     return cache(is_given)

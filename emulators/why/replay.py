@@ -13,11 +13,11 @@ from emulators.check.subjects import Subject
 from emulators.kernel.coroutines import Killed
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Run, prepared
-from emulators.runs.program import edited_tree
+from emulators.runs.program import substitute_syntax_tree
 from emulators.runs.recording_reader import read_recording
 from emulators.simulation.watchdog import rare_garbage_collection
-from emulators.stdlib.loader import Program, compile_program_file
-from emulators.stdlib.output_capture import without_output
+from emulators.stdlib.loader import ProgramCode, compile_program_file
+from emulators.stdlib.output_capture import suppress_output
 from emulators.why.answer import Why
 from emulators.why.tracer import Tracer
 
@@ -60,7 +60,7 @@ def repetition_of(
                 )
             )
             tracer.watch(run.emulator)
-            if run.go_as_part().departure and not (tracer.is_cut or tracer.has_stopped):
+            if run.go_in_series().departure and not (tracer.is_cut or tracer.has_stopped):
                 raise Untraceable(ANOTHER_RUN)
             _print_results(run, about)
 
@@ -74,16 +74,16 @@ def _print_results(run: Run, about: Sequence[Subject]) -> None:
 
 
 def trace(
-    tracer: Tracer, repeat: Repetition, program: Program | None, config: RunConfig | None = None
+    tracer: Tracer, repeat: Repetition, program: ProgramCode | None, config: RunConfig | None = None
 ) -> None:
     """Repeat a run with a tracer. Raises `Untraceable` if it cannot be that of the `program`."""
     for path, code in (program or {}).items():
         if path.suffix != ".py" or is_library_file(str(path)):
             continue
-        tree = edited_tree(config, path) if config else None
+        tree = substitute_syntax_tree(config, path) if config else None
         if compile_program_file(path, tree) != code:
             raise Untraceable(f"{path.name} has been edited since the run started")
-    with without_output(), _without_input() as keyboard:
+    with suppress_output(), _without_input() as keyboard:
         try:
             repeat(tracer)
         except (Untraceable, KeyboardInterrupt):

@@ -13,7 +13,12 @@ from typing import Any, cast
 import msgspec
 
 from emulators.Device import Device
-from emulators.inspection.attributes import IMMUTABLE, is_written_in_python, mangled, variables_of
+from emulators.inspection.attributes import (
+    IMMUTABLE_TYPES,
+    is_written_in_python,
+    mangle_private_name,
+    variables_of,
+)
 from emulators.Medium import Medium, Timer
 from emulators.trace.copies import all_immutable
 
@@ -61,7 +66,7 @@ ABSENT, OPAQUE, RUNNING = Word("not there"), Word("…"), Word("running")
 def snapshot(value: Any, width: int = 6, depth: int = 2) -> Any:
     """Return a value as it is now, `depth` levels deep and with `width` parts on each."""
     kind: Any = type(value)
-    return value if kind in IMMUTABLE else _taker_of(kind)(value, width, depth)
+    return value if kind in IMMUTABLE_TYPES else _taker_of(kind)(value, width, depth)
 
 
 @lru_cache(maxsize=256)
@@ -124,7 +129,7 @@ def _collection(base: Any, value: Any, width: int, depth: int) -> Collection:
         items = [(snapshot(key), snapshot(item, width, depth)) for key, item in pairs]
     else:
         items = [
-            item if type(item) in IMMUTABLE else snapshot(item, width, depth)
+            item if type(item) in IMMUTABLE_TYPES else snapshot(item, width, depth)
             for item in islice(base.__iter__(value), width)
         ]
     return Collection(base, tuple(items), length)
@@ -133,7 +138,7 @@ def _collection(base: Any, value: Any, width: int, depth: int) -> Collection:
 def _record(kind: type, fields: Iterable[tuple[str, Any]], width: int, depth: int) -> Record:
     own = [pair for pair in fields if pair[0] not in _ADDRESSES]
     taken = [
-        (name, item if type(item) in IMMUTABLE else snapshot(item, width, depth - 1))
+        (name, item if type(item) in IMMUTABLE_TYPES else snapshot(item, width, depth - 1))
         for name, item in own[: width if depth else 0]
     ]
     return Record(kind.__name__, tuple(taken), len(taken) == len(own))
@@ -162,7 +167,7 @@ def part_of(value: Any, key: Hashable) -> Any:
     variables = variables_of(value)
     if not isinstance(key, str):
         return ABSENT
-    private = (mangled(f"__{key.lstrip('_')}", base.__name__) for base in kind.__mro__)
+    private = (mangle_private_name(f"__{key.lstrip('_')}", base.__name__) for base in kind.__mro__)
     return next(
         (variables[name] for name in (key, f"_{key}", *private) if name in variables), ABSENT
     )

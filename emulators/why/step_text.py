@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from emulators.base.errors import legible
+from emulators.base.errors import replace_unprintable
 from emulators.check import subjects
 from emulators.kernel.time_units import seconds
-from emulators.network.fault_kinds import OF_EVENT
+from emulators.network.fault_kinds import FAULT_BY_EVENT
 from emulators.trace.console_and_log_files import (
-    DEVICE_EVENTS,
-    groups_as_text,
-    reason_text,
-    refusal_text,
+    DEVICE_EVENT_PHRASES,
+    format_fault_reason,
+    format_groups,
+    format_refusal,
 )
-from emulators.trace.events import MESSAGE_KINDS, InventedEnvelope, RawEnvelope
+from emulators.trace.events import MESSAGE_KINDS, ForgedEnvelope, RawEnvelope
 from emulators.why.answer import MOST_STEPS, WhyStep
 from emulators.why.dependences import Graph
 from emulators.why.executions import BATCH, MESSAGE, OUTSIDE, RESUME, START, TIMER, Cause, Execution
@@ -60,7 +60,7 @@ def event_text(happening: Happening) -> str:
         given = (text_of(snapshot(part)) for part in subject[:0:-1] if part is not None)
         return f"invokes {subject[0]}({', '.join(given)})"
     if kind == "refuse":
-        return refusal_text(subject)
+        return format_refusal(subject)
     if kind in ("respond", "log", "cut"):
         verb = {
             "respond": "gets the result",
@@ -68,7 +68,7 @@ def event_text(happening: Happening) -> str:
             "cut": "records its state for snapshot",
         }[kind]
         return f"{verb} {text_of(snapshot(subject), 60)}"
-    return {"end": "ends", "fail": "fails", **DEVICE_EVENTS}.get(kind, kind)
+    return {"end": "ends", "fail": "fails", **DEVICE_EVENT_PHRASES}.get(kind, kind)
 
 
 def fault_text(happening: Happening) -> str:
@@ -77,7 +77,7 @@ def fault_text(happening: Happening) -> str:
     if kind == "switch":
         line = f" (line {happening.execution.statement.lines[0]})" if happening.execution else ""
         return f"Device {device} switches threads: {subject}{line}"
-    if kind == "corrupt" and isinstance(subject, InventedEnvelope):
+    if kind == "corrupt" and isinstance(subject, ForgedEnvelope):
         return (
             f"Device {subject.sender} lies: it makes up {message_text(subject)} for device {device}"
         )
@@ -85,11 +85,11 @@ def fault_text(happening: Happening) -> str:
         return f"{_with_route(subject)} {_FATES[kind]}"
     if kind in ("partition", "heal"):
         return (
-            f"The network is split: {groups_as_text(subject)}"
+            f"The network is split: {format_groups(subject)}"
             if kind == "partition"
             else "The partition heals"
         )
-    return f"Device {device} {DEVICE_EVENTS[kind]}"
+    return f"Device {device} {DEVICE_EVENT_PHRASES[kind]}"
 
 
 def _with_route(envelope: RawEnvelope) -> str:
@@ -168,7 +168,7 @@ class Steps:
             ):
                 self._add_value(cause, watched)
         happening = lead.happening
-        if happening is not None and happening.event[0] in OF_EVENT:
+        if happening is not None and happening.event[0] in FAULT_BY_EVENT:
             self._events.setdefault(happening.number, (happening, ""))
         elif happening is not None and not lead.handled:
             self._deeds.add(deed := event_text(happening))
@@ -215,7 +215,9 @@ class Steps:
             text, effect = f"Device {cause.device} {effects[0]}", "; ".join(effects[1:][-2:])
         if cause.kind in (RESUME, TIMER):
             text = f"{self._when(cause)}, {text[0].lower()}{text[1:]}"
-        return WhyStep(legible(f"{text}."), legible(effect), step, cause.device, serial)
+        return WhyStep(
+            replace_unprintable(f"{text}."), replace_unprintable(effect), step, cause.device, serial
+        )
 
     def _when(self, cause: Cause) -> str:
         earlier = (
@@ -228,8 +230,8 @@ class Steps:
 
     def _fault(self, fault: Happening, effect: str) -> WhyStep:
         return WhyStep(
-            legible(f"{fault_text(fault)}."),
-            legible(effect),
+            replace_unprintable(f"{fault_text(fault)}."),
+            replace_unprintable(effect),
             fault.step,
             fault.event[2],
             is_fault=True,
@@ -247,11 +249,11 @@ class Steps:
         found: dict[tuple[str, object], Happening] = {}
         for happening in reversed(self._history.happenings):
             kind, _, device, subject = happening.event
-            if kind not in OF_EVENT or happening.clock > self._clock:
+            if kind not in FAULT_BY_EVENT or happening.clock > self._clock:
                 continue
             if kind == "lose":
                 matters = not devices.isdisjoint(subject[2:4]) or not causes
-            elif isinstance(subject, InventedEnvelope):
+            elif isinstance(subject, ForgedEnvelope):
                 matters = device in devices
             elif kind in MESSAGE_KINDS:
                 matters = original_of(subject[1]) in serials
@@ -302,7 +304,7 @@ def _place(graph: Graph, lead: Lead) -> str:
     if device in history.waiting:
         waiting = history.waiting[device]
         if waiting is None:
-            has_begun = history.run is not None and history.run.ports[device].begun
+            has_begun = history.run is not None and history.run.ports[device].has_started
             return "waits in given code" if has_begun else "has not started"
         is_busy = history.is_cut and waiting.call is history.executions[-1].call
         return f"{'is busy' if is_busy else 'waits'} in line {waiting.statement.lines[0]}"
@@ -357,6 +359,6 @@ def fate_of(graph: Graph, serial: int) -> str:
         event for event, *_ in history.happenings if event[0] == "lose" and event[3][1] == serial
     )
     if lost := next(losses, None):
-        return f"was lost{reason_text(lost[3])}"
+        return f"was lost{format_fault_reason(lost[3])}"
     is_cut_off = history.run is not None and history.run.stopped_by == "moves"
     return "was not received" + " so far" * (history.is_cut or is_cut_off)

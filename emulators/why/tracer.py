@@ -13,15 +13,15 @@ from typing import Any
 from emulators.check.subjects import Subject
 from emulators.Device import Device
 from emulators.inspection.attributes import attributes_of, variables_of
-from emulators.inspection.source import source_of_file
+from emulators.inspection.source import read_source
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
-from emulators.kernel.this_thread import in_this_thread
+from emulators.kernel.this_thread import thread_state
 from emulators.Medium import Timer
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import RewrittenProgram
-from emulators.trace.events import Observer, RawEnvelope, RawEvent, is_step
+from emulators.trace.events import Observer, RawEnvelope, RawEvent, is_step_event
 from emulators.why.executions import (
     BATCH,
     MESSAGE,
@@ -75,7 +75,7 @@ class Tracer(History, Observer):
         self._aside: Tracer | None = None
 
     def _compile(self, path: Path, tree: ast.Module | None) -> CodeType:
-        file = instrumented(source_of_file(path), str(path), tree)
+        file = instrumented(read_source(path), str(path), tree)
         self.functions[str(path)] = file.functions
         return file.code
 
@@ -172,9 +172,9 @@ class Tracer(History, Observer):
 
     def _thread(self) -> Thread:
         """Return the thread that is running: a task, a device outside its tasks, or a check."""
-        scheduler = in_this_thread.active[0]
+        scheduler = thread_state.active[0]
         owner = None if scheduler is None or self.is_closed else scheduler.owner()
-        key = owner and (scheduler.task() or (owner, owner.device))
+        key = owner and (scheduler.current_task() or (owner, owner.device))
         thread = self._threads.get(key)
         if thread is None:
             thread = self._threads[key] = Thread(self._first_cause(scheduler, owner))
@@ -198,8 +198,8 @@ class Tracer(History, Observer):
     def _first_cause(self, scheduler: Any, owner: Port | None) -> Cause:
         if owner is None:
             return Cause(OUTSIDE, None, sys.maxsize, 0, 0, 0)
-        task = scheduler.task()
-        if task is None or task is owner.main:
+        task = scheduler.current_task()
+        if task is None or task is owner.main_task:
             return self._cause(START, owner.index, scheduler.now)
         frame: FrameType | None = sys._getframe()
         while frame is not None and frame.f_code is not _RING:
@@ -237,7 +237,7 @@ class Tracer(History, Observer):
                 Happening(event, self._number, self.steps, len(self.executions), None, None)
             )
             return
-        self.steps += is_step(event)
+        self.steps += is_step_event(event)
         self._number += 1
         thread = self._thread()
         is_own = device is not None and thread.cause.device == device
@@ -247,7 +247,7 @@ class Tracer(History, Observer):
         elif kind in STEPS and is_own:
             self._move_changes_to_this_send(thread.cause)
             thread.cause.step = self.steps
-        elif is_own and is_step(event):
+        elif is_own and is_step_event(event):
             thread.cause.step = self.steps
         if now is not None and kind != "receive":
             now.step = now.cause.step if now.cause is thread.cause else now.step
@@ -328,7 +328,7 @@ class Tracer(History, Observer):
             return
         for index, port in self.run.ports.items():
             if not port.ended:
-                thread = self._threads.get(port.main)
+                thread = self._threads.get(port.main_task)
                 self.waiting[index] = thread.now if thread else None
         self.moment = min(self.moment, len(self.executions))
         self.is_closed = True
@@ -340,7 +340,7 @@ class Tracer(History, Observer):
     ) -> None:
         """Note the changes in the values of a device; `execution` has made them."""
         port = None if self.run is None or self.is_closed else self.run.ports.get(index)
-        if port is None or port.device is None or port.main is None:
+        if port is None or port.device is None or port.main_task is None:
             return
         for watched in self.values.values():
             if watched.subject.device != index:

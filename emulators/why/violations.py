@@ -9,7 +9,7 @@ from emulators.check import subjects
 from emulators.check.property_interface import PropertyInterface
 from emulators.check.subjects import Subject
 from emulators.check.violation import Violation
-from emulators.runs.recorded_violation import RecordedViolation, identity
+from emulators.runs.recorded_violation import RecordedViolation, event_key
 from emulators.trace.events import RawEvent
 from emulators.why.history import Happening
 from emulators.why.line_text import message_text
@@ -53,7 +53,7 @@ def completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | No
 
     Of a long run, the part with the messages that it is about is enough.
     """
-    awaited = set(map(identity, violation.events))
+    awaited = set(map(event_key, violation.events))
     is_of_events = bool(awaited) and all(
         subject.kind in (subjects.MESSAGE, subjects.EVENT, subjects.IGNORED)
         for subject in violation.about
@@ -65,7 +65,7 @@ def completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | No
 
     def is_complete(happening: Happening | None) -> bool:
         if happening is not None:
-            awaited.discard(identity(happening.event))
+            awaited.discard(event_key(happening.event))
         if awaited:
             return False
         if own := _judges(tracer, violation):
@@ -88,7 +88,7 @@ def within_reach(tracer: Tracer, violation: Violation, about: list[Subject]) -> 
     if not tracer.is_cut and not _is_violated_alike(tracer, violation):
         raise Untraceable(ANOTHER_RUN)
     failures = [subjects.event(event) for event in tracer.events("fail") if event[2] is not None]
-    lacking = set(map(identity, violation.events)).difference(map(identity, tracer.events()))
+    lacking = set(map(event_key, violation.events)).difference(map(event_key, tracer.events()))
     lacks_failure = violation.property == _FAILS and not any(tracer.events("fail"))
     is_early = not violation.at_end and not _is_violated_alike(tracer, violation)
     if lacking or lacks_failure or tracer.is_stuck or is_early:
@@ -147,7 +147,7 @@ def _judges(tracer: Tracer, violation: Violation) -> list[PropertyInterface]:
     """Return the properties of a replay that can find a violation themselves."""
     guards = tracer.run.properties if tracer.run else []
     named = (
-        guard.judge for guard in guards if guard.name == violation.property and not guard.fault
+        guard.checker for guard in guards if guard.name == violation.property and not guard.error
     )
     return [judge for judge in named if not isinstance(judge, RecordedViolation)]
 
@@ -156,7 +156,7 @@ def _is_violated_alike(tracer: Tracer, violation: Violation) -> bool:
     """Return whether a replay has the violation, as far as a property of it can tell."""
     judges = _judges(tracer, violation) if violation.property not in _OF_WAITING else []
     guards = tracer.run.properties if tracer.run else []
-    kept = (guard.judge for guard in guards if isinstance(guard.judge, RecordedViolation))
+    kept = (guard.checker for guard in guards if isinstance(guard.checker, RecordedViolation))
     return not judges or any(judge.violation for judge in (*judges, *kept))
 
 

@@ -17,7 +17,7 @@ from PyQt6.QtGui import QAction, QKeySequence
 from PyQt6.QtWidgets import QInputDialog, QMenu, QWidget
 
 from emulators.check import subjects
-from emulators.runs.stepping.action_syntax import SYNTAX
+from emulators.runs.stepping.action_syntax import ACTION_SYNTAX
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.theme import Theme, short
 
@@ -358,9 +358,9 @@ def action_dialog(session: Session, parent: QWidget) -> QInputDialog:
     """Return the dialog in which any action can be typed, with an example of each."""
     dialog = QInputDialog(parent)
     rows = "".join(
-        f"<tr><td><b>{syntax.word} {syntax.takes}</b>&nbsp;&nbsp;</td><td>{_as_html(syntax.does)}"
+        f"<tr><td><b>{syntax.keyword} {syntax.usage}</b>&nbsp;&nbsp;</td><td>{_as_html(syntax.description)}"
         f"&nbsp;&nbsp;</td><td><i>{escape(syntax.example)}</i></td></tr>"
-        for syntax in SYNTAX.values()
+        for syntax in ACTION_SYNTAX.values()
     )
     dialog.setWindowTitle("Type an action")
     dialog.setLabelText(f"<table>{rows}</table>")

@@ -19,11 +19,11 @@ from PyQt6.QtSvg import QSvgRenderer
 from PyQt6.QtWidgets import QApplication, QLabel, QToolBar
 
 from emulators.base.errors import UsageError, describe
-from emulators.base.files import write_whole
-from emulators.base.input_limits import PICTURE_PIXELS
+from emulators.base.files import write_atomically
+from emulators.base.input_limits import MAX_PICTURE_PIXELS
 from emulators.picture.story import Story
-from emulators.runs.run import RunConfig, check
-from emulators.runs.signal_handlers import ENDINGS, handling
+from emulators.runs.run import RunConfig, validate_config
+from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.simulation.memory import install_psutil
 from emulators.trace.recording import Recorded
 from emulators.window.main_window import MainWindow
@@ -62,7 +62,7 @@ def run_stepping(
     Raises `UsageError` for what can be seen to be wrong before anything runs. The status is 1 where
     the run failed, or the display was lost.
     """
-    check(config)
+    validate_config(config)
     try:
         return _walk_through(config, recorded, step, is_outdated)
     finally:
@@ -133,7 +133,10 @@ def run_start_window() -> int:
     window = StartWindow()
     window.show()
     try:
-        with _show_exceptions(window.say), handling(dict.fromkeys(ENDINGS, lambda *_: made.quit())):
+        with (
+            _show_exceptions(window.say),
+            handle_signals(dict.fromkeys(TERMINATION_SIGNALS, lambda *_: made.quit())),
+        ):
             return _execute(made)
     finally:
         window.close()
@@ -154,7 +157,7 @@ def write_png(svg: str, path: Path) -> str:
     application()
     picture = QSvgRenderer(svg.encode())
     width, height = picture.defaultSize().width(), picture.defaultSize().height()
-    scale = min(2, math.sqrt(PICTURE_PIXELS / (width * height)), _WIDEST / max(width, height))
+    scale = min(2, math.sqrt(MAX_PICTURE_PIXELS / (width * height)), _WIDEST / max(width, height))
     if scale < _SMALLEST:
         raise UsageError(
             f"the picture is {width:,} by {height:,} points, too large for .png; export to .svg"
@@ -165,7 +168,7 @@ def write_png(svg: str, path: Path) -> str:
     painter.end()
     content = QBuffer()
     image.save(content, "PNG")
-    write_whole(path, content.data().data())
+    write_atomically(path, content.data().data())
     warnings = [font_warning(path.name, text_in_svg(svg))]
     if scale < 1:
         warnings.append(f"{path} is drawn at {scale:.0%} of its size; .svg keeps all detail")

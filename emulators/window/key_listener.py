@@ -12,8 +12,8 @@ from collections.abc import Callable
 from typing import Any
 
 from emulators.processes import child_process
-from emulators.start.virtualenv import pip_install
-from emulators.workers.process import write
+from emulators.start.virtualenv import format_pip_command
+from emulators.workers.process import write_pickled
 
 STEP, BACK, SPACE = "step", "back", "space"
 _MEANINGS = {"page_down": STEP, "right": STEP, "space": SPACE, "page_up": BACK, "left": BACK}
@@ -23,7 +23,7 @@ def main() -> int:
     """Report the keys until standard input is closed."""
     child_process.ignore_interrupts()
     reports = child_process.take_standard_output()
-    listen(lambda report: write(reports, report))
+    listen(lambda report: write_pickled(reports, report))
     sys.stdin.read()
     return 0
 
@@ -44,7 +44,7 @@ def listen(report: Callable[[str | None], object]) -> None:
         listener.start()
         listener.wait()
     except ModuleNotFoundError as error:
-        report(f"it needs the package {error.name}: {pip_install('pynput')}")
+        report(f"it needs the package {error.name}: {format_pip_command('pynput')}")
     except Exception as error:  # of whatever system lies below
         report((" ".join(str(error).split()) or type(error).__name__)[:200])
     else:

@@ -53,7 +53,7 @@ class PresenterRemote:
             raise UsageError(f"the remote does not work here: {reason}")
         find_spec("pynput")  # installs it
         listener = WorkerProcess(key_listener.__name__)
-        if problem := listener.hear():
+        if problem := listener.receive():
             listener.close()
             raise UsageError(f"the remote does not work here: {problem}")
         self._listener = listener
@@ -66,7 +66,7 @@ class PresenterRemote:
             listener.close()
 
     def _pass_on(self, listener: WorkerProcess) -> None:
-        while (call := self._calls.get(listener.hear())) and listener is self._listener:
+        while (call := self._calls.get(listener.receive())) and listener is self._listener:
             call()
 
 

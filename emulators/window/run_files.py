@@ -15,7 +15,7 @@ from PyQt6.QtGui import QImage, QPainter
 from PyQt6.QtSvg import QSvgGenerator
 from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu, QMessageBox, QWidget
 
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 from emulators.page.export_formats import FORMATS, SLIDES
 from emulators.picture.story import Story
@@ -247,7 +247,7 @@ def _write_picture(network: QWidget, spacetime: QWidget, path: str) -> str:
     if ending == ".png":
         image.save(content, "PNG")
     try:
-        write_whole(Path(path), content.data().data())
+        write_atomically(Path(path), content.data().data())
     except OSError as error:
         return f"{path} cannot be written: {error.strerror}"
     return ""

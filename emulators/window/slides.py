@@ -11,11 +11,11 @@ from PyQt6.QtCore import QBuffer, QCoreApplication, QEvent, QMarginsF, QPoint, Q
 from PyQt6.QtGui import QImage, QPageSize, QPainter, QPdfWriter
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QVBoxLayout, QWidget
 
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 from emulators.picture.sentences import plain
 from emulators.picture.story import Story
-from emulators.start.bootstrap import install
+from emulators.start.bootstrap import install_group
 from emulators.start.required_packages import SetupError
 from emulators.window.model.session import Session
 from emulators.window.views.caption import CaptionStrip
@@ -129,7 +129,7 @@ def write_slides(story: Story, path: Path, theme: str = "light") -> str:
         content = _animation(slide) if is_animation else _document(slide, story)
         text = "".join(text_painted_by(slide) for _ in slide.each())
     try:
-        write_whole(path, content)
+        write_atomically(path, content)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
     remarks = [font_warning(path.name, text)]
@@ -160,7 +160,9 @@ def _document(slide: Slide, story: Story) -> bytes:
 def install_for_animations() -> None:
     """Install the package that writes a GIF, if it is missing. Raises `UsageError`."""
     try:
-        install("animations", restarted=True)  # to start the command again would close the window
+        install_group(
+            "animations", restarted=True
+        )  # to start the command again would close the window
     except SetupError as error:
         raise UsageError(str(error)) from None
 

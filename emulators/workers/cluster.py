@@ -17,13 +17,13 @@ from typing import Any, TypeVar
 
 from emulators.base.errors import UsageError, describe
 from emulators.runs.config import RunConfig
-from emulators.start.virtualenv import pip_install
-from emulators.workers.file_bundle import FileBundle, Sender
-from emulators.workers.local import Workers
-from emulators.workers.pool import Purpose, ThreadPool
-from emulators.workers.worker import Order, Reply, unpack
+from emulators.start.virtualenv import format_pip_command
+from emulators.workers.file_bundle import BundleSender, FileBundle
+from emulators.workers.local import WorkerSupervisor
+from emulators.workers.pool import ClusterErrorText, ThreadPool
+from emulators.workers.worker import JobReply, JobRequest, install_bundle
 
-PATIENCE = 60
+NO_WORKER_TIMEOUT = 60
 """Seconds for which a cluster may be without a worker."""
 _LOOK = 1.0
 """Seconds between two looks whether it has one."""
@@ -48,13 +48,13 @@ class ClusterPool(ThreadPool):
     def __init__(
         self,
         address: str,
-        purpose: Purpose,
+        purpose: ClusterErrorText,
         config_of: Callable[..., RunConfig] | None = None,
         most: int | None = None,
     ) -> None:
         self._address, self._purpose, self._config_of = address, purpose, config_of
         self._name, self._steps = uuid.uuid4().hex, 0
-        self._senders: dict[Hashable, Sender] = {}
+        self._senders: dict[Hashable, BundleSender] = {}
         self._lock = threading.Lock()
         self._aborted: Future[Any] = Future()
         super().__init__(most or _MOST_JOBS, self._abandon)
@@ -63,16 +63,16 @@ class ClusterPool(ThreadPool):
         self._executor = self._client.get_executor(pure=False)
 
     @property
-    def steps(self) -> int:
+    def checkpoint_count(self) -> int:
         """How often its finished jobs have reached a checkpoint."""
         return self._steps
 
-    def room(self) -> int:
+    def capacity(self) -> int:
         """Return how many jobs keep the cluster busy, once it has a worker; say if it has none."""
         if not (threads := self._count_threads()):
-            waiting = f"The cluster at {self._address} has no worker; waiting {PATIENCE} s for one"
+            waiting = f"The cluster at {self._address} has no worker; waiting {NO_WORKER_TIMEOUT} s for one"
             print(waiting, file=sys.stderr)
-            end = time.monotonic() + PATIENCE
+            end = time.monotonic() + NO_WORKER_TIMEOUT
             while not (threads := self._count_threads()):
                 if time.monotonic() > end:
                     raise self._loss(f"no worker is left at {self._address}")
@@ -105,18 +105,18 @@ class ClusterPool(ThreadPool):
         config = self._config_of(*job.args, **job.keywords)
         program = config.exercises, config.lecture, config.algorithm, config.checks
         if program not in self._senders:
-            self._senders[program] = Sender(config)
+            self._senders[program] = BundleSender(config)
         return partial(self._result_with_files, number, job, program)
 
     def _result_with_files(self, number: int, job: partial[Any], program: Hashable) -> Any:
         """Return the result of a job, which is repeated until it has had the right files."""
-        order, sender = Order(number, pickle.dumps(job)), self._senders[program]
+        order, sender = JobRequest(number, pickle.dumps(job)), self._senders[program]
         while True:
             bundle = sender.bundle
             reply = self._result(partial(_do, self._name, order, bundle, program))
             with self._lock:
-                if sender.accepts(bundle, reply.uses):
-                    self._steps += reply.steps
+                if sender.verify_or_extend(bundle, reply.used_files):
+                    self._steps += reply.checkpoint_count
                     return reply.result()
 
     def _result(self, call: Callable[[], _Result], is_retry: bool = False) -> _Result:
@@ -151,7 +151,7 @@ class ClusterPool(ThreadPool):
         return _ClusterError(f"{cluster} cannot {verb}, see {manual}: {describe(error)}")
 
     def _loss(self, problem: str) -> UsageError:
-        return _ClusterError("; ".join(filter(None, [problem, self._purpose.comfort])))
+        return _ClusterError("; ".join(filter(None, [problem, self._purpose.recovery_hint])))
 
 
 @contextlib.contextmanager
@@ -161,7 +161,7 @@ def _client(address: str) -> Iterator[Any]:
         from distributed import Client
     except ImportError:
         raise UsageError(
-            f"--cluster needs Dask here and on every worker: {pip_install('distributed')}"
+            f"--cluster needs Dask here and on every worker: {format_pip_command('distributed')}"
         ) from None
     with contextlib.ExitStack() as stack:
         stack.callback(logging.disable, logging.root.manager.disable)
@@ -180,17 +180,19 @@ def _client(address: str) -> Iterator[Any]:
 
 # -- on a worker of Dask
 
-_pools: dict[str, Workers] = {}
+_pools: dict[str, WorkerSupervisor] = {}
 """The worker processes on this machine, by the name of their pool."""
 
 
-def _workers(pool: str) -> Workers:
-    return _pools.setdefault(pool, Workers())
+def _workers(pool: str) -> WorkerSupervisor:
+    return _pools.setdefault(pool, WorkerSupervisor())
 
 
-def _do(pool: str, order: Order, bundle: FileBundle, program: Hashable) -> Reply:
+def _do(pool: str, order: JobRequest, bundle: FileBundle, program: Hashable) -> JobReply:
     """Do a job. A process keeps to one bundle, since it remembers what it has imported."""
-    return _workers(pool).do(order, partial(unpack, bundle), (program, bundle.added))
+    return _workers(pool).run_job(
+        order, partial(install_bundle, bundle), (program, bundle.added_paths)
+    )
 
 
 def _stop(pool: str, numbers: list[int]) -> None:

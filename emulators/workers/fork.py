@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import IO
 
 
-class Fork:
+class ForkedProcess:
     """Copy of this process, with as much of the interface of `subprocess.Popen` as a worker needs.
 
     `work` gets the other ends of `stdin` and `stdout`. The copy has none of the other threads, so

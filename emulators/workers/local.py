@@ -17,15 +17,15 @@ from functools import partial
 from typing import Any, TypeVar
 
 from emulators.base.usage_error import UsageError
-from emulators.processes.child_process import how_it_ended, without_ctrl_c
-from emulators.runs.signal_handlers import handling
+from emulators.processes.child_process import blocking_ctrl_c, describe_exit_status
+from emulators.runs.signal_handlers import handle_signals
 from emulators.workers import worker as worker_module
-from emulators.workers.fork import Fork
+from emulators.workers.fork import ForkedProcess
 from emulators.workers.pool import ThreadPool, WorkerLost
 from emulators.workers.process import WorkerProcess
-from emulators.workers.worker import GRACE, Order, Reply, main_of_fork
+from emulators.workers.worker import SHUTDOWN_GRACE_SECONDS, JobReply, JobRequest, forked_main
 
-FORKS = sys.platform == "linux"
+CAN_FORK = sys.platform == "linux"
 """Whether a worker may be a copy of this process. That costs little, but is safe only on Linux."""
 _COST_OF_FORK, _COST_OF_START = 0.05, 0.3
 """Seconds that a worker needs to get going."""
@@ -42,23 +42,25 @@ def _nothing() -> None:
 class _Worker(WorkerProcess):
     """A worker process for the jobs of one `group`. It `has_started` when it first reports."""
 
-    def __init__(self, fork: Fork | None, group: Hashable) -> None:
+    def __init__(self, fork: ForkedProcess | None, group: Hashable) -> None:
         super().__init__(fork or worker_module.__name__)
         self.group, self.has_started, self.is_new = group, fork is not None, fork is None
         self.job: int | None = None
 
 
-class Workers:
-    """The worker processes of one pool on one machine: one for each thread that is in `do`."""
+class WorkerSupervisor:
+    """The worker processes of one pool on one machine: one for each thread that is in `run_job`."""
 
     def __init__(self) -> None:
-        self.steps = 0
+        self.checkpoint_count = 0
         self._lock = threading.Lock()  # also while one starts: a fork must not get half its pipes
         self._all: list[_Worker] = []
         self._stopped: set[int] = set()
         self._is_closed = False
 
-    def do(self, order: Order, initializer: Initializer, group: Hashable = None) -> Reply:
+    def run_job(
+        self, order: JobRequest, initializer: Initializer, group: Hashable = None
+    ) -> JobReply:
         """Return the reply to a job, which gets a second try if its worker dies.
 
         Only the jobs of one `group` share a worker; they have the same `initializer`.
@@ -70,17 +72,17 @@ class Workers:
             except OSError as error:
                 return _cannot_start(error.strerror or str(error))
             if worker is None:
-                return Reply.of_error(CancelledError())
+                return JobReply.from_error(CancelledError())
             if reply := self._ask(worker, order, initializer):
                 return reply
-            ending, has_started = how_it_ended(worker.process.wait()), worker.has_started
-        return Reply.of_error(WorkerLost(ending)) if has_started else _cannot_start(ending)
+            ending, has_started = describe_exit_status(worker.process.wait()), worker.has_started
+        return JobReply.from_error(WorkerLost(ending)) if has_started else _cannot_start(ending)
 
     def fork(self, count: int, initializer: Initializer) -> None:
         """Add a copy of this process as a worker, unless there are `count` workers."""
-        with self._lock, without_ctrl_c(), contextlib.suppress(OSError):  # `do` will tell
+        with self._lock, blocking_ctrl_c(), contextlib.suppress(OSError):  # `run_job` will tell
             if len(self._all) < count:
-                self._all.append(_Worker(Fork(partial(main_of_fork, initializer)), None))
+                self._all.append(_Worker(ForkedProcess(partial(forked_main, initializer)), None))
 
     def stop(self, numbers: Collection[int]) -> None:
         """Let some jobs return at their next checkpoint, or not begin."""
@@ -89,9 +91,9 @@ class Workers:
             told = [(worker, worker.job) for worker in self._all if worker.job in numbers]
         for worker, number in told:
             if not worker.is_new:  # else `_ask` tells it
-                worker.tell(number)
+                worker.send(number)
 
-    def wake(self) -> None:
+    def resume_all(self) -> None:
         """Let the workers go on, in case one has obeyed Ctrl-Z only after the command went on."""
         if sys.platform != "win32":
             for worker in [*self._all]:
@@ -104,10 +106,10 @@ class Workers:
             idle = [worker for worker in workers if worker.job is None]
             self._all.clear()
         started = [worker for worker in workers if worker.has_started and not worker.is_new]
-        end = time.monotonic() + GRACE
+        end = time.monotonic() + SHUTDOWN_GRACE_SECONDS
         try:
             for worker in started:
-                worker.tell(None)
+                worker.send(None)
             while any(one.process.poll() is None for one in started) and time.monotonic() < end:
                 time.sleep(0.001)
         finally:
@@ -135,20 +137,20 @@ class Workers:
             worker.job = number
             return worker
 
-    def _ask(self, worker: _Worker, order: Order, initializer: Initializer) -> Reply | None:
+    def _ask(self, worker: _Worker, order: JobRequest, initializer: Initializer) -> JobReply | None:
         """Return the reply of a worker to a job, or None if the worker dies."""
         reply, steps = None, 0
         try:
             if worker.is_new:
-                worker.tell(initializer)
+                worker.send(initializer)
                 worker.is_new = False
-            worker.tell(order, *self._stopped.intersection([order.number]))
-            while isinstance(report := worker.hear(), int):
+            worker.send(order, *self._stopped.intersection([order.number]))
+            while isinstance(report := worker.receive(), int):
                 with self._lock:
                     worker.has_started, steps = True, steps + report
-                    self.steps += report
-            if isinstance(report, Reply):
-                reply, report.steps = report, steps
+                    self.checkpoint_count += report
+            if isinstance(report, JobReply):
+                reply, report.checkpoint_count = report, steps
             return reply
         finally:
             with self._lock:
@@ -162,32 +164,32 @@ class Workers:
                 worker.close()
 
 
-def _cannot_start(reason: str) -> Reply:
-    return Reply.of_error(UsageError(f"no process can be started: {reason}; try --jobs 1"))
+def _cannot_start(reason: str) -> JobReply:
+    return JobReply.from_error(UsageError(f"no process can be started: {reason}; try --jobs 1"))
 
 
 class LocalPool(ThreadPool):
     """Pool of up to `size` new interpreters. Strings have the same hashes in all of them."""
 
     def __init__(self, size: int, initializer: Initializer = _nothing) -> None:
-        self._workers, self._initializer = Workers(), initializer
+        self._workers, self._initializer = WorkerSupervisor(), initializer
         super().__init__(size, self._workers.close)
         self._signals = contextlib.ExitStack()  # writing to a dead worker must not end this process
-        self._signals.enter_context(handling({"SIGPIPE": lambda number, frame: None}))
+        self._signals.enter_context(handle_signals({"SIGPIPE": lambda number, frame: None}))
 
     @property
-    def steps(self) -> int:
+    def checkpoint_count(self) -> int:
         """How often its jobs are known to have reached a checkpoint."""
-        return self._workers.steps
+        return self._workers.checkpoint_count
 
-    def room(self) -> int:
+    def capacity(self) -> int:
         """Return enough for short jobs not to wait for the caller."""
         return 4 * self._size
 
     def wait(self, pending: Collection[Future[_Result]]) -> set[Future[_Result]]:
         """Wait until a job is done, but only for a moment; return those that are."""
         if not (done := super().wait(pending)):
-            self._workers.wake()
+            self._workers.resume_all()
         return done
 
     def stop(self, pending: Iterable[Future[Any]]) -> None:
@@ -201,7 +203,9 @@ class LocalPool(ThreadPool):
 
     def _task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
         def task() -> Any:
-            return self._workers.do(Order(number, pickle.dumps(job)), self._initializer).result()
+            return self._workers.run_job(
+                JobRequest(number, pickle.dumps(job)), self._initializer
+            ).result()
 
         return task
 
@@ -215,15 +219,15 @@ class ElasticPool(LocalPool):
 
     def __init__(self, size: int, head_start: float, initializer: Initializer = _nothing) -> None:
         super().__init__(size, initializer)
-        self._began, self._head_start = time.monotonic(), 0 if FORKS else head_start
+        self._began, self._head_start = time.monotonic(), 0 if CAN_FORK else head_start
         self._is_used = size > 1
 
-    def room(self) -> int:
+    def capacity(self) -> int:
         """Return how many jobs may be running now."""
         elapsed = time.monotonic() - self._began
         if not self._is_used or elapsed < self._head_start:
             return 0
-        doublings = elapsed / (_COST_OF_FORK if FORKS else _COST_OF_START)
+        doublings = elapsed / (_COST_OF_FORK if CAN_FORK else _COST_OF_START)
         return min(self._size, 1 << min(int(doublings), self._size))
 
     def fall_back(self, error: BaseException) -> None:
@@ -231,7 +235,7 @@ class ElasticPool(LocalPool):
         self._is_used = False
 
     def _task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
-        if FORKS:  # in the caller's thread, which could otherwise be copied holding a lock
+        if CAN_FORK:  # in the caller's thread, which could otherwise be copied holding a lock
             unfinished = sum(not future.done() for future in [*self._unfinished])
             self._workers.fork(min(self._size, unfinished + 1), self._initializer)
         return super()._task(number, job)

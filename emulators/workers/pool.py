@@ -30,7 +30,7 @@ class WorkerLost(Exception):
 
     def __init__(self, how: str, place: SourceLocation | None = None) -> None:
         super().__init__(how)
-        self.place = place
+        self.location = place
 
 
 class Pool(Executor):
@@ -40,11 +40,11 @@ class Pool(Executor):
         self.shutdown(cancel_futures=True)
 
     @property
-    def steps(self) -> int:
+    def checkpoint_count(self) -> int:
         """How often its jobs are known to have reached a checkpoint."""
         return 0
 
-    def room(self) -> int:
+    def capacity(self) -> int:
         """Return how many unfinished jobs keep the pool busy."""
         return 1
 
@@ -61,7 +61,7 @@ class Pool(Executor):
         """Report a job that has failed only on a worker: the caller does the rest itself."""
         raise error
 
-    def completed(
+    def run_unordered(
         self, function: Callable[[_Job], _Result], jobs: Iterable[_Job]
     ) -> Iterator[tuple[_Job, Future[_Result]]]:
         """Return each job with its future when it is done. Jobs are taken as there is room."""
@@ -69,7 +69,7 @@ class Pool(Executor):
         pending: dict[Future[_Result], _Job] = {}
         while True:
             try:
-                for job in itertools.islice(waiting, max(0, self.room() - len(pending))):
+                for job in itertools.islice(waiting, max(0, self.capacity() - len(pending))):
                     pending[self.submit(function, job)] = job
                 if not pending:
                     return
@@ -110,7 +110,7 @@ class ThreadPool(Pool):
         self._numbers = itertools.count()
         self._unfinished: dict[Future[Any], int] = {}
 
-    def room(self) -> int:
+    def capacity(self) -> int:
         """Return one more than there are threads, so that none has to wait for the caller."""
         return self._size + 1
 
@@ -149,9 +149,9 @@ class ThreadPool(Pool):
         return [number for number in numbers if number is not None]
 
 
-class Purpose(NamedTuple):
-    """Words for errors: the `verb` for the work, its page in the `manual`, and a `comfort`."""
+class ClusterErrorText(NamedTuple):
+    """Words for errors: the `verb` for the work, its page in the `manual_page`, and a `recovery_hint`."""
 
     verb: str = "work"
-    manual: str = "docs/how-to/cluster.md"
-    comfort: str = ""
+    manual_page: str = "docs/how-to/cluster.md"
+    recovery_hint: str = ""

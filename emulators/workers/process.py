@@ -9,24 +9,24 @@ import threading
 from typing import IO
 
 from emulators.processes import child_process
-from emulators.workers.fork import Fork
+from emulators.workers.fork import ForkedProcess
 
 
 class WorkerProcess:
     """A child process as its parent sees it: a fork, or one that calls `main` of a module."""
 
-    def __init__(self, module: str | Fork) -> None:
-        self.process: Fork | subprocess.Popen[bytes] = (
-            child_process.start(module) if isinstance(module, str) else module
+    def __init__(self, module: str | ForkedProcess) -> None:
+        self.process: ForkedProcess | subprocess.Popen[bytes] = (
+            child_process.start_process(module) if isinstance(module, str) else module
         )
         self._lock = threading.Lock()
 
-    def tell(self, *orders: object) -> None:
+    def send(self, *orders: object) -> None:
         """Send some orders, unless the process is gone."""
-        with self._lock, contextlib.suppress(OSError, ValueError):  # `hear` says that it is gone
-            write(self.process.stdin, *orders)
+        with self._lock, contextlib.suppress(OSError, ValueError):  # `receive` says that it is gone
+            write_pickled(self.process.stdin, *orders)
 
-    def hear(self) -> object:
+    def receive(self) -> object:
         """Return the next report, or in words that the process has ended."""
         assert self.process.stdout is not None
         try:
@@ -43,7 +43,7 @@ class WorkerProcess:
                 pipe.close()
 
 
-def write(pipe: IO[bytes] | None, *things: object) -> None:
+def write_pickled(pipe: IO[bytes] | None, *things: object) -> None:
     """Send some objects through a pipe."""
     assert pipe is not None
     pipe.write(b"".join(map(pickle.dumps, things)))

@@ -17,15 +17,15 @@ from dataclasses import dataclass, field
 from typing import IO, Any, NamedTuple, NoReturn
 
 from emulators.base.errors import SourceLocation, describe
-from emulators.course.used_files import Use, UsedFiles
+from emulators.course.used_files import FileUse, FileUseTracker
 from emulators.processes import child_process
-from emulators.runs.signal_handlers import handling, suspend
-from emulators.runs.stuck_code import does_not_end, last_words
-from emulators.workers.file_bundle import FileBundle, Places
+from emulators.runs.signal_handlers import handle_signals, suspend_process
+from emulators.runs.stuck_code import describe_stuck_code, on_stuck_code
+from emulators.workers.file_bundle import BundlePaths, FileBundle
 from emulators.workers.pool import WorkerLost
-from emulators.workers.process import write
+from emulators.workers.process import write_pickled
 
-GRACE = 0.5
+SHUTDOWN_GRACE_SECONDS = 0.5
 """Seconds that a dismissed worker has to remove its temporary files."""
 _REPORT_EVERY = 0.2
 """Seconds after which a worker reports the steps of its job."""
@@ -33,18 +33,18 @@ _LONGEST_IDLE = 60.0
 """Seconds without a job after which a worker on a cluster ends: its client may be gone."""
 
 
-class Order(NamedTuple):
-    """A job with its number. The `call` is pickled, so that a failure to load it is the job's.
+class JobRequest(NamedTuple):
+    """A job with its number. The `pickled_call` is pickled, so that a failure to load it is the job's.
 
     Besides these a worker gets the number of a job that shall stop, and None when it is dismissed.
     """
 
     number: int
-    call: bytes
+    pickled_call: bytes
 
 
 @dataclass
-class Reply:
+class JobReply:
     """The pickled result of a job, or its exception, and the files that the worker has used.
 
     Before it a worker sends numbers of steps; the first, 0, says that it has started.
@@ -53,11 +53,11 @@ class Reply:
     outcome: bytes
     is_error: bool = False
     is_last: bool = False
-    uses: list[Use] = field(default_factory=list)
-    steps: int = 0
+    used_files: list[FileUse] = field(default_factory=list)
+    checkpoint_count: int = 0
 
     @classmethod
-    def of_error(cls, error: BaseException) -> Reply:
+    def from_error(cls, error: BaseException) -> JobReply:
         """Return the reply that raises an exception, or tells of one that cannot be sent."""
         try:
             pickle.loads(outcome := pickle.dumps(error))
@@ -73,18 +73,18 @@ class Reply:
         return outcome
 
 
-class Worker:
+class PoolWorker:
     """A worker, as seen from inside its process.
 
-    `places` says where the files of its bundle are. What is entered in `resources` lasts until the
+    `paths` says where the files of its bundle are. What is entered in `resources` lasts until the
     worker ends.
     """
 
     def __init__(self, orders: IO[bytes], replies: IO[bytes]) -> None:
-        self.places, self.resources = Places(), contextlib.ExitStack()
+        self.paths, self.resources = BundlePaths(), contextlib.ExitStack()
         self._orders, self._replies = orders, replies
-        self._waiting: queue.SimpleQueue[Order | None] = queue.SimpleQueue()
-        self._used: UsedFiles | None = None
+        self._waiting: queue.SimpleQueue[JobRequest | None] = queue.SimpleQueue()
+        self._used: FileUseTracker | None = None
         self._job: int | None = None
         self._stopped: set[int] = set()
         self._is_dismissed = False
@@ -100,17 +100,17 @@ class Worker:
     def watch_files(self) -> None:
         """Note from now on which files the jobs use."""
         if self._used is None:
-            self._used = UsedFiles()
+            self._used = FileUseTracker()
             self._used.watch_existence()
 
-    def uses(self) -> list[Use]:
+    def used_files(self) -> list[FileUse]:
         """Return the files that were used so far, by the paths that they have for the sender."""
-        return self.places.uses_at_home(self._used.uses()) if self._used else []
+        return self.paths.with_original_paths(self._used.uses()) if self._used else []
 
-    def leave(self, error: BaseException) -> NoReturn:
+    def exit_with_error(self, error: BaseException) -> NoReturn:
         """End this process at once, and let the present job raise an exception."""
         try:
-            self._reply(Reply.of_error(error), is_last=True)
+            self._reply(JobReply.from_error(error), is_last=True)
         finally:
             os._exit(0)
 
@@ -118,14 +118,18 @@ class Worker:
         """Do jobs until the worker is dismissed. Without an `initializer`, one is sent first."""
         self._take_signals()
         self._report()
-        with self.resources, handling({"SIGTSTP": suspend}), last_words(self._give_up):
+        with (
+            self.resources,
+            handle_signals({"SIGTSTP": suspend_process}),
+            on_stuck_code(self._give_up),
+        ):
             try:
                 initializer = initializer or pickle.load(self._orders)
                 threading.Thread(target=self._listen, name="orders", daemon=True).start()
                 initializer()
             except Exception as error:
-                self.leave(error)
-            patience = _LONGEST_IDLE if self.places.bundle.files else None
+                self.exit_with_error(error)
+            patience = _LONGEST_IDLE if self.paths.bundle.files else None
             while order := self._waiting.get(timeout=patience):
                 self._reply(self._done(order))
 
@@ -144,7 +148,7 @@ class Worker:
     def _listen(self) -> None:
         with contextlib.suppress(Exception):  # the parent is gone
             while (order := pickle.load(self._orders)) is not None:
-                if isinstance(order, Order):
+                if isinstance(order, JobRequest):
                     self._waiting.put(order)
                 else:
                     self._stopped.add(order)
@@ -154,43 +158,46 @@ class Worker:
             _thread.interrupt_main()
         else:  # this also ends a sleep
             signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
-        time.sleep(GRACE)
+        time.sleep(SHUTDOWN_GRACE_SECONDS)
         os._exit(0)
 
-    def _done(self, order: Order) -> Reply:
+    def _done(self, order: JobRequest) -> JobReply:
         try:
             self._job = order.number
-            return Reply(pickle.dumps(pickle.loads(order.call)()))
+            return JobReply(pickle.dumps(pickle.loads(order.pickled_call)()))
         except BaseException as error:
-            return Reply.of_error(error)
+            return JobReply.from_error(error)
         finally:
             self._job = None
 
     def _give_up(self, place: SourceLocation) -> None:
-        self.leave(WorkerLost(does_not_end(place), place))
+        self.exit_with_error(WorkerLost(describe_stuck_code(place), place))
 
-    def _reply(self, reply: Reply, is_last: bool = False) -> None:
-        reply.is_last, reply.uses = is_last, self.uses() if self.places.bundle.files else []
+    def _reply(self, reply: JobReply, is_last: bool = False) -> None:
+        reply.is_last, reply.used_files = (
+            is_last,
+            self.used_files() if self.paths.bundle.files else [],
+        )
         self._report(reply)
 
-    def _report(self, *replies: Reply) -> None:
-        write(self._replies, self._steps, *replies)
+    def _report(self, *replies: JobReply) -> None:
+        write_pickled(self._replies, self._steps, *replies)
         self._steps, self._reported = 0, time.monotonic()
 
 
-_worker: Worker | None = None
+_worker: PoolWorker | None = None
 
 
-def this_worker() -> Worker:
+def current_worker() -> PoolWorker:
     """Return the worker in which a job is running."""
     assert _worker is not None
     return _worker
 
 
-def unpack(bundle: FileBundle) -> None:
+def install_bundle(bundle: FileBundle) -> None:
     """Let this worker use the files of a bundle. Raises `UsageError`."""
-    worker = this_worker()
-    worker.places = worker.resources.enter_context(bundle.unpacked())
+    worker = current_worker()
+    worker.paths = worker.resources.enter_context(bundle.unpacked())
     worker.watch_files()
 
 
@@ -199,7 +206,7 @@ def main() -> NoReturn:
     _serve(child_process.take_standard_input(), child_process.take_standard_output(), None)
 
 
-def main_of_fork(initializer: Callable[[], object], orders: IO[bytes], replies: IO[bytes]) -> None:
+def forked_main(initializer: Callable[[], object], orders: IO[bytes], replies: IO[bytes]) -> None:
     """Be a worker in a fork, with the standard streams that a new interpreter would have."""
     gc.freeze()  # a collection would copy the parent's memory, and finalize its objects
     with (
@@ -216,7 +223,7 @@ def _serve(
     orders: IO[bytes], replies: IO[bytes], initializer: Callable[[], object] | None
 ) -> NoReturn:
     global _worker
-    _worker = Worker(orders, replies)
+    _worker = PoolWorker(orders, replies)
     try:
         _worker.serve(initializer)
     finally:

@@ -6,9 +6,9 @@ Usage: `python -m tests.contract.make_earlier_parts`, after a release has been r
 import json
 import subprocess
 
-from emulators.course.catalog import LECTURES
-from emulators.course.provided_code import ABSENT, EARLIER_PARTS
-from emulators.inspection.file_parts import parts_of
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.provided_code import ABSENT_FINGERPRINT, EARLIER_PARTS_FILE
+from emulators.inspection.file_parts import split_into_parts
 from tests.contract.published import FOLDER
 
 ROOT = FOLDER.parents[1]
@@ -30,18 +30,18 @@ def fingerprints(editions):
         for edition in editions:
             forms.update(binding.fingerprint for binding in edition.bindings.get(part, ()))
             if not edition.definitions(part):
-                forms.add(ABSENT)
+                forms.add(ABSENT_FINGERPRINT)
     return {part: " ".join(sorted(forms)) for part, forms in sorted(table.items())}
 
 
 def main():
     commits = [file.stem for file in (FOLDER / "releases").glob("*.json")]
-    for number in LECTURES:
-        if LECTURES.suite(number).is_file():
-            template = LECTURES.template(number)
+    for number in BUILTIN_COURSE:
+        if BUILTIN_COURSE.suite_path(number).is_file():
+            template = BUILTIN_COURSE.template_path(number)
             texts = released_templates(template.name, commits)
-            table = fingerprints([parts_of(text, template.stem) for text in texts])
-            path = LECTURES.declaration(number) / EARLIER_PARTS
+            table = fingerprints([split_into_parts(text, template.stem) for text in texts])
+            path = BUILTIN_COURSE.declaration_path(number) / EARLIER_PARTS_FILE
             path.write_text(json.dumps(table, indent=0) + "\n", "utf-8", newline="\n")
 
 

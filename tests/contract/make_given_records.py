@@ -10,7 +10,7 @@ import re
 import subprocess
 import tarfile
 
-from emulators.course.given_files import Given, encode, given_file
+from emulators.course.given_files import Manifest, encode_manifest, make_manifest_entry
 from tests.contract.published import FOLDER
 
 ROOT = FOLDER.parents[1]
@@ -36,12 +36,16 @@ def files_of(commit: str) -> dict[str, bytes]:
 
 def main() -> None:
     for commit, record in RECORDS.items():
-        known = {name: given_file(name, content) for name, content in files_of(commit).items()}
+        known = {
+            name: make_manifest_entry(name, content) for name, content in files_of(commit).items()
+        }
         files = {
             name: file if MERGED.fullmatch(name) else file._replace(packed="")
             for name, file in known.items()
         }
-        (ROOT / "lectures" / "released" / record).write_bytes(encode(Given(files, version="1.0")))
+        (ROOT / "lectures" / "released" / record).write_bytes(
+            encode_manifest(Manifest(files, version="1.0"))
+        )
 
 
 if __name__ == "__main__":

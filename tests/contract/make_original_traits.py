@@ -8,8 +8,8 @@ import json
 import subprocess
 import sys
 
-from emulators.course.catalog import LECTURES
-from emulators.course.template_choice import TRAITS, traits
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.template_choice import TRAITS_FILE, extract_traits
 
 
 def editions(repository, file):
@@ -26,8 +26,8 @@ def editions(repository, file):
 if __name__ == "__main__":
     for number in (1, 2, 4, 5, 6, 7, 8, 9, 10, 11, 12):
         texts = editions(sys.argv[1], f"exercises/exercise{number}.py")
-        found = (traits(ast.parse(text)).items() for text in texts)
+        found = (extract_traits(ast.parse(text)).items() for text in texts)
         written = ({name: " ".join(sorted(hashes)) for name, hashes in items} for items in found)
         lines = ",\n".join(dict.fromkeys(map(json.dumps, written)))
-        path = LECTURES.declaration(number) / TRAITS
+        path = BUILTIN_COURSE.declaration_path(number) / TRAITS_FILE
         path.write_text(f"[\n{lines}\n]\n", "utf-8", newline="\n")

@@ -4,7 +4,7 @@ import io
 
 import pytest
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading import Submission
 from emulators.grading.graded_run import graded_run
 from emulators.grading.grader import judged
@@ -123,7 +123,7 @@ def test_a_server_with_a_snapshot_shows_its_entries_at_their_indices():
 
 
 def test_the_captioned_run_tells_commits_and_the_entry_that_is_overwritten():
-    headlines = [plain(step.sentence) for step in captioned_run(LECTURES[18]).steps]
+    headlines = [plain(step.sentence) for step in captioned_run(BUILTIN_COURSE[18]).steps]
     assert {"Server 0 commits A", "Server 0 overwrites B"} <= {*headlines}
 
 

@@ -196,7 +196,7 @@ def test_a_device_that_works_in_a_thread_listens_meanwhile(algorithm, kind):
 def test_stress_finds_a_ring_whose_heartbeats_go_on_without_a_token(tmp_path):
     (mutant,) = (mutant for mutant in mutants(4) if mutant.name == "lost_token_stays_lost")
     config = RunConfig(4, "HeartbeatTokenRing", exercises=mutant.write(tmp_path))
-    assert stress(models_of(config), runs=10, effort=0).found.kind == ("carries_on",)
+    assert stress(models_of(config), runs=10, effort=0).found.signature == ("carries_on",)
 
 
 @pytest.mark.slow

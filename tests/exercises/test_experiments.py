@@ -6,14 +6,14 @@ import re
 import pytest
 
 from docs.lectures.pictures.draw_experiments import GIVEN, HERE, SOLVED, sweeps
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from tests.framework.commands import in_one_process
 
 SWEEPS = sweeps()
 TEXTS = {int(path.stem): path.read_text("utf-8") for path in HERE.parent.glob("[0-9][0-9].md")}
 LAWS = [
     (lecture.number, name, measure)
-    for lecture in LECTURES.values()
+    for lecture in BUILTIN_COURSE.values()
     for name, algorithm in lecture.algorithms.items()
     for measure in algorithm.laws
 ]

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.picture.marks import marks_of
 from tests.running import run
 
@@ -15,7 +15,7 @@ TWO_BOOKS = {"settings": {"NUMBER_OF_BOOKS": 2}}
 
 
 def shown(lecture, device):
-    marks = marks_of(LECTURES[lecture].picture.marks(device))
+    marks = marks_of(BUILTIN_COURSE[lecture].picture.marks(device))
     return {
         mark.name: [cell.text for cell in mark.cells] or mark.text or mark.numbers for mark in marks
     }
@@ -73,7 +73,7 @@ UNUSUAL = [None, -1, 2, True, "a", [], [None], ("a", 1), {1}, {0: ()}, {0: [[1],
 @pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("lecture", [0, 1, 2, 4, 5, 6, 7, 8, 9])
 def test_a_student_may_keep_anything_in_the_attributes(lecture):
-    draw, picture = random.Random(1), LECTURES[lecture].picture
+    draw, picture = random.Random(1), BUILTIN_COURSE[lecture].picture
 
     def holder(*contents):
         names = draw.sample(NAMES.split(), draw.choice((10, 40)))

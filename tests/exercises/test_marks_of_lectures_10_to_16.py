@@ -7,7 +7,7 @@ import pytest
 
 from emulators.cli.commands.watch import config_of_watched
 from emulators.cli.stepping.step_text import mark_in_words
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.page.watch_file import read_watch_file
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.marks import marks_of
@@ -32,8 +32,8 @@ SOLUTIONS = Path(__file__).parents[1] / "solutions"
     ],
 )
 def test_a_device_shows_what_it_knows_in_the_run_to_watch(lecture, step, device, marks):
-    path, _ = LECTURES.captioned_run(lecture)
-    config = config_of_watched(LECTURES[lecture], read_watch_file(path), path, SOLUTIONS)
+    path, _ = BUILTIN_COURSE.captioned_run_paths(lecture)
+    config = config_of_watched(BUILTIN_COURSE[lecture], read_watch_file(path), path, SOLUTIONS)
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
         view = lookahead.step(config, stepper, step).devices[device]
@@ -51,7 +51,7 @@ class Unusual:
 
 @pytest.mark.parametrize("lecture", range(10, 17))
 def test_state_that_is_kept_in_another_way_gives_no_marks(lecture):
-    picture = LECTURES[lecture].picture
+    picture = BUILTIN_COURSE[lecture].picture
     for content in (None, "text", {(): "far"}, object()):
         marks = marks_of(picture.marks(Unusual(content)))
         assert [mark.name for mark in marks if mark.name != "stored"] == []

@@ -10,11 +10,11 @@ import pytest
 
 from emulators.base.input_limits import read_toml
 from emulators.browser import answer
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.page import run_data
-from emulators.runs.default_checks import with_promises
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, prepared
-from emulators.stdlib.loader import PROJECT
+from emulators.stdlib.loader import PROJECT_ROOT
 from exercises.exercise15 import LEVELS, ClientWriteRequest
 from tests.framework.browser.page import ask
 from tests.running import run
@@ -26,7 +26,7 @@ OWN_COPY = (
     "self.store = (self.index, request.value); return ClientWriteResponse()",
 )
 ONLY_READS = ("return ClientReadResponse(None)", "pass")
-SOLUTIONS = PROJECT / "tests" / "solutions"
+SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 BRIEF = {"OPERATIONS_PER_CLIENT": 3}
 
 
@@ -35,7 +35,7 @@ def program(tmp_path):
     """Return what makes a folder with the template, whose nodes read and write in some way."""
 
     def written(read, write):
-        template = (PROJECT / "exercises" / "exercise15.py").read_text(encoding="utf-8")
+        template = (PROJECT_ROOT / "exercises" / "exercise15.py").read_text(encoding="utf-8")
         source = template.replace(READ, read).replace(WRITE, write)
         (tmp_path / "exercise15.py").write_text(source, encoding="utf-8")
         return tmp_path
@@ -47,8 +47,8 @@ def story_of(folder, **settings):
     settings = {**BRIEF, **settings}
     config = RunConfig(15, "ReplicationNetwork", "async", 8, 1, exercises=folder, settings=settings)
     recorder = run_data.RunRecorder()
-    with prepared(with_promises(config), observers=[recorder], quiet=True) as made:
-        recorder.watch(made.emulator, config.declaration.picture)
+    with prepared(with_default_checks(config), observers=[recorder], quiet=True) as made:
+        recorder.watch(made.emulator, config.declared_lecture.picture)
         return recorder.story(made.go())
 
 
@@ -125,7 +125,7 @@ def node():
 def test_a_node_shows_the_written_value_that_it_holds(node, attributes, shown, monkeypatch):
     for name, value in {"value": None, **attributes}.items():
         monkeypatch.setattr(node, name, value, raising=False)
-    assert LECTURES[15].picture.marks(node) == {"values": {"value": shown}}
+    assert BUILTIN_COURSE[15].picture.marks(node) == {"values": {"value": shown}}
 
 
 # -- on a web site
@@ -176,5 +176,5 @@ def test_the_game_is_good_only_for_a_register_that_answers(program):
 
 
 def test_the_site_calls_the_levels_as_the_exercise_does():
-    controls = read_toml(PROJECT / "lectures" / "lecture15_game" / "site.toml", "controls")
+    controls = read_toml(PROJECT_ROOT / "lectures" / "lecture15_game" / "site.toml", "controls")
     assert controls["field"][0]["names"] == [*LEVELS.values()]

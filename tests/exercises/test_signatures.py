@@ -12,7 +12,7 @@ import msgspec
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.Device import Device
 from emulators.stdlib.loader import Loader
 
@@ -116,7 +116,7 @@ def built(cls: type, signature: str, how: str) -> list[tuple[Any, dict[str, Any]
 
 
 def test_the_table_has_every_published_exercise_file():
-    files = [lecture.file for lecture in LECTURES.values() if lecture.number <= 12]
+    files = [lecture.file for lecture in BUILTIN_COURSE.values() if lecture.number <= 12]
     assert list(TABLE) == [file for file in files if file]
 
 

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.roles import roles_in
 from emulators.inspection.device_classes import find_algorithms
 from tests.exercises.pasting import pasted
@@ -17,7 +17,7 @@ from tests.untouched import changed
 KINDS = ["sync", "async"]
 FILES = {
     lecture.file: lecture.number
-    for lecture in LECTURES.values()
+    for lecture in BUILTIN_COURSE.values()
     if lecture.file and f"{lecture.file}.py" not in changed()
 }
 LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5, 18: 5, 20: 6}  # devices; all others need 2
@@ -25,8 +25,9 @@ LEFT_OUT = {"Application", "LayeredMulticast", "NoLock"}  # only extended; wrong
 RUNNABLE = [
     (number, name)
     for file, number in FILES.items()
-    for name in LECTURES[number].networks or find_algorithms(EXERCISES / f"{file}.py")
-    if name not in {*LEFT_OUT, *roles_in(LECTURES[number], EXERCISES / f"{file}.py")}
+    for name in BUILTIN_COURSE[number].fixed_size_algorithms
+    or find_algorithms(EXERCISES / f"{file}.py")
+    if name not in {*LEFT_OUT, *roles_in(BUILTIN_COURSE[number], EXERCISES / f"{file}.py")}
 ]
 TASKS = {  # how many places each of them says are not implemented yet; all others are complete
     (1, "Gossip"): 1,
@@ -163,7 +164,7 @@ def story(result):
 def test_a_solution_pasted_into_its_template_runs_as_the_reference_does(
     number, algorithm, kind, generation, tmp_path
 ):
-    file = LECTURES[number].file
+    file = BUILTIN_COURSE[number].file
     text = pasted(file, calls=generation == "calls")
     (tmp_path / f"{file}.py").write_text(text, encoding="utf-8")
     options = {"devices": 8, "max_rounds": 100, "max_time": 10, "max_messages": 500}

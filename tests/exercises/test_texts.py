@@ -5,14 +5,14 @@ import re
 import pytest
 
 from docs.lectures.pictures.draw_runs import RUNS, picture
-from emulators.course.catalog import LECTURES
-from emulators.stdlib.loader import PROJECT
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.stdlib.loader import PROJECT_ROOT
 
-FOLDER = PROJECT / "docs" / "lectures"
+FOLDER = PROJECT_ROOT / "docs" / "lectures"
 TEXTS = {path.stem: path.read_text(encoding="utf-8") for path in FOLDER.glob("[0-9][0-9].md")}
 COMMAND = re.compile(r" *\$ python3 exercise_runner\.py .*")
 CONSOLE = re.compile(r"^( *)```console\n(.*?)^\1```$", re.MULTILINE | re.DOTALL)
-WITH_FILE = [lecture for lecture in LECTURES.values() if lecture.file]
+WITH_FILE = [lecture for lecture in BUILTIN_COURSE.values() if lecture.file]
 LONG = 200
 """Lines of an exercise file from which on a reader needs to be told where to begin."""
 
@@ -26,7 +26,7 @@ def test_all_that_a_text_lets_one_type_is_a_command(number):
 
 def test_every_lecture_has_a_text_and_the_index_names_it():
     index = (FOLDER / "README.md").read_text(encoding="utf-8")
-    for lecture in LECTURES.values():
+    for lecture in BUILTIN_COURSE.values():
         assert f"{lecture.number:02}" in TEXTS
         (row,) = re.findall(
             rf"^\| \[{lecture.number}\]\({lecture.number:02}\.md\) .*$", index, re.MULTILINE
@@ -36,7 +36,7 @@ def test_every_lecture_has_a_text_and_the_index_names_it():
 
 @pytest.mark.parametrize("lecture", WITH_FILE, ids=lambda lecture: lecture.file)
 def test_the_text_of_a_long_file_says_at_which_of_its_classes_to_begin(lecture):
-    source = (PROJECT / "exercises" / f"{lecture.file}.py").read_text(encoding="utf-8")
+    source = (PROJECT_ROOT / "exercises" / f"{lecture.file}.py").read_text(encoding="utf-8")
     opening = TEXTS[f"{lecture.number:02}"].partition("\n## ")[0]
     named = re.findall(r"[Ss]tart with (?:the )?`([A-Z]\w*)`", " ".join(opening.split()))
     assert named or source.count("\n") <= LONG, "say: Start with `Class`."

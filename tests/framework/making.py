@@ -16,7 +16,7 @@ from emulators.MessageStub import MessageStub
 from emulators.stdlib.loader import Loader
 from emulators.SyncEmulator import SyncEmulator
 from emulators.trace.events import Trace
-from emulators.trace.recording import encode_lines, line_of_event
+from emulators.trace.recording import encode_lines, event_to_line
 
 both = pytest.mark.parametrize("emulator", [SyncEmulator, AsyncEmulator])
 """For what holds in both network types."""
@@ -48,7 +48,7 @@ class Ran:
     @property
     def events(self) -> list[bytes]:
         """The trace as it would be recorded, to be compared between runs."""
-        return [encode_lines([line_of_event(event)]) for event in self.trace]
+        return [encode_lines([event_to_line(event)]) for event in self.trace]
 
 
 def run(

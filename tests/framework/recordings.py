@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.run import RunConfig, prepared
 from tests.framework.commands import ROOT
@@ -60,7 +60,7 @@ def books_in(scratch: Path) -> Path:
 
 def cases() -> Iterator[Case]:
     """Return everything that can be run, but for exercises that a student has changed."""
-    lectures = [one for one in LECTURES.values() if f"{one.file}.py" not in changed()]
+    lectures = [one for one in BUILTIN_COURSE.values() if f"{one.file}.py" not in changed()]
     for folder, path in FOLDERS.items():
         for lecture in lectures:
             file = path / f"{lecture.file}.py"
@@ -73,7 +73,7 @@ def main_cases() -> list[Case]:
     """Return the main class of each lecture, in both networks."""
     first = {}
     for case in cases():
-        name = next(iter(LECTURES[case.lecture].networks), case.algorithm)
+        name = next(iter(BUILTIN_COURSE[case.lecture].fixed_size_algorithms), case.algorithm)
         first.setdefault((case.lecture, case.network), case._replace(algorithm=name))
     return list(first.values())
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from emulators.base.errors import StudentError, Unresponsive, describe, is_framework_file
-from emulators.simulation.findings import Findings
+from emulators.simulation.findings import Diagnostics
 
 
 def _innermost(error: BaseException) -> str:
@@ -24,7 +24,7 @@ def _innermost(error: BaseException) -> str:
 def watched() -> Iterator[list[str]]:
     """Collect the errors that arise in the framework's own code and are no rule of it."""
     found: list[str] = []
-    usual = Findings.report_error
+    usual = Diagnostics.report_error
 
     def fail(self: Any, port: Any, error: BaseException, *more: Any, **options: Any) -> None:
         if is_framework_file(_innermost(error)) and not isinstance(
@@ -34,5 +34,5 @@ def watched() -> Iterator[list[str]]:
         usual(self, port, error, *more, **options)
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Findings, "report_error", fail)
+        patch.setattr(Diagnostics, "report_error", fail)
         yield found

@@ -5,7 +5,7 @@ import pytest
 from benchmarks import grading, lectures, monitor, network, recording, throughput, unasked
 from benchmarks.measuring import rates
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.SyncEmulator import SyncEmulator
 
 
@@ -43,12 +43,12 @@ def test_the_cost_of_recording_is_measured(type_, tmp_path):
 
 
 def test_a_lecture_is_measured():
-    assert len(lectures.row(LECTURES[0], enough=0.0001)) == 9
+    assert len(lectures.row(BUILTIN_COURSE[0], enough=0.0001)) == 9
 
 
 @pytest.mark.slow
 def test_the_cost_of_judging_unasked_is_measured():
-    config = next(unasked.algorithms(LECTURES[0]))
+    config = next(unasked.algorithms(BUILTIN_COURSE[0]))
     assert unasked.of_command(config, goes=1) > 0 < unasked.of_large_run(config, goes=1)
 
 

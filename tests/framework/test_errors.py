@@ -9,11 +9,11 @@ from emulators.base.errors import (
     Failure,
     SourceLocation,
     StudentError,
-    group_reports,
+    format_grouped_failures,
     location_of_error,
 )
 from emulators.kernel.decisions import Recording
-from emulators.simulation.hints.advice import hint_of
+from emulators.simulation.hints.advice import hint_for_error
 from tests.framework.commands import ROOT
 
 HERE = Path(__file__).relative_to(ROOT).as_posix()
@@ -53,7 +53,7 @@ PLACE = SourceLocation(HERE, 1, "run")
 def test_the_same_mistake_of_many_is_one_short_report():
     same = [Failure(device, "in round 1", f"KeyError: {device}", PLACE) for device in range(100)]
     other = Failure(3, "in round 1", "it bent", PLACE)
-    first, second = group_reports([*same, other])
+    first, second = format_grouped_failures([*same, other])
     assert first.endswith("\n  the same in devices 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 and 89 more")
     assert second.startswith("Device 3 failed")
 
@@ -62,5 +62,7 @@ def test_the_same_mistake_of_many_is_one_short_report():
 
 
 def test_who_opens_a_file_of_the_project_from_elsewhere_is_told_where_to_start():
-    hints = [hint_of(FileNotFoundError(2, "", name)) for name in ("ex9data/books.zip", "no/such")]
+    hints = [
+        hint_for_error(FileNotFoundError(2, "", name)) for name in ("ex9data/books.zip", "no/such")
+    ]
     assert hints == ["start the run in the project folder, where ex9data/books.zip is", ""]

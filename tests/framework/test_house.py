@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from tests.untouched import changed
 from tests.windows_lacks import need_rust
 
@@ -127,8 +127,8 @@ def test_an_import_by_a_string_is_found(source):
 
 def test_the_engine_names_no_lecture():
     """Neither a number, nor a file, nor a class that a lecture declares stands in its code."""
-    names = {name for lecture in LECTURES.values() for name in lecture.algorithms}
-    names |= {*(lecture.file for lecture in LECTURES.values() if lecture.file), "ex9data"}
+    names = {name for lecture in BUILTIN_COURSE.values() for name in lecture.algorithms}
+    names |= {*(lecture.file for lecture in BUILTIN_COURSE.values() if lecture.file), "ex9data"}
     own = "|".join(names - {"Device", "WorkerDevice", "Server", "Store", "Election"})  # plain words
     named = re.compile(rf"\b({own})\b|(?i:lecture[ =!<>\"_]{{0,5}}(?!42\b)\d)")
     files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "site" / "src").rglob("*.py")]

@@ -147,7 +147,7 @@ def test_a_long_line_is_read_whole_up_to_its_limit(tmp_path, monkeypatch):
     for _ in range(2):  # the second one has to know the first for a recording
         assert command(*options, "--algorithm", "Long", *recorded).status == 0
     assert command(*options, "--replay", tmp_path / "run", "--quiet").status == 0
-    monkeypatch.setattr("emulators.base.input_limits.LINE_BYTES", 150_000)
+    monkeypatch.setattr("emulators.base.input_limits.MAX_LINE_BYTES", 150_000)
     assert "limit for a line" in refusal(*options, "--replay", tmp_path / "run")
 
 

@@ -11,7 +11,7 @@ from emulators.cli.commands.watch import config_of_watched
 from emulators.cli.options.parser import request_from
 from emulators.cli.options.run_options import parser
 from emulators.commands.run_request import RunRequest
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions
 from emulators.page.watch_file import WatchFile
@@ -62,7 +62,7 @@ def test_a_sweep_varies_it(option):
 def test_a_captioned_run_can_have_it(option, tmp_path):
     value = other_value(option)
     watched = WatchFile("PingPong", 3, "async", 1, tuple(option.words(value)))
-    assert getattr(config_of_watched(LECTURES[0], watched, tmp_path), option.name) == value
+    assert getattr(config_of_watched(BUILTIN_COURSE[0], watched, tmp_path), option.name) == value
 
 
 def test_a_request_is_made_again_from_its_words_and_from_its_json():

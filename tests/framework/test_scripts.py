@@ -16,7 +16,7 @@ import pytest
 from emulators.api.scripts import Network, Trace, UsageError, explore, grade, run, stress, sweep
 from emulators.api.students import Device, MessageStub
 from emulators.commands.given_classes import GivenClasses
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from exercises.demo import PingPong
 from tests.framework.commands import PING, ROOT, command, process
 from tests.solutions.exercise1 import Gossip, ImprovedGossip
@@ -261,7 +261,7 @@ def test_a_patched_constant_of_an_imported_class_gets_a_warning(monkeypatch, cap
 
 def test_every_reference_solution_is_taken_as_it_is(capsys):
     pytest.importorskip("cryptography")
-    for lecture in LECTURES.values():
+    for lecture in BUILTIN_COURSE.values():
         module = import_module(f"tests.solutions.{lecture.file}") if lecture.number else None
         for kind in (getattr(module, name, None) for name in lecture.algorithms):
             assert kind is None or GivenClasses([kind]).lecture is not None

@@ -262,7 +262,7 @@ def test_stress_gives_an_algorithm_its_rounds_without_a_warning():
     [(8, "GfsShadowNetwork"), (10, "SignedBlockchainNetwork"), (10, "AttackedBlockchainNetwork")],
 )
 def test_a_bonus_task_comes_to_its_end_with_the_usual_devices(lecture, algorithm):
-    solutions = current_course().solution(lecture).parent
+    solutions = current_course().solution_path(lecture).parent
     given = ("--lecture", lecture, "--algorithm", algorithm, "--exercises", solutions, "--seed", 1)
     assert "Finished: " in command(*given, "--quiet", "--max-rounds", 300).out
 

@@ -7,10 +7,10 @@ import pytest
 
 from emulators.api.students import Medium, WorkerDevice
 from emulators.course import manual
-from emulators.experiments.measures import GENERAL
+from emulators.experiments.measures import BUILTIN_MEASURES
 from emulators.handout import links
 from emulators.network.scenario import Network
-from emulators.runs.stepping.breakpoints import NAMES, mark_named, parse_condition
+from emulators.runs.stepping.breakpoints import CONDITION_NAMES, parse_condition, parse_mark_name
 from tests.framework.commands import ROOT
 from tests.framework.walking import stepper
 from tests.manual.pages import (
@@ -83,7 +83,9 @@ def test_students_get_every_page_that_their_lectures_and_their_manual_link_to():
 
 def test_the_contents_for_students_list_their_pages_and_no_others():
     listed = {f"docs/{file}" for file, _ in LINK.findall(manual.contents_for_students(ROOT))}
-    pages = {name for name in FOR_STUDENTS if name.endswith(".md")} - {*manual.PRINTED_BY_RELEASES}
+    pages = {name for name in FOR_STUDENTS if name.endswith(".md")} - {
+        *manual.PERMANENT_FORWARDING_PAGES
+    }
     assert listed == pages | {"docs/lectures/README.md"}
 
 
@@ -119,12 +121,12 @@ def test_every_key_of_a_scenario_is_listed():
 
 def test_every_measure_is_listed():
     page = text_of("docs/reference/measures.md")
-    assert [name for name in GENERAL if f"`{name}`" not in page] == []
+    assert [name for name in BUILTIN_MEASURES if f"`{name}`" not in page] == []
 
 
 def test_every_name_in_a_condition_is_listed():
     page = text_of("docs/reference/stepping.md")
-    assert [name for name in NAMES if not re.search(rf"`{name}(\[index\])?`", page)] == []
+    assert [name for name in CONDITION_NAMES if not re.search(rf"`{name}(\[index\])?`", page)] == []
 
 
 def test_every_listed_condition_can_be_evaluated():
@@ -136,7 +138,7 @@ def test_every_listed_condition_can_be_evaluated():
     results = [
         parse_condition(text)(walked.emulator, walked.last)
         for text in conditions
-        if not mark_named(text)
+        if not parse_mark_name(text)
     ]
     assert len(results) > 8
     assert set(results) <= {True, False}

@@ -6,12 +6,12 @@ import textwrap
 from collections import defaultdict
 from collections.abc import Hashable, Sequence
 
-from emulators.check.linearizability.search import is_plain_register
+from emulators.check.linearizability.search import is_read_write_register
 from emulators.check.linearizability.sequential_objects import (
     Operation,
     Register,
     SequentialSpecification,
-    hashable,
+    value_key,
 )
 from emulators.kernel.time_units import ROUND, seconds
 from emulators.operations import Invocation
@@ -41,7 +41,7 @@ def explain(
     if len(conflict) == 1:
         why = f"nothing that came before explains the response that device {last.client} receives"
     misfit = f"{last} of client {last.client} does not fit"
-    is_read = last.name == "read" and is_plain_register(conflict, specification)
+    is_read = last.name == "read" and is_read_write_register(conflict, specification)
     plainly = _wrong_read(last, conflict, specification.initial) if is_read else ""
     if refused is not None:
         call = Invocation(refused.name, refused.argument, refused.key)
@@ -63,10 +63,10 @@ def _wrong_read(read: Operation, conflict: Sequence[Operation], initial: Hashabl
     about: defaultdict[Hashable, list[Operation]] = defaultdict(list)
     for operation in [Operation(-1, "write", initial, None, -2, -1), *conflict]:
         if operation.name == "write":
-            about[hashable(operation.argument)].append(operation)
+            about[value_key(operation.argument)].append(operation)
         elif operation.end is not None:
-            about[hashable(operation.result)].append(operation)
-    old = about.pop(hashable(read.result))
+            about[value_key(operation.result)].append(operation)
+    old = about.pop(value_key(read.result))
     reads = f"device {read.client} reads {read.result}"
     reads += "" if read.key is None else f" for {read.key}"
     if _writes(old) != 1:

@@ -14,20 +14,24 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.check import subjects
-from emulators.check.guard import SafeProperty
+from emulators.check.guard import PropertyGuard
 from emulators.check.linearizability.describe_conflicts import explain
-from emulators.check.linearizability.search import relevant, search_for, values_of_operations
+from emulators.check.linearizability.search import (
+    make_search,
+    relevant_operations,
+    values_of_operations,
+)
 from emulators.check.linearizability.sequential_objects import (
     SPECIFICATIONS,
     History,
     Operation,
     Register,
     SequentialSpecification,
-    Specified,
+    SpecificationLike,
     specification_of,
 )
 from emulators.check.property import Property
-from emulators.start.file_locations import LENIENCY
+from emulators.start.file_locations import TIME_LIMIT_FACTOR
 from emulators.trace.events import AnyEvent, RawEvent
 
 if TYPE_CHECKING:
@@ -36,7 +40,7 @@ if TYPE_CHECKING:
 
 __all__ = ["Linearizable", "Linearization", "explain", "linearize"]
 
-VERDICT = 10.0 * LENIENCY
+SEARCH_TIMEOUT = 10.0 * TIME_LIMIT_FACTOR
 """Seconds after which a search without a verdict is given up. To make a conflict smaller may take
 half as long again."""
 _TURN = 500
@@ -64,7 +68,7 @@ class Linearization:
 def linearize(
     operations: Iterable[Operation],
     specification: SequentialSpecification | None = None,
-    patience: float = VERDICT,
+    patience: float = SEARCH_TIMEOUT,
 ) -> Linearization:
     """Search for an order of the operations that explains all their results.
 
@@ -77,12 +81,12 @@ def linearize(
     """
     specification = specification or Register()
     parts = _by_key(operations)
-    searches = {key: search_for(part, specification) for key, part in parts.items()}
+    searches = {key: make_search(part, specification) for key, part in parts.items()}
     orders: dict[Hashable, tuple[Operation, ...]] = {}
     deadline = time.monotonic() + patience
     while len(orders) < len(parts):
         for key in [key for key in parts if key not in orders]:
-            found = searches[key].go(_TURN)
+            found = searches[key].advance(_TURN)
             if found:
                 orders[key] = searches[key].order()
             elif found is False:
@@ -123,9 +127,9 @@ def _conflict(
     deadline = time.monotonic() + patience
 
     def fails(operations: Sequence[Operation]) -> bool:
-        search = search_for(operations, specification)
+        search = make_search(operations, specification)
         while time.monotonic() < deadline:
-            found = search.go(_TURN)
+            found = search.advance(_TURN)
             if found is not None:
                 return not found
         return False
@@ -164,7 +168,7 @@ def _smallest(
     Leaving out is allowed for reads, and for all that is about one thing: if there were an order
     with them, there would be one without.
     """
-    operations = list(relevant(operations, specification))
+    operations = list(relevant_operations(operations, specification))
     things = values_of_operations(operations, specification)
 
     def about(some: list[Hashable]) -> list[Operation]:
@@ -208,7 +212,7 @@ _MOST_FOLLOWED = 3
 """Those of them whose answers a report follows back: the last ones."""
 
 
-HINT = (
+STALE_ANSWER_HINT = (
     "follow the messages to see which device answered the last operation, and what it did not know"
 )
 """Advice that a subclass can take as its `hint`."""
@@ -251,7 +255,7 @@ class Linearizable(Property):
     """The hint for every violation. Set it in a subclass that knows the program."""
     vacuous = ("_history", "no client invoked an operation")
 
-    def __init__(self, specification: Specified = Register) -> None:
+    def __init__(self, specification: SpecificationLike = Register) -> None:
         super().__init__()
         self._specification = specification_of(specification)
         self._history = History()
@@ -261,11 +265,11 @@ class Linearizable(Property):
         self._ends: dict[Hashable, tuple[Any, frozenset[int]]] = {}
         """By key: the state after a valid order, and the starts of its pending operations."""
 
-    def attach_to(self, run: Simulation) -> Property | SafeProperty:
+    def attach_to(self, run: Simulation) -> Property | PropertyGuard:
         """Return what is to be told of a run: a guard, if the specification may make mistakes."""
         if type(self._specification) in SPECIFICATIONS.values():
             return super().attach_to(run)
-        return SafeProperty(self, raises=True).attach_to(run)
+        return PropertyGuard(self, raises=True).attach_to(run)
 
     def on_invoke(self, event: AnyEvent) -> None:
         """Note that a client begins an operation."""
@@ -319,7 +323,7 @@ class Linearizable(Property):
     def end(self, run: RunView) -> None:
         """Check the whole history of operations."""
         if self.violation is None and (len(self._history) > _MOST or self._early <= 0):
-            self._judge(VERDICT)
+            self._judge(SEARCH_TIMEOUT)
 
     def _judge(self, patience: float) -> Linearization:
         verdict = linearize(self._history.operations, self._specification, patience)
@@ -353,7 +357,7 @@ class Linearizable(Property):
         for refused in suspects[::-1][:_MOST]:
             pending = refused._replace(end=None, returned=None)
             operations = sorted([*history, pending], key=lambda operation: operation.start)
-            if search_for(operations, self._specification).go(_TURN):
+            if make_search(operations, self._specification).advance(_TURN):
                 return refused
         return None
 

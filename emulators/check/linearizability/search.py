@@ -23,21 +23,21 @@ from emulators.check.linearizability.sequential_objects import (
     Operation,
     Register,
     SequentialSpecification,
-    hashable,
+    value_key,
 )
 
 
-def search_for(
+def make_search(
     operations: Sequence[Operation], specification: SequentialSpecification
 ) -> _Search | _Clusters:
     """Choose the algorithm that looks for a linearization: a fast one if writes are unique."""
-    if is_plain_register(operations, specification):
+    if is_read_write_register(operations, specification):
         writes = [one for one in operations if one.name == "write"]
-        since = {hashable(one.argument): one.start for one in reversed(writes)}
-        since[hashable(specification.initial)] = -1
+        since = {value_key(one.argument): one.start for one in reversed(writes)}
+        since[value_key(specification.initial)] = -1
         is_once = len(since) == len(writes) + 1
         if is_once or any(
-            one.end is not None and since.get(hashable(one.result), one.end) >= one.end
+            one.end is not None and since.get(value_key(one.result), one.end) >= one.end
             for one in operations
             if one.name == "read"
         ):  # of a value that nobody has written
@@ -45,7 +45,7 @@ def search_for(
     return _Search(operations, specification)
 
 
-def is_plain_register(
+def is_read_write_register(
     operations: Iterable[Operation], specification: SequentialSpecification
 ) -> bool:
     """Return whether operations only read and write a register."""
@@ -65,14 +65,14 @@ class _Clusters:
     """
 
     def __init__(self, operations: Sequence[Operation], initial: Hashable) -> None:
-        clusters = {hashable(initial): [Operation(-1, "write", initial, None, -2, -1)]}
+        clusters = {value_key(initial): [Operation(-1, "write", initial, None, -2, -1)]}
         for one in operations:
             if one.name == "write":
-                clusters[hashable(one.argument)] = [one]
+                clusters[value_key(one.argument)] = [one]
         self._fits = True
         for one in sorted(operations, key=lambda one: one.start):
             if one.name == "read" and one.end is not None:
-                cluster = clusters.get(hashable(one.result))
+                cluster = clusters.get(value_key(one.result))
                 if cluster is None or one.end < cluster[0].start:
                     self._fits = False
                     return
@@ -100,7 +100,7 @@ class _Clusters:
             self._fits &= place < first_end
             self._places.append((place + 0.5, cluster))
 
-    def go(self, steps: int) -> bool:
+    def advance(self, steps: int) -> bool:
         """Return whether the operations have a valid order."""
         return self._fits
 
@@ -147,7 +147,7 @@ class _Search:
     ) -> None:
         self._specification = specification
         self._operations = sorted(
-            relevant(operations, specification),
+            relevant_operations(operations, specification),
             key=lambda one: (one.end is None, one.start if one.end is None else one.end),
         )
         self._completed = sum(one.end is not None for one in self._operations)
@@ -159,7 +159,7 @@ class _Search:
         self._seen: dict[Hashable, list[int]] = {}
         self._unread: Counter[Any] = Counter()  # reads of each value that are not taken
         self._unwritten: Counter[Any] = Counter()
-        if is_plain_register(self._operations, specification):
+        if is_read_write_register(self._operations, specification):
             for number in range(len(self._operations)):
                 self._count(number, 1)
         self._left = self._completed
@@ -182,7 +182,7 @@ class _Search:
         """Return the operations in the order that was found."""
         return tuple(self._operations[step.number] for step in self._steps)
 
-    def go(self, steps: int) -> bool | None:
+    def advance(self, steps: int) -> bool | None:
         """Continue the search; return whether there is an order, or None if that is not known
         yet.
         """
@@ -301,7 +301,7 @@ class _Search:
         self._next[self._before[node]] = self._before[self._next[node]] = node
 
 
-def relevant(
+def relevant_operations(
     operations: Sequence[Operation], specification: SequentialSpecification
 ) -> Iterable[Operation]:
     """Remove pending operations that cannot change the answer, such as reads."""

@@ -12,8 +12,8 @@ from collections.abc import Hashable
 from typing import Any, NamedTuple
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.check.mistakes import mistake_in, mistakes_of
-from emulators.trace.events import AnyEvent, Observer, is_of_framework
+from emulators.check.mistakes import errors_as_mistakes, mistake_at_definition
+from emulators.trace.events import AnyEvent, Observer, is_framework_class
 
 
 class Operation(NamedTuple):
@@ -95,8 +95,8 @@ class Register(SequentialSpecification):
     def about(self, operation: Operation) -> Hashable | None:
         """Return the value that is written or read."""
         if operation.name == "write":
-            return hashable(operation.argument)
-        return hashable(operation.result) if operation.name == "read" else None
+            return value_key(operation.argument)
+        return value_key(operation.result) if operation.name == "read" else None
 
 
 class Store(SequentialSpecification):
@@ -185,7 +185,7 @@ SPECIFICATIONS: dict[str, type[SequentialSpecification]] = {
     kind.__name__.lower(): kind for kind in (Register, Store, Counter, Queue, Stack, Lock)
 }
 """The specifications that have a name, as in ``--check linearizable=queue``."""
-Specified = str | SequentialSpecification | type[SequentialSpecification]
+SpecificationLike = str | SequentialSpecification | type[SequentialSpecification]
 
 
 def is_specification(value: object) -> bool:
@@ -193,16 +193,16 @@ def is_specification(value: object) -> bool:
     return issubclass(value if isinstance(value, type) else type(value), SequentialSpecification)
 
 
-def specification_of(given: Specified) -> SequentialSpecification:
+def specification_of(given: SpecificationLike) -> SequentialSpecification:
     """Return the specification for a name, a class or an object. Raises `PropertyMistake`."""
     if isinstance(given, str):
         if given not in SPECIFICATIONS:
             raise ValueError(f"no specification {given!r}; choose from {', '.join(SPECIFICATIONS)}")
         given = SPECIFICATIONS[given]
     if isinstance(given, type):
-        with mistakes_of(given.__init__, given):
+        with errors_as_mistakes(given.__init__, given):
             given = given()
-    return given if is_of_framework(type(given)) else _Checked(given)
+    return given if is_framework_class(type(given)) else _Checked(given)
 
 
 class _Checked(SequentialSpecification):
@@ -215,7 +215,7 @@ class _Checked(SequentialSpecification):
         self.initial, self.reads = self._state(own.initial), frozenset(own.reads)
 
     def _mistake(self, problem: str) -> Exception:
-        return mistake_in(problem, self._own.apply, type(self._own))
+        return mistake_at_definition(problem, self._own.apply, type(self._own))
 
     def _state(self, state: object) -> Hashable:
         try:
@@ -228,7 +228,7 @@ class _Checked(SequentialSpecification):
     def apply(self, state: Any, name: str, argument: Any) -> tuple[Any, Any]:
         """Return the next state and the result, in the form in which a history has results."""
         argument = copy.deepcopy(argument._value) if isinstance(argument, _Equal) else argument
-        with mistakes_of(self._own.apply, type(self._own)):
+        with errors_as_mistakes(self._own.apply, type(self._own)):
             answer: object = self._own.apply(state, name, argument)
         if not isinstance(answer, tuple) or len(answer) != 2:
             raise self._mistake(f"apply returns {answer!r:.40} for {name!r}, not (state, result)")
@@ -240,15 +240,15 @@ class _Checked(SequentialSpecification):
         """Return the value that an operation writes, reads or removes, or None."""
         if type(self._own).about.__module__ == __name__:  # a subclass may have other rules
             return None
-        with mistakes_of(self._own.about, type(self._own)):
+        with errors_as_mistakes(self._own.about, type(self._own)):
             return self._own.about(operation)
 
 
 def _item(operation: Operation, adds: str) -> Hashable | None:
     """Return the item that an operation adds or removes, or None if that is not known."""
     if operation.name == adds:
-        return hashable(operation.argument)
-    return None if operation.end is None else hashable(operation.result)
+        return value_key(operation.argument)
+    return None if operation.end is None else value_key(operation.result)
 
 
 class UnknownOperation(CannotTell, ValueError):
@@ -262,7 +262,7 @@ def _unknown(specification: SequentialSpecification, name: str) -> UnknownOperat
     )
 
 
-def hashable(value: Any) -> Hashable:
+def value_key(value: Any) -> Hashable:
     """Return a value in a tuple, so that None is different from no value."""
     return (_plain(value),)
 

@@ -14,7 +14,7 @@ from emulators.inspection.attributes import variables_of
 from emulators.inspection.readers import class_names
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import CALL, AnyEvent, RawEvent, named_envelope
+from emulators.trace.events import CALL, AnyEvent, RawEvent, as_envelope
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
@@ -458,7 +458,7 @@ class OneChosen(Property):
         """Note which acceptor accepts which proposal; a majority chooses the value."""
         if "AcceptMessage" not in class_names(event[3][4]):
             return
-        accept = named_envelope(event[3])
+        accept = as_envelope(event[3])
         number, value = frozen(accept.required("uid")), frozen(accept.required("value"))
         said = self.accepted.setdefault((number, value), set())
         if event[2] in said:
@@ -514,7 +514,7 @@ class OwnNumbers(Property):
         """Report a violation if two devices use the same proposal number."""
         if "PrepareMessage" not in class_names(event[3][4]):
             return
-        number, device = frozen(named_envelope(event[3]).required("uid")), event[2]
+        number, device = frozen(as_envelope(event[3]).required("uid")), event[2]
         owner = self.owners.setdefault(number, device)
         self._events.setdefault(number, event)
         if owner != device:

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from emulators.check import subjects as about
-from emulators.check.describe_violations import devices, wait
+from emulators.check.describe_violations import devices, wait_or_waits
 from emulators.check.property import Property
 from emulators.Device import serves
 from emulators.kernel.time_units import ROUND
@@ -91,7 +91,7 @@ class Deadlock(Property):
             self._report(quiet)
         elif run.deadlocked or run.standstill:
             self.violated(
-                f"{devices(run.standing)} {wait(run.standing)} forever, and no message can arrive",
+                f"{devices(run.standing)} {wait_or_waits(run.standing)} forever, and no message can arrive",
                 hint=(
                     "find the device that should have sent or released what the others are "
                     "waiting for"
@@ -110,7 +110,7 @@ class Deadlock(Property):
     def _report(self, quiet: int) -> None:
         waiting = sorted(self.waiting)
         self.violated(
-            f"{devices(waiting)} {wait(waiting)} for the critical section, no device is inside, "
+            f"{devices(waiting)} {wait_or_waits(waiting)} for the critical section, no device is inside, "
             f"no message is in transit, and nothing has happened for {quiet} rounds",
             *(self._asked[device] for device in waiting),
             about=map(about.device, waiting),

@@ -54,13 +54,13 @@ class Election(Property):
         """The devices that have announced themselves as the leader. A subclass that can read the
         messages adds them here.
         """
-        self.gone: dict[int, str] = {}
+        self.excluded: dict[int, str] = {}
 
     def begin(self, number_of_devices: int) -> None:
         """Leave out the devices that are named as failed."""
         super().begin(number_of_devices)
         failed = (device for device in self._failed or () if device in range(number_of_devices))
-        self.gone = dict.fromkeys(failed, "it is listed as failed")
+        self.excluded = dict.fromkeys(failed, "it is listed as failed")
 
     def on_send(self, event: AnyEvent) -> None:
         """Note that a device takes part in the election, because it sends."""
@@ -70,12 +70,12 @@ class Election(Property):
 
     def on_crash(self, event: AnyEvent) -> None:
         """Note that a crashed device takes part no more."""
-        self.gone[event[2]] = "it has crashed"
+        self.excluded[event[2]] = "it has crashed"
 
     def on_end(self, event: AnyEvent) -> None:
         """Note that a device has ended without sending anything."""
         if self._failed is None and event[2] not in self.active:
-            self.gone.setdefault(event[2], "it ends without sending anything")
+            self.excluded.setdefault(event[2], "it ends without sending anything")
 
     def leaders(self, run: RunView) -> dict[int, Any]:
         """Return a dictionary from the index of each participating device to the leader that it
@@ -83,7 +83,7 @@ class Election(Property):
 
         Raises `Missing` if no device has the attribute `leader`.
         """
-        living = [device for device in run.devices if device._id not in self.gone]
+        living = [device for device in run.devices if device._id not in self.excluded]
         if living and self._leader is leader_of and not any(map(_has_leader, living)):
             raise Missing(type(living[0]).__name__, "leader")
         known = {device._id: self._leader(device) for device in living}
@@ -91,12 +91,12 @@ class Election(Property):
         self._following = sum(leader is not None for leader in known.values())
         return known
 
-    def present_leaders(self, run: RunView) -> dict[int, Any]:
+    def current_leaders(self, run: RunView) -> dict[int, Any]:
         """Return the `leaders` but for the devices that follow a larger one which won and crashed.
 
         It may have told only some. These have yet to notice, while the others elect the next.
         """
-        failed = (device for device in run.devices if device._id in self.gone)
+        failed = (device for device in run.devices if device._id in self.excluded)
         fallen = [
             device._id
             for device in failed
@@ -108,7 +108,7 @@ class Election(Property):
             device: leader for device, leader in known if not (leader in fallen and leader > device)
         }
 
-    def beliefs(self, *believers: int) -> list[about.Subject]:
+    def leader_subjects(self, *believers: int) -> list[about.Subject]:
         """Return whom some devices take for the leader; the devices, if a function reads that."""
         if self._leader is not leader_of:
             return [about.device(device) for device in believers]
@@ -126,7 +126,7 @@ class Election(Property):
 
     def exempt(self) -> dict[int, str]:
         """Return the devices that take no part."""
-        return self.gone
+        return self.excluded
 
 
 class EveryoneKnows(Election):
@@ -157,7 +157,7 @@ class EveryoneKnows(Election):
                     f"there is no leader: what keeps device {first}, the largest, from becoming "
                     "leader?"
                 ),
-                about=[*self.beliefs(first), about.device(first)],
+                about=[*self.leader_subjects(first), about.device(first)],
             )
 
     def not_judged(self) -> str:
@@ -185,14 +185,14 @@ class OneLeader(Election):
 
     def end(self, run: RunView) -> None:
         """Report two devices that know different leaders."""
-        known = [pair for pair in self.present_leaders(run).items() if pair[1] is not None]
+        known = [pair for pair in self.current_leaders(run).items() if pair[1] is not None]
         for device, leader in known:
             first, first_leader = known[0]
             if leader != first_leader:
                 self.violated(
                     f"device {first} thinks that the leader is {first_leader}, but device "
                     f"{device} thinks that it is {leader}",
-                    about=self.beliefs(first, device),
+                    about=self.leader_subjects(first, device),
                 )
 
 
@@ -209,12 +209,12 @@ class RightLeader(Election):
 
     def end(self, run: RunView) -> None:
         """Report a leader that is not the largest of the devices that take part."""
-        leaders = self.present_leaders(run)
+        leaders = self.current_leaders(run)
         largest = max(leaders, default=-1)
         right = [None, largest, *(device for device in self.active if device > largest)]
         for device, leader in leaders.items():
             if leader not in right:
                 self.violated(
                     f"device {device} thinks that the leader is {leader}; the largest is {largest}",
-                    about=self.beliefs(device),
+                    about=self.leader_subjects(device),
                 )

@@ -8,13 +8,13 @@ from collections.abc import Callable
 from enum import Enum
 from typing import Any
 
-from emulators.check.mistakes import mistake_in
+from emulators.check.mistakes import mistake_at_definition
 from emulators.check.property import Property
-from emulators.check.what_was_read import Read, as_values, what_is_read
+from emulators.check.what_was_read import AttributeReads, reads_as_subjects, track_reads
 from emulators.trace.events import CHANGE, RawEvent
 
 Predicate = Callable[[list[Any]], object]
-IS_FALSE = "it is false"
+IS_FALSE_PREFIX = "it is false"
 """How the reason begins; "it" is the sentence of the invariant."""
 _MOST_SHOWN = 5
 """Devices, and attributes of each, in the reason of a violation."""
@@ -23,7 +23,7 @@ _MOST_RIVALS = 100
 
 
 class Invariant(Property):
-    """Base class of the properties that `invariant` makes: it asks its `function`."""
+    """Base class of the properties that `make_invariant` makes: it asks its `function`."""
 
     sealed = True
     function: Predicate
@@ -33,23 +33,27 @@ class Invariant(Property):
         holds = type(self).function(self.devices)
         if holds is None or hasattr(holds, "__next__"):
             what = "None" if holds is None else "a generator (is all(…) missing?)"
-            raise mistake_in(f"it returns {what}, not True or False", type(self).function)
+            raise mistake_at_definition(
+                f"it returns {what}, not True or False", type(self).function
+            )
         if not holds:
             changed = [event[2], *self._rival_of(event[2])] if event[0] == CHANGE else []
-            read = what_is_read(type(self).function, self.devices)
+            read = track_reads(type(self).function, self.devices)
             reason = self._reason(event, moment, changed, read)
-            self.violated(reason, about=as_values(read, changed))
+            self.violated(reason, about=reads_as_subjects(read, changed))
 
-    def _reason(self, event: RawEvent, moment: str, changed: list[int], read: Read) -> str:
+    def _reason(
+        self, event: RawEvent, moment: str, changed: list[int], read: AttributeReads
+    ) -> str:
         """Return a sentence on the devices that matter most, and a line with all that was read."""
         first = [index for index in changed or read if index in read][:_MOST_IN_SENTENCE]
         facts = " and ".join(_has(index, read[index], _MOST_IN_SENTENCE) for index in first)
         if facts and changed:
-            sentence = f"{IS_FALSE} when {facts}"
+            sentence = f"{IS_FALSE_PREFIX} when {facts}"
         elif changed:
-            sentence = f"{IS_FALSE} after a change of device {event[2]}"
+            sentence = f"{IS_FALSE_PREFIX} after a change of device {event[2]}"
         else:
-            sentence = f"{IS_FALSE} {moment}{f': {facts}' if facts else ''}"
+            sentence = f"{IS_FALSE_PREFIX} {moment}{f': {facts}' if facts else ''}"
         lines = [_has(index, read[index], _MOST_SHOWN) for index in sorted(read)]
         lines[_MOST_SHOWN:] = ["…"] * (len(lines) > _MOST_SHOWN)
         return f"{sentence}\n  {self.when(event)}{': ' * bool(lines)}{'; '.join(lines)}"
@@ -93,7 +97,7 @@ def _on_quiet(self: Invariant, event: RawEvent) -> None:
     self._require(event, "when the network is quiet")
 
 
-def invariant(function: Predicate) -> type[Invariant]:
+def make_invariant(function: Predicate) -> type[Invariant]:
     """Return the property that a function is true: always, or `when_quiet`."""
     handlers: dict[str, object] = {"on_change": _on_change, "on_crash": _on_crash}
     if getattr(function, "when_quiet", False):

@@ -70,7 +70,7 @@ class MutualExclusion(Property):
         return f"{_entries(self._entries)} by {workers}"
 
 
-class Waiting(Property):
+class WaitingProperty(Property):
     """Base class for properties of waiting devices: notes when each asked for the critical section.
 
     Who crashes or ends its run waits no more.
@@ -113,7 +113,7 @@ _OF_TIME = ("send", "receive", "lose")
 """Kinds of events that only move a deadline. In a search there is no time."""
 
 
-class EveryoneEnters(Waiting):
+class EveryoneEnters(WaitingProperty):
     """Checks the liveness of mutual exclusion (ME2): every device that asks enters in time.
 
     By default, a device may wait up to 20n + 50 rounds, where n is the number of devices. That is
@@ -185,7 +185,7 @@ class EveryoneEnters(Waiting):
             )
 
 
-class Fairness(Waiting):
+class Fairness(WaitingProperty):
     """Checks bounded bypass: while a device waits, each other device enters only a few times.
 
     While one device waits, each other device may enter at most 3 times. To change this limit, use
@@ -259,7 +259,7 @@ class Fairness(Waiting):
         return _entries(self._granted)
 
 
-class EntryOrder(Waiting):
+class EntryOrder(WaitingProperty):
     """Checks the ordering of mutual exclusion (ME3): requests are granted in happened-before order.
 
     If a device knew of another request when it made its own, either directly or through a chain of
@@ -273,10 +273,10 @@ class EntryOrder(Waiting):
 
     def __init__(self) -> None:
         super().__init__()
-        self.counts: dict[int, int] = {}  # device -> how often it has asked
-        self.asked: dict[int, int] = {}  # waiting device -> history of its request
+        self.request_counts: dict[int, int] = {}  # device -> how often it has asked
+        self.request_histories: dict[int, int] = {}  # waiting device -> history of its request
         self.histories: dict[int, int] = {}
-        self.stamps: dict[int, int] = {}  # number of a message -> its history
+        self.message_histories: dict[int, int] = {}  # number of a message -> its history
 
     def on_send(self, event: AnyEvent) -> None:
         """Attach the history of the sender to the message.
@@ -284,42 +284,42 @@ class EntryOrder(Waiting):
         Where a search gives equal messages one number, what is known is what all of them carry.
         """
         serial, history = event[3][1], self.histories.get(event[2], 0)
-        other = self.stamps.get(serial)
-        self.stamps[serial] = history if other is None else history & other
+        other = self.message_histories.get(serial)
+        self.message_histories[serial] = history if other is None else history & other
 
     def on_duplicate(self, event: AnyEvent) -> None:
         """Attach the history of the message to its duplicate."""
         copy = event[3]
-        stamp = self.stamps.get(getattr(copy, "original", copy[1]))
+        stamp = self.message_histories.get(getattr(copy, "original", copy[1]))
         if stamp is not None:
-            self.stamps[copy[1]] = stamp
+            self.message_histories[copy[1]] = stamp
 
     def on_lose(self, event: AnyEvent) -> None:
         """Forget the history of a lost message."""
-        self.stamps.pop(event[3][1], None)
+        self.message_histories.pop(event[3][1], None)
 
     def on_receive(self, event: AnyEvent) -> None:
         """Merge the history of the message into that of its receiver."""
-        if stamp := self.stamps.pop(event[3][1], 0):
+        if stamp := self.message_histories.pop(event[3][1], 0):
             self.histories[event[2]] = self.histories.get(event[2], 0) | stamp
 
     def on_ask(self, event: AnyEvent) -> None:
         """Note what a device knows when it asks for the critical section."""
         super().on_ask(event)
         device = event[2]
-        self.counts[device] = self.counts.get(device, 0) + 1
+        self.request_counts[device] = self.request_counts.get(device, 0) + 1
         history = self.histories.get(device, 0) | 1 << self._bit(device)
-        self.asked[device] = self.histories[device] = history
+        self.request_histories[device] = self.histories[device] = history
 
     def _bit(self, device: int) -> int:
         """Return the place of a device's latest request in a history."""
-        return (self.counts[device] - 1) * self.number_of_devices + device
+        return (self.request_counts[device] - 1) * self.number_of_devices + device
 
     def on_enter(self, event: AnyEvent) -> None:
         """Report a violation if a device that asked before this one still waits."""
         device = event[2]
-        known = self.asked.pop(device, 0)
-        for other in self.asked:
+        known = self.request_histories.pop(device, 0)
+        for other in self.request_histories:
             if known >> self._bit(other) & 1:
                 self.violated(
                     f"device {device} enters before device {other}, although it knew of that "
@@ -335,7 +335,7 @@ class EntryOrder(Waiting):
     def on_end(self, event: AnyEvent) -> None:
         """Forget a device that waits no more, because it has ended or crashed."""
         super().on_end(event)
-        self.asked.pop(event[2], None)
+        self.request_histories.pop(event[2], None)
 
     def looked_at(self) -> str:
         """Return how many entries were compared with the open requests."""

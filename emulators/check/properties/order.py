@@ -20,13 +20,13 @@ from emulators.trace.events import CALL, AnyEvent, RawEvent
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
-Seen = tuple[str, int, Hashable]
+SendOrDelivery = tuple[str, int, Hashable]
 _STEPS = {"send": "send", "receive": "deliver"}
-SENDING = frozenset({*_STEPS, CALL})
+VIEW_EVENT_KINDS = frozenset({*_STEPS, CALL})
 """All kinds of events that some view looks at."""
 
 
-class View(Protocol):
+class DeliveryView(Protocol):
     """Interface that says which events of a run are sends and deliveries of a content.
 
     `kinds` are those of the events that it looks at, `calls` the names of the calls. `verb` is the
@@ -37,14 +37,14 @@ class View(Protocol):
     calls: tuple[str, ...]
     verb: str
 
-    def see(self, event: RawEvent) -> Seen | None:
+    def see(self, event: RawEvent) -> SendOrDelivery | None:
         """Return "send" or "deliver" with the device and the content; None for other events."""
 
     def show(self, content: Hashable) -> str:
         """Return a content in words."""
 
 
-class Messages:
+class MessageView:
     """View in which each message is a content of its own, delivered when it is received.
 
     Told apart by their numbers, which no two messages may share.
@@ -54,7 +54,7 @@ class Messages:
     calls: tuple[str, ...] = ()
     verb = "receives"
 
-    def see(self, event: RawEvent) -> Seen | None:
+    def see(self, event: RawEvent) -> SendOrDelivery | None:
         """Identify contents by the number of their message."""
         kind = _STEPS.get(event[0])
         return (kind, event[2], event[3][1]) if kind else None
@@ -64,14 +64,14 @@ class Messages:
         return f"message {content}"
 
 
-class Broadcasts:
+class BroadcastView:
     """View in which equal messages from one device to several others are one content."""
 
     kinds = frozenset(_STEPS)
     calls: tuple[str, ...] = ()
     verb = "receives"
 
-    def see(self, event: RawEvent) -> Seen | None:
+    def see(self, event: RawEvent) -> SendOrDelivery | None:
         """Identify contents by class, sender and fields of the message, without its destination."""
         kind = _STEPS.get(event[0])
         if kind is None:
@@ -101,7 +101,7 @@ class Contents:
     def __init__(self, is_exact: bool = False) -> None:
         self.is_exact = is_exact
 
-    def see(self, event: RawEvent) -> Seen | None:
+    def see(self, event: RawEvent) -> SendOrDelivery | None:
         """Return the content of a call of `send` or `deliver`; None for other events."""
         if event[0] != CALL:
             return None
@@ -119,12 +119,14 @@ class Contents:
         return repr(content)
 
 
-MESSAGES, BROADCASTS = Messages(), Broadcasts()
+MESSAGES, BROADCASTS = MessageView(), BroadcastView()
 CONTENTS = Contents()
 """The default view of the properties of multicast: a `multicast.Contents` that is not exact."""
 
 
-def seen_among(view: View, event: RawEvent, sent: Collection[Hashable]) -> Seen | None:
+def seen_among(
+    view: DeliveryView, event: RawEvent, sent: Collection[Hashable]
+) -> SendOrDelivery | None:
     """Return what a view sees in an event: `("send", device, content)`,
     `("deliver", device, content)` or None.
 
@@ -147,21 +149,21 @@ def require_calls(judge: Property) -> None:
         raise Missing("the program", name, f"method {name}")
 
 
-class Ordered(Property):
+class OrderProperty(Property):
     """Base class for properties of the order in which contents are delivered.
 
-    `sent` and `delivered` are called with the event and what identifies the content. `repeated` are
+    `sent` and `check_delivery` are called with the event and what identifies the content. `repeated` are
     contents that applications have sent more than once: nobody knows which of them is delivered.
     """
 
-    def __init__(self, view: View) -> None:
+    def __init__(self, view: DeliveryView) -> None:
         super().__init__()
         self._view = view
         self.calls = view.calls
-        self.copies: dict[int, int] = {}  # number of a second copy -> that of the message
-        self.offered: set[Hashable] = set()
+        self.original_serials: dict[int, int] = {}  # number of a second copy -> that of the message
+        self.sent_contents: set[Hashable] = set()
         self.repeated: set[Hashable] = set()
-        self.given: set[tuple[int, Hashable]] = set()
+        self.deliveries: set[tuple[int, Hashable]] = set()
         self._sends: dict[Hashable, RawEvent] = {}
         self._gets: dict[tuple[int, Hashable], RawEvent] = {}
 
@@ -188,22 +190,22 @@ class Ordered(Property):
 
     def on_send(self, event: AnyEvent) -> None:
         """Note a content that is sent, or check the order of one that is delivered."""
-        seen = seen_among(self._view, event, self.offered)
+        seen = seen_among(self._view, event, self.sent_contents)
         if seen is None:
             return
         kind, device, content = seen
-        if self.copies and self._view is MESSAGES:
-            content = self.copies.get(event[3][1], content)
+        if self.original_serials and self._view is MESSAGES:
+            content = self.original_serials.get(event[3][1], content)
         if kind == "send":
-            if content not in self.offered:
-                self.offered.add(content)
+            if content not in self.sent_contents:
+                self.sent_contents.add(content)
                 self._sends[content] = event
-                self.sent(device, content, event)
+                self.note_send(device, content, event)
             elif self.calls:
                 self.repeated.add(content)
-        elif content in self.offered and (device, content) not in self.given:
-            self.delivered(device, content, event)
-            self.given.add((device, content))
+        elif content in self.sent_contents and (device, content) not in self.deliveries:
+            self.check_delivery(device, content, event)
+            self.deliveries.add((device, content))
             self._gets[device, content] = event
 
     on_receive = on_call = on_send
@@ -213,30 +215,30 @@ class Ordered(Property):
         copy = event[3]
         original = getattr(copy, "original", copy[1])
         if original != copy[1]:
-            self.copies[copy[1]] = self.copies.get(original, original)
+            self.original_serials[copy[1]] = self.original_serials.get(original, original)
 
     def hears(self, kind: str) -> bool:
         """Return whether events of a kind can matter, given what counts as a delivery."""
-        return kind in self._view.kinds or (kind not in SENDING and super().hears(kind))
+        return kind in self._view.kinds or (kind not in VIEW_EVENT_KINDS and super().hears(kind))
 
     def ignores(self, kind: str) -> bool:
         """Return whether events of a kind are neither sends nor deliveries in this view."""
-        return kind in SENDING and kind not in self._view.kinds
+        return kind in VIEW_EVENT_KINDS and kind not in self._view.kinds
 
-    def show(self, content: Hashable) -> str:
+    def format_content(self, content: Hashable) -> str:
         """Return a content in words."""
         return self._view.show(content)
 
-    def sent(self, device: int, content: Hashable, event: RawEvent) -> None:
+    def note_send(self, device: int, content: Hashable, event: RawEvent) -> None:
         """Note that a device sends a content. Subclasses override this."""
         raise NotImplementedError
 
-    def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
+    def check_delivery(self, device: int, content: Hashable, event: RawEvent) -> None:
         """Check a content that a device delivers. Subclasses override this."""
         raise NotImplementedError
 
 
-class Fifo(Ordered):
+class Fifo(OrderProperty):
     """Checks FIFO order: what one device sends is delivered in the order in which it was sent.
 
     By default, the property checks the order in which messages are received. In a multicast
@@ -250,16 +252,16 @@ class Fifo(Ordered):
     name = "fifo"
     sentence = "Messages from the same sender are delivered in the order in which they were sent."
 
-    def __init__(self, view: View = MESSAGES) -> None:
+    def __init__(self, view: DeliveryView = MESSAGES) -> None:
         super().__init__(view)
         self.numbers: dict[Hashable, tuple[int, int]] = {}
         self.newest: dict[tuple[int, int], tuple[int, Hashable]] = {}
 
-    def sent(self, device: int, content: Hashable, event: RawEvent) -> None:
+    def note_send(self, device: int, content: Hashable, event: RawEvent) -> None:
         """Number the contents of each sender."""
         self.numbers[content] = (device, len(self.numbers))
 
-    def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
+    def check_delivery(self, device: int, content: Hashable, event: RawEvent) -> None:
         """Report a content that is delivered after a later one of the same sender."""
         if content in self.repeated:
             return
@@ -269,8 +271,8 @@ class Fifo(Ordered):
             self.newest[sender, device] = (number, content)
             return
         self.violated(
-            f"device {device} {self._view.verb} {self.show(content)} of device {sender} "
-            f"{self.when(event)}, after {self.show(later)}, which device {sender} sent later",
+            f"device {device} {self._view.verb} {self.format_content(content)} of device {sender} "
+            f"{self.when(event)}, after {self.format_content(later)}, which device {sender} sent later",
             self._sends[content],
             self._sends[later],
             self._gets[device, later],
@@ -283,7 +285,7 @@ class Fifo(Ordered):
         )
 
 
-class Causal(Ordered):
+class Causal(OrderProperty):
     """Checks causal order: a message is delivered after all messages that happened before it.
 
     A message depends on everything that its sender had already sent or delivered, so causal order
@@ -299,30 +301,30 @@ class Causal(Ordered):
     name = "causal"
     sentence = "A message is delivered only after every message that could have caused it."
 
-    def __init__(self, view: View = MESSAGES) -> None:
+    def __init__(self, view: DeliveryView = MESSAGES) -> None:
         super().__init__(view)
         self.clocks: list[list[int]] = []
-        self.known: list[list[int]] = []
+        self.delivered_clocks: list[list[int]] = []
         self.stamps: dict[Hashable, tuple[int, tuple[int, ...]]] = {}
 
     def begin(self, number_of_devices: int) -> None:
         """Set all vector clocks to zero."""
         super().begin(number_of_devices)
         self.clocks = [[0] * number_of_devices for _ in range(number_of_devices)]
-        self.known = [[0] * number_of_devices for _ in range(number_of_devices)]
+        self.delivered_clocks = [[0] * number_of_devices for _ in range(number_of_devices)]
 
-    def sent(self, device: int, content: Hashable, event: RawEvent) -> None:
+    def note_send(self, device: int, content: Hashable, event: RawEvent) -> None:
         """Attach the vector clock of the sender to the content."""
         clock = self.clocks[device]
         clock[device] += 1
         self.stamps[content] = (device, tuple(clock))
 
-    def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
+    def check_delivery(self, device: int, content: Hashable, event: RawEvent) -> None:
         """Report a content that is delivered after another one which it has caused."""
         if content in self.repeated:
             return
         sender, stamp = self.stamps[content]
-        known, clock = self.known[device], self.clocks[device]
+        known, clock = self.delivered_clocks[device], self.clocks[device]
         if known[sender] >= stamp[sender]:
             self._report(device, content, event)
         for other, count in enumerate(stamp):
@@ -337,8 +339,8 @@ class Causal(Ordered):
             if receiver == device and self.stamps[other][1][sender] >= stamp[sender]
         )
         self.violated(
-            f"device {device} {self._view.verb} {self.show(content)} of device {sender} "
-            f"after {self.show(effect)} of device {self.stamps[effect][0]}, "
+            f"device {device} {self._view.verb} {self.format_content(content)} of device {sender} "
+            f"after {self.format_content(effect)} of device {self.stamps[effect][0]}, "
             "which it could have caused",
             self._sends[content],
             self._sends[effect],
@@ -353,7 +355,7 @@ Delivery = tuple[Hashable, int]
 """A content, and the how many-th time a device delivers it, from 1."""
 
 
-class TotalOrder(Ordered):
+class TotalOrder(OrderProperty):
     """Checks total order: no two devices deliver the same two messages in different orders.
 
     By default, the property checks the order in which messages are received, and treats equal
@@ -372,91 +374,96 @@ class TotalOrder(Ordered):
     sentence = "All devices that deliver two messages deliver them in the same order."
     safety = True
 
-    def __init__(self, view: View = BROADCASTS) -> None:
+    def __init__(self, view: DeliveryView = BROADCASTS) -> None:
         super().__init__(view)
-        self.times: Counter[Hashable] = Counter()
-        self.counts: Counter[tuple[int, Hashable]] = Counter()
-        self.places: dict[int, dict[Delivery, int]] = {}
+        self.send_counts: Counter[Hashable] = Counter()
+        self.delivery_counts: Counter[tuple[int, Hashable]] = Counter()
+        self.positions: dict[int, dict[Delivery, int]] = {}
         self.complete: dict[int, set[Delivery]] = {}
-        self.latest: dict[tuple[int, int], int] = {}
-        self.common: list[Delivery] | None = []  # while all deliver the beginning of one sequence
+        self.last_shared_position: dict[tuple[int, int], int] = {}
+        self.common_sequence: (
+            list[Delivery] | None
+        ) = []  # while all deliver the beginning of one sequence
 
     def on_send(self, event: AnyEvent) -> None:
         """Note a send, or compare a delivery with the order on other devices."""
-        seen = seen_among(self._view, event, self.times)
+        seen = seen_among(self._view, event, self.send_counts)
         if seen is None:
             return
         kind, device, content = seen
         if kind == "send":  # of a broadcast each message is sent, and it is one
-            self.times[content] = self.times[content] + 1 if self.calls else 1
+            self.send_counts[content] = self.send_counts[content] + 1 if self.calls else 1
             return
-        count = self.counts.get((device, content), 0) + 1
-        if count > self.times[content]:
+        count = self.delivery_counts.get((device, content), 0) + 1
+        if count > self.send_counts[content]:
             return  # it is delivered too often, which is no question of order
-        self.counts[device, content] = count
+        self.delivery_counts[device, content] = count
         one = (content, count)
-        mine = self.places.setdefault(device, {})
+        mine = self.positions.setdefault(device, {})
         is_common = self._follows_the_others(len(mine), one)
         mine[one] = len(mine)
         self._gets[device, one] = event
-        if count == self.times[content]:
+        if count == self.send_counts[content]:
             self.complete.setdefault(device, set()).add(one)
-        if self.times[content] == 1 and not is_common:
+        if self.send_counts[content] == 1 and not is_common:
             self._compare(device, one)
 
     on_receive = on_call = on_send
 
     def _follows_the_others(self, place: int, delivery: Delivery) -> bool:
         """Return whether all devices still deliver one sequence, and need not be compared."""
-        common = self.common
+        common = self.common_sequence
         if common is None:
             return False
         if place == len(common):
             common.append(delivery)
-        if common[place] == delivery and self.times[delivery[0]] == 1:
+        if common[place] == delivery and self.send_counts[delivery[0]] == 1:
             return True
-        self.common = None
-        for (device, mine), (other, theirs) in permutations(self.places.items(), 2):
+        self.common_sequence = None
+        for (device, mine), (other, theirs) in permutations(self.positions.items(), 2):
             if mine and theirs:
-                self.latest[device, other] = min(len(mine), len(theirs)) - 1
+                self.last_shared_position[device, other] = min(len(mine), len(theirs)) - 1
         return False
 
     def _compare(self, device: int, one: Delivery) -> None:
         """Report two devices that deliver two contents in different orders.
 
-        `latest` of (one, other) is the last place in the order of `other` of anything that both
+        `last_shared_position` of (one, other) is the last place in the order of `other` of anything that both
         have: what comes to `one` now must not be before it.
         """
-        mine = self.places[device]
-        for other, theirs in self.places.items():
+        mine = self.positions[device]
+        for other, theirs in self.positions.items():
             if other == device or one not in theirs:
                 continue
-            if theirs[one] < self.latest.get((device, other), -1):
+            if theirs[one] < self.last_shared_position.get((device, other), -1):
                 first = next(before for before in mine if theirs.get(before, -1) > theirs[one])
                 self._report(device, other, first, one)
-            self.latest[device, other] = max(self.latest.get((device, other), -1), theirs[one])
-            self.latest[other, device] = mine[one]
+            self.last_shared_position[device, other] = max(
+                self.last_shared_position.get((device, other), -1), theirs[one]
+            )
+            self.last_shared_position[other, device] = mine[one]
 
     def not_judged(self) -> str:
         """Return why no two orders could be compared."""
-        lists = sum(len(places) > 1 for places in self.places.values())
+        lists = sum(len(places) > 1 for places in self.positions.values())
         return super().not_judged() or ("" if lists > 1 else "only one device has an order")
 
     def end(self, run: RunView) -> None:
         """Report two devices whose deliveries are in different orders at the end of the run."""
-        repeated = max(self.times.values(), default=0) > 1
+        repeated = max(self.send_counts.values(), default=0) > 1
         for device, other in combinations(self.complete, 2) if repeated else ():
             known: dict[Hashable, int] = {}
             for content, count in self.complete[device] & self.complete[other]:
                 known[content] = max(count, known.get(content, 0))
-            order = [one for one in self.places[device] if one[1] <= known.get(one[0], 0)]
+            order = [one for one in self.positions[device] if one[1] <= known.get(one[0], 0)]
             for first, second in pairwise(order):
-                if self.places[other][first] > self.places[other][second]:
+                if self.positions[other][first] > self.positions[other][second]:
                     self._report(device, other, first, second)
 
     def _report(self, device: int, other: int, first: Delivery, second: Delivery) -> None:
         shown = [
-            self.show(content) + (f" (number {count})" if self.times[content] > 1 else "")
+            self.format_content(content)
+            + (f" (number {count})" if self.send_counts[content] > 1 else "")
             for content, count in (first, second)
         ]
         self.violated(

@@ -12,11 +12,17 @@ from typing import TYPE_CHECKING
 
 from emulators.check import subjects as about
 from emulators.check.describe_violations import devices
-from emulators.check.properties.order import CONTENTS, SENDING, View, require_calls, seen_among
+from emulators.check.properties.order import (
+    CONTENTS,
+    VIEW_EVENT_KINDS,
+    DeliveryView,
+    require_calls,
+    seen_among,
+)
 from emulators.check.property import Property, frozen
 from emulators.check.slowest_message import longest_way
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import CALL, AnyEvent, Event, RawEvent, named, named_envelope
+from emulators.trace.events import CALL, AnyEvent, Event, RawEvent, as_envelope, as_event
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
@@ -27,13 +33,13 @@ ADDRESSED = "addressed"
 """A value for `members` that defines the group as all devices to which a message with the content
 is sent.
 """
-PATIENCE = 30
+DELIVERY_TIMEOUT_ROUNDS = 30
 """Rounds of 0.1 virtual seconds that a content may be on its way …"""
 _QUICK = 10 * ROUND
 """… for each so many ticks that the slowest message takes."""
 _KEPT = 1_000
 """Received messages that are kept for a report."""
-LATELY = 10
+RECENT_ROUNDS = 10
 """Rounds in which a device that works has received something."""
 
 
@@ -49,7 +55,10 @@ class Multicast(Property):
     """
 
     def __init__(
-        self, view: View = CONTENTS, members: Members | str | None = None, patience: int = PATIENCE
+        self,
+        view: DeliveryView = CONTENTS,
+        members: Members | str | None = None,
+        patience: int = DELIVERY_TIMEOUT_ROUNDS,
     ) -> None:
         super().__init__()
         self._view = view
@@ -107,17 +116,17 @@ class Multicast(Property):
         """Return whether events of a kind can matter, given what counts as a delivery."""
         if kind == "send" and self._members == ADDRESSED:
             return True
-        return kind in self._view.kinds or (kind not in SENDING and super().hears(kind))
+        return kind in self._view.kinds or (kind not in VIEW_EVENT_KINDS and super().hears(kind))
 
     def _note_addressed(self, event: RawEvent) -> None:
         """Note which devices a content is sent to."""
-        for part in map(frozen, named_envelope(event[3]).carried()):
+        for part in map(frozen, as_envelope(event[3]).carried()):
             if self.times.get(part) == 1:
                 self.addressed.setdefault(part, set()).add(event[3][3])
 
     def sending(self, content: Hashable) -> Event:
         """Return the event in which an application has first sent a content."""
-        return named(self._events[content, -1])
+        return as_event(self._events[content, -1])
 
     def members(self, run: RunView, content: Hashable) -> Collection[int]:
         """Return the devices that have to deliver a content."""
@@ -147,10 +156,10 @@ class Multicast(Property):
         members = set(self.members(run, content))
         return sorted(members - set(self.given.get(content, ())) - self.crashed)
 
-    def arrivals(self, device: int, content: Hashable) -> list[RawEvent]:
+    def receive_events(self, device: int, content: Hashable) -> list[RawEvent]:
         """Return the events in which a device has received a content, as far as they are kept."""
         got = (one for one in self._received if one[2] == device)
-        return [one for one in got if content in map(frozen, named_envelope(one[3]).carried())]
+        return [one for one in got if content in map(frozen, as_envelope(one[3]).carried())]
 
     def undelivered(self, device: int, content: Hashable) -> list[about.Subject]:
         """Return the subjects of a content that a device has not delivered.
@@ -159,12 +168,14 @@ class Multicast(Property):
         """
         everybody = () if content in self.given else range(self.number_of_devices)
         holders = [*dict.fromkeys([device, *everybody])][:3]
-        received = [about.ignored(one) for at in holders for one in self.arrivals(at, content)[:1]]
+        received = [
+            about.ignored(one) for at in holders for one in self.receive_events(at, content)[:1]
+        ]
         return [*received, about.missing(device, "deliver") if self.calls else about.device(device)]
 
-    def where_it_is(self, device: int, content: Hashable) -> str:
+    def undelivered_hint(self, device: int, content: Hashable) -> str:
         """Return a hint: whether a device has received a content, if that is known."""
-        if self.arrivals(device, content):
+        if self.receive_events(device, content):
             return f"device {device} received it: why does it not deliver it?"
         if type(content) is not str or not 0 < len(self._received) < _KEPT:
             return ""
@@ -182,7 +193,7 @@ class Multicast(Property):
 
     def is_busy(self, run: RunView) -> bool:
         """Return whether a device still handles old messages: then it is slow, not wrong."""
-        lately = run.time - LATELY * ROUND
+        lately = run.time - RECENT_ROUNDS * ROUND
         self._is_busy = any(
             envelope.arrives < lately <= self._heard.get(envelope.destination, -1)
             for envelope in run.in_transit()
@@ -217,7 +228,7 @@ class Integrity(Multicast):
 
     def ignores(self, kind: str) -> bool:
         """Return whether events of a kind are neither sends nor deliveries in this view."""
-        return kind in SENDING and kind not in self._view.kinds
+        return kind in VIEW_EVENT_KINDS and kind not in self._view.kinds
 
     def _delivers(self, device: int, content: Hashable) -> str:
         return f"device {device} {self._view.verb} {self._view.show(content)}"
@@ -281,7 +292,7 @@ class Validity(Multicast):
                 self.violated(
                     f"device {sender} has sent {self._view.show(content)} but has not delivered it",
                     sent,
-                    hint=self.where_it_is(sender, content),
+                    hint=self.undelivered_hint(sender, content),
                     about=self.undelivered(sender, content),
                 )
 
@@ -339,7 +350,7 @@ class Agreement(Multicast):
                     f"{devices(missing)} {'has' if len(missing) == 1 else 'have'} not",
                     self._events.get((content, -1), first),
                     first,
-                    hint=self.where_it_is(missing[0], content),
+                    hint=self.undelivered_hint(missing[0], content),
                     about=self.undelivered(missing[0], content),
                 )
 

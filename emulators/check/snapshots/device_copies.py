@@ -7,11 +7,11 @@ from enum import Enum
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.kernel.this_thread import in_this_thread
+from emulators.kernel.this_thread import thread_state
 
 if TYPE_CHECKING:
     from emulators.check.snapshots.plain_snapshot import PlainSnapshot
-    from emulators.check.snapshots.value_snapshot import Snapshot, Translation
+    from emulators.check.snapshots.value_snapshot import ClassTranslator, ValueSnapshot
 
 
 class DeviceCopies(Mapping[int, Any]):
@@ -23,8 +23,8 @@ class DeviceCopies(Mapping[int, Any]):
     def __init__(
         self,
         indices: Callable[[], Collection[int]],
-        snapshot: Callable[[int], Snapshot | PlainSnapshot],
-        translate: Translation | None = None,
+        snapshot: Callable[[int], ValueSnapshot | PlainSnapshot],
+        translate: ClassTranslator | None = None,
     ) -> None:
         self._indices, self._snapshot, self._translate = indices, snapshot, translate
         self.copies: dict[int, Any] = {}
@@ -63,13 +63,13 @@ class DeviceCopies(Mapping[int, Any]):
         return snapshot.summary[1]
 
 
-def shown_devices() -> Mapping[int, Any]:
+def visible_devices() -> Mapping[int, Any]:
     """Return the devices for the property that is at work."""
-    devices: Mapping[int, Any] = in_this_thread.active[2]
+    devices: Mapping[int, Any] = thread_state.active[2]
     return devices
 
 
-def translation_into(modules: Iterable[ModuleType]) -> Translation:
+def make_class_translator(modules: Iterable[ModuleType]) -> ClassTranslator:
     """Return a translation of classes into those with the same names in some modules.
 
     In the replay of real processes each device has loaded the files for itself.

@@ -2,7 +2,7 @@
 
 A device is looked at before each of its events, and has seldom changed. So each attribute is kept
 with shallow copies of the collections in it, and one comparison tells that all are as they were.
-Any other device gets a `Snapshot`, which takes many times as long.
+Any other device gets a `ValueSnapshot`, which takes many times as long.
 """
 
 from __future__ import annotations
@@ -16,16 +16,16 @@ from operator import is_
 from typing import Any
 
 from emulators.check.snapshots.value_snapshot import (
-    Snapshot,
-    Translation,
-    copy_of_medium,
-    plain_slots,
+    ClassTranslator,
+    ValueSnapshot,
+    copy_medium,
+    pure_python_slots,
     snapshot_of,
 )
-from emulators.inspection.attributes import IMMUTABLE, UNKNOWN, class_attribute
+from emulators.inspection.attributes import IMMUTABLE_TYPES, UNKNOWN, class_attribute
 from emulators.Medium import Medium, Timer
-from emulators.trace.copies import all_immutable, is_frozen
-from emulators.trace.events import is_of_framework
+from emulators.trace.copies import all_immutable, is_deeply_immutable
+from emulators.trace.events import is_framework_class
 
 _DEEPEST = 20
 _MOST_FAILURES = 12
@@ -83,7 +83,7 @@ class _Attribute:
             return False
         function, items = self.recipe
         is_same = function is list.copy and all(map(is_, items, value))
-        return is_same and all(map(is_frozen, value[len(items) :]))
+        return is_same and all(map(is_deeply_immutable, value[len(items) :]))
 
     def _keep(self, collection: Any) -> Any:
         self.originals.append(collection)
@@ -92,14 +92,14 @@ class _Attribute:
 
     def _part(self, value: Any, seen: set[int], depth: int) -> Any:
         kind: Any = type(value)
-        if kind in IMMUTABLE or isinstance(value, Enum) or is_frozen(value):
+        if kind in IMMUTABLE_TYPES or isinstance(value, Enum) or is_deeply_immutable(value):
             return value
         if id(value) in seen or depth > _DEEPEST:
             raise _NotPlain
         seen.add(id(value))
         if kind is list or kind is set or kind is deque:
             copied = self._keep(value)
-            if all_immutable(map(type, value)) or all(map(is_frozen, value)):
+            if all_immutable(map(type, value)) or all(map(is_deeply_immutable, value)):
                 return [kind.copy, copied]
             if kind is set:
                 raise _NotPlain
@@ -118,16 +118,18 @@ class _Attribute:
         kind: Any = type(value)
         if kind is Timer:  # a copy only says whether it runs
             return [_object, (kind, [dict, {"is_running": self._keep(vars(value))["is_running"]}])]
-        is_simple = plain_slots(kind) == () and kind.__dictoffset__ and not callable(value)
-        if not is_simple or is_of_framework(kind) or kind.__module__ == "logging":
+        is_simple = pure_python_slots(kind) == () and kind.__dictoffset__ and not callable(value)
+        if not is_simple or is_framework_class(kind) or kind.__module__ == "logging":
             raise _NotPlain
         return [_object, (kind, self._of_table(vars(value), seen, depth))]
 
     def _of_table(self, table: dict[Any, Any], seen: set[int], depth: int) -> list[Any]:
         copied = self._keep(table)
-        if not all_immutable(map(type, table)) and not all(map(is_frozen, table)):
+        if not all_immutable(map(type, table)) and not all(map(is_deeply_immutable, table)):
             raise _NotPlain
-        if all_immutable(map(type, table.values())) or all(map(is_frozen, table.values())):
+        if all_immutable(map(type, table.values())) or all(
+            map(is_deeply_immutable, table.values())
+        ):
             return [dict, copied]
         return [_table, {key: self._part(item, seen, depth + 1) for key, item in table.items()}]
 
@@ -147,14 +149,14 @@ class PlainSnapshot:
         self, device: Any, before: PlainSnapshot | None, names: tuple[str, ...] = ()
     ) -> None:
         self._device, self.names, own = device, names, vars(device)
-        self.medium: Medium = before.medium if before else copy_of_medium(device._medium)
+        self.medium: Medium = before.medium if before else copy_medium(device._medium)
         self.attributes: dict[str, _Attribute] = {}
         earlier = before.attributes if before else {}
         self._values = [*map(own.get, names, _ABSENT)] if names else own.copy()
         recipes = {name: own[name] for name in names if name in own} if names else own.copy()
         originals, copies = [], []
         for name, value in recipes.items():
-            if type(value) not in IMMUTABLE:
+            if type(value) not in IMMUTABLE_TYPES:
                 known = earlier.get(name)
                 if not known or known.value is not value or known.originals != known.copies:
                     known = _Attribute(value, known)
@@ -166,7 +168,7 @@ class PlainSnapshot:
         self.summary: tuple[object, Any] | None = None
         self.key = recipes, device._finished, device._id, device._number_of_devices
 
-    def shows(self, device: Any) -> bool:
+    def is_up_to_date(self, device: Any) -> bool:
         """Return whether it is of a device, which is still as it was."""
         if device is not self._device or device._finished is not self.key[1]:
             return False
@@ -177,7 +179,7 @@ class PlainSnapshot:
         except Exception:  # the `__eq__` of a student's class
             return False
 
-    def copy(self, translate: Translation | None = None) -> Any:
+    def copy(self, translate: ClassTranslator | None = None) -> Any:
         """Return a new copy of the device."""
         recipes, finished, index, number_of_devices = self.key
         made, own = object.__new__(type(self._device)), recipes.copy()
@@ -189,14 +191,14 @@ class PlainSnapshot:
         _set(made, "_finished", finished)
         _set(made, "_id", index)
         _set(made, "_number_of_devices", number_of_devices)
-        return made if translate is None else Snapshot(made).copy(translate)
+        return made if translate is None else ValueSnapshot(made).copy(translate)
 
 
 _set = object.__setattr__
 _SLOTS = ("_medium", "_finished", "_id", "_number_of_devices")
 
 
-class Lens:
+class SnapshotCache:
     """Takes the snapshots of one run, for all its properties. With `names` they need only those
     attributes, so that it does not matter how often the others change, or what they hold.
     """
@@ -207,12 +209,12 @@ class Lens:
         self._failures: dict[type, int] = defaultdict(int)
         """By class: how often its devices have not been plain, since one last was."""
 
-    def snapshot(self, index: int, device: Any) -> Snapshot | PlainSnapshot:
+    def snapshot(self, index: int, device: Any) -> ValueSnapshot | PlainSnapshot:
         """Return a device as it is now. Raises `CannotTell` where that is not possible."""
         kind: Any = type(device)
         if self._failures[kind] < _MOST_FAILURES:
             known, last = self._last.get(index) or (None, None)
-            if last is not None and last.shows(device):
+            if last is not None and last.is_up_to_date(device):
                 return last
             try:
                 if last is None or known is not device:
@@ -227,7 +229,7 @@ class Lens:
 
     def _first(self, device: Any) -> PlainSnapshot:
         kind: Any = type(device)
-        if {*(plain_slots(kind) or ())} != {*_SLOTS}:
+        if {*(pure_python_slots(kind) or ())} != {*_SLOTS}:
             raise _NotPlain
         return PlainSnapshot(device, None, self.names if _are_stored(kind, self.names) else ())
 

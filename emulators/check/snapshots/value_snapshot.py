@@ -18,21 +18,21 @@ from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import StudentError, describe
 from emulators.EmulatorStub import EmulatorStub
 from emulators.inspection.attributes import (
-    IMMUTABLE,
+    IMMUTABLE_TYPES,
     attributes_of,
     is_written_in_python,
     set_attributes,
-    slots,
+    slots_of,
 )
 
-Translation = Callable[[Any], Any]
+ClassTranslator = Callable[[Any], Any]
 """Returns what stands in a copy for a class, a function or a member of an enumeration."""
 _ENGINE = tuple(
     f"emulators.{part}." for part in ("kernel", "simulation", "stdlib", "processes", "explore")
 )
 
 
-class Snapshot:
+class ValueSnapshot:
     """A value as it was at one moment; snapshots of equal values have the same `key`.
 
     A function with a closure could reach the original, so copies have it only `with_closures`.
@@ -48,27 +48,27 @@ class Snapshot:
         self.summary: tuple[object, Any] | None = None
         self.key = (file.getvalue(), *map(_identity, writer.shared))
 
-    def shows(self, value: object) -> bool:
+    def is_up_to_date(self, value: object) -> bool:
         """Return False: only a new snapshot tells whether the value is still as it was."""
         return False
 
-    def copy(self, translate: Translation | None = None) -> Any:
+    def copy(self, translate: ClassTranslator | None = None) -> Any:
         """Return a new copy of the value."""
         reader = _Reader(io.BytesIO(self.key[0]))  # type: ignore[arg-type]
         reader.shared = self._shared if translate is None else [*map(translate, self._shared)]
         return reader.load()
 
 
-def snapshot_of(device: object, what: str = "a device") -> Snapshot:
+def snapshot_of(device: object, what: str = "a device") -> ValueSnapshot:
     """Return a snapshot of a device. Raises `CannotTell` where that is not possible."""
     try:
-        return Snapshot(device)
+        return ValueSnapshot(device)
     except Exception as error:
         hint = "store a long linked structure as a list"
         raise CannotTell(f"{what} cannot be copied: {describe(error)}", hint) from None
 
 
-def copy_of_medium(medium: Any) -> Any:
+def copy_medium(medium: Any) -> Any:
     """Return a copy of a medium, as a snapshot would make it; without one, if that is enough."""
     own = {name: value for name, value in vars(medium).items() if name not in _DIRECT}
     if not own.keys() <= _OF_MEDIUM:
@@ -81,9 +81,9 @@ def copy_of_medium(medium: Any) -> Any:
 _OF_MEDIUM = frozenset({"_id", "_emulator", "_in_seconds", "_clock", "_roles"})
 
 
-def private_subject(subject: Any, translate: Translation | None = None) -> Any:
+def copy_event_subject(subject: Any, translate: ClassTranslator | None = None) -> Any:
     """Return a copy of the subject of an event, such as an envelope."""
-    if type(subject) in IMMUTABLE:
+    if type(subject) in IMMUTABLE_TYPES:
         return subject
     return snapshot_of(subject, "an event").copy(translate)
 
@@ -159,9 +159,9 @@ def _identity(thing: Any) -> Hashable:
 
 
 @lru_cache(maxsize=256)
-def plain_slots(kind: Any) -> tuple[str, ...] | None:
+def pure_python_slots(kind: Any) -> tuple[str, ...] | None:
     """Return the slots of a class that is all written in Python; None for any other."""
-    return tuple(slots(kind)) if is_written_in_python(kind) else None
+    return tuple(slots_of(kind)) if is_written_in_python(kind) else None
 
 
 _BLANK = object.__new__
@@ -206,7 +206,7 @@ class _Writer(pickle.Pickler):
 
     def _of_object(self, value: Any) -> Any:
         kind = type(value)
-        if plain_slots(kind) is None:  # type: ignore[arg-type]
+        if pure_python_slots(kind) is None:  # type: ignore[arg-type]
             try:
                 made = value.__reduce_ex__(4)
             except Exception:

@@ -53,7 +53,7 @@ def show(options: argparse.Namespace) -> ExploreResult | int:
             raise KeyboardInterrupt
         for line in () if options.json else result.lines(not options.quiet, options.show_all):
             print(line)
-        if example is not None and example.unsaved:
-            print(f"Not saved: {example.unsaved}", file=sys.stderr)
+        if example is not None and example.save_error:
+            print(f"Not saved: {example.save_error}", file=sys.stderr)
         conclude(result, options, has_page=scratch is not None)
     return result

@@ -15,7 +15,7 @@ from emulators.cli.terminal.presenter import Printer
 from emulators.commands.grade import GradeListener, GradeResult, NotGraded, grade
 from emulators.commands.grade_request import BACK, CLASS, LIMITS, OWN, ClassRequest, GradeRequest
 from emulators.commands.result import CommandResult
-from emulators.course.earlier_templates import ORIGINAL, OURS
+from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.grading.grader import Judging
 from emulators.grading.reports import text_and_json as words
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS
@@ -158,7 +158,7 @@ class _Printer(Printer, GradeListener):
         self._judging, self._unprinted = judging, [case.name for case in cases]
         template = judging.template
         if template == ORIGINAL or (template and not self.options.quiet):
-            other = OURS if template == ORIGINAL else ORIGINAL
+            other = CURRENT_TEMPLATE if template == ORIGINAL else ORIGINAL
             advice = "" if self.options.template else f" (if not: --template {other})"
             print(f"{words.about_template(template)}{advice}")
         if remark := judging.submission.remark:

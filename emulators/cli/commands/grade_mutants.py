@@ -12,7 +12,7 @@ from emulators.grading.mutants import Mutant, mutants, write_seed
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import suite
-from emulators.start.progress import Progress, counted
+from emulators.start.progress import Progress, with_progress
 
 _MARKS = {
     Outcome.PASSED: ".",
@@ -51,7 +51,9 @@ def write_seeds(lecture: int) -> int:
     A seed that still does stays.
     """
     chosen = _of(lecture)
-    seeds = {mutant: _seed(mutant) for mutant in counted("Looking for seeds", chosen, "mutants")}
+    seeds = {
+        mutant: _seed(mutant) for mutant in with_progress("Looking for seeds", chosen, "mutants")
+    }
     for mutant, seed in seeds.items():
         if seed is not None:
             write_seed(mutant, seed)

@@ -6,8 +6,8 @@ from pathlib import Path
 
 from emulators.base.usage_error import UsageError
 from emulators.cli.options.parser import confirm, simple_parser
-from emulators.processes.history import DAMAGE, GlobalHistory, join_parts
-from emulators.runs.prepared_run import open_for_writing
+from emulators.processes.history import CORRUPTION_ERRORS, GlobalHistory, join_history_parts
+from emulators.runs.prepared_run import open_recording_for_writing
 from emulators.start.file_locations import command
 from emulators.trace.recording import write_recording
 
@@ -30,20 +30,23 @@ def main(arguments: list[str]) -> int:
     options = parser.read(arguments)
     if options.file in options.parts:
         raise UsageError(f"join: {options.file} is a part; name the recording to write first")
-    header, ended, histories = join_parts(options.parts)
+    header, ended, histories = join_history_parts(options.parts)
     try:
         merged = GlobalHistory(histories, header.devices, [])
-    except DAMAGE:
+    except CORRUPTION_ERRORS:
         raise UsageError("join: a part is damaged: record the run again") from None
-    header.options |= {"lives": [life.as_list() for life in merged.lives], "end": merged.end}
-    with open_for_writing(options.file) as target:
-        write_recording(target.file, header, merged.lines(ended))
-        target.finish()
+    header.options |= {
+        "lives": [life.as_list() for life in merged.incarnations],
+        "end": merged.end_time,
+    }
+    with open_recording_for_writing(options.file) as target:
+        write_recording(target.file, header, merged.recording_lines(ended))
+        target.commit()
     if problem := merged.find_inconsistency():
         raise UsageError(f"join: the parts do not fit together: {problem}")
     confirm(
         options,
-        f"{options.file}: {len(merged.items)} decisions and events of {header.devices} devices",
+        f"{options.file}: {len(merged.entries)} decisions and events of {header.devices} devices",
     )
     confirm(options, f"Run it again: {command('--replay', options.file)}")
     return 0

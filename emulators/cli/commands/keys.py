@@ -9,7 +9,7 @@ from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
 from emulators.cli.options.parser import confirm, simple_parser
 from emulators.options.values import whole_number
-from emulators.processes.rendezvous import public_file, secret_file, write_keys
+from emulators.processes.rendezvous import public_key_file, secret_key_file, write_keys
 
 
 def main(arguments: list[str]) -> int:
@@ -25,13 +25,17 @@ def main(arguments: list[str]) -> int:
     options = parser.read(arguments)
     if options.devices < 2:
         raise UsageError(f"a network needs at least 2 devices, not {options.devices}")
-    input_limits.at_most(options.devices, input_limits.PROCESSES, "devices in real processes")
+    input_limits.check_limit(
+        options.devices, input_limits.MAX_PROCESSES, "devices in real processes"
+    )
     write_keys(options.folder, options.devices)
     last = options.devices - 1
-    confirm(options, f"Public keys, for every machine: {public_file(options.folder, 0)} … {last}")
+    confirm(
+        options, f"Public keys, for every machine: {public_key_file(options.folder, 0)} … {last}"
+    )
     confirm(
         options,
-        f"Secret keys, each for its own machine only: {secret_file(options.folder, 0)} … {last}",
+        f"Secret keys, each for its own machine only: {secret_key_file(options.folder, 0)} … {last}",
     )
     if sys.platform == "win32":
         print(

@@ -5,12 +5,12 @@ from __future__ import annotations
 import os
 from typing import TYPE_CHECKING
 
-from emulators.base.usage_error import missing_folder
+from emulators.base.usage_error import missing_folder_error
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.course.roles import roles_in
 from emulators.inspection.device_classes import find_algorithms
-from emulators.start.course_folders import brings_lectures
+from emulators.start.course_folders import defines_lectures
 
 if TYPE_CHECKING:
     import argparse
@@ -51,7 +51,7 @@ def print_if_asked(options: argparse.Namespace) -> bool:
 def _config(options: argparse.Namespace) -> RunConfig:
     from emulators.runs.config import RunConfig
 
-    folder = options.exercises or current_course().exercises
+    folder = options.exercises or current_course().exercises_folder
     return RunConfig(options.lecture, options.algorithm, exercises=folder)
 
 
@@ -65,16 +65,18 @@ def print_lectures(exercises: Path | None = None, number: int | None = None) -> 
     if os.path.isfile(folder):
         _print_classes(Lecture() if number is None else course.lecture(number), folder)
         return
-    has_own = exercises is None and brings_lectures(course.folder)
+    has_own = exercises is None and defines_lectures(course.folder)
     if not has_own and not os.path.isdir(folder):
-        raise missing_folder(folder)
-    for lecture in course.usable() if number is None else [course.lecture(number, exercises)]:
+        raise missing_folder_error(folder)
+    for lecture in (
+        course.valid_lectures() if number is None else [course.lecture(number, exercises)]
+    ):
         print(f"Lecture {lecture.number}: {lecture.title}")
         file = os.path.join(folder, f"{lecture.file}.py")
         if not lecture.file:
             print("    no exercise in this framework: see its text")
         elif has_own and not os.path.isfile(file):
-            _print_classes(lecture, str(course.template(lecture.number)))
+            _print_classes(lecture, str(course.template_path(lecture.number)))
         else:
             _print_classes(lecture, file)
     for known in course if number is None else ():
@@ -108,12 +110,12 @@ def _parts(lecture: Lecture, classes: list[str], roles: dict[str, str]) -> dict[
 
 def _print_declared(config: RunConfig) -> None:
     """Print what a lecture says about one algorithm."""
-    from emulators.runs.program import check
-    from emulators.runs.unsuitable_runs import only_a_role
+    from emulators.runs.program import validate_config
+    from emulators.runs.unsuitable_runs import describe_role_only
 
-    check(config)
-    lecture, known = config.declaration, config.declared
-    if role := only_a_role(config):
+    validate_config(config)
+    lecture, known = config.declared_lecture, config.declared_algorithm
+    if role := describe_role_only(config):
         print(f"{config.heading}\n    {role}")
         return
     rounds, seconds, messages = lecture.limits

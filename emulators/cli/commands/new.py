@@ -5,19 +5,19 @@ from __future__ import annotations
 import argparse
 from pathlib import Path
 
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError, warn
 from emulators.cli.commands import update_exercises
 from emulators.cli.options.parser import Parser, confirm, simple_parser, warn_of_ignored
 from emulators.commands.hints import first_runs
-from emulators.course.catalog import LECTURES
-from emulators.course.editor_settings import editor_settings
-from emulators.course.given_files import RECORD, Given, digest, encode
-from emulators.course.update.plan import Plan
-from emulators.course.update.sources import Source, installed_package
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.editor_settings import editor_settings_files
+from emulators.course.given_files import MANIFEST_NAME, Manifest, content_digest, encode_manifest
+from emulators.course.update.plan import UpdatePlan
+from emulators.course.update.sources import UpdateSource, read_installed_package
 from emulators.course.update.student_folder import StudentFolder
 from emulators.options.values import natural_number, path
-from emulators.start.file_locations import INSTALLED, ORIGINALS, command
+from emulators.start.file_locations import IS_INSTALLED, PROVIDED_COURSE_DIR, command
 
 _PURPOSES = {
     "docs": "the lecture texts, with tasks and hints",
@@ -39,24 +39,26 @@ def main(arguments: list[str]) -> int:
     warn_of_ignored(options, ("allow_older",), "without --update")
     if update_exercises.preview(options):
         return 0
-    if not INSTALLED:
-        raise UsageError(f"new: the exercises are already in {ORIGINALS}{update_exercises.hint()}")
+    if not IS_INSTALLED:
+        raise UsageError(
+            f"new: the exercises are already in {PROVIDED_COURSE_DIR}{update_exercises.hint()}"
+        )
     _copy(options, StudentFolder(path(options.folder or ".")))
     return 0
 
 
 def _copy(options: argparse.Namespace, folder: StudentFolder) -> None:
     """Copy the files that are missing, and say of which others the package has newer versions."""
-    source = installed_package()
+    source = read_installed_package()
     given = _given_by_package(folder, source)
-    missing = [name for name in source.contents if not folder.has(name)]
+    missing = [name for name in source.contents if not folder.exists(name)]
     try:
         for name in missing:
             (folder.path / name).parent.mkdir(parents=True, exist_ok=True)
-            write_whole(folder.path / name, source.contents[name])
-        for name, content in editor_settings(folder.path).items():
-            if not (folder.has(name) or folder.has_framework):
-                write_whole(folder.path / name, content)
+            write_atomically(folder.path / name, source.contents[name])
+        for name, content in editor_settings_files(folder.path).items():
+            if not (folder.exists(name) or folder.has_framework):
+                write_atomically(folder.path / name, content)
     except OSError as error:
         where = error.filename or folder.path
         raise UsageError(f"new: cannot write {where}: {error.strerror}") from None
@@ -70,40 +72,46 @@ def _copy(options: argparse.Namespace, folder: StudentFolder) -> None:
     confirm(options, *(f"  {name:<12}{purpose}" for name, purpose in _purposes(source)))
     there = "" if place == Path.cwd() else f"cd {folder.path}, then "
     confirm(options, f"Start with: {there}{command(*first_runs()[0], '--type', 'async')}")
-    if given is not None and not source.given.is_older_than(given):
-        update_exercises.announce(options, Plan(folder, given, source), source.given)
+    if given is not None and not source.manifest.is_older_than(given):
+        update_exercises.announce(options, UpdatePlan(folder, given, source), source.manifest)
 
 
-def _given_by_package(folder: StudentFolder, source: Source) -> Given | None:
+def _given_by_package(folder: StudentFolder, source: UpdateSource) -> Manifest | None:
     """Return what a folder was given; None unless the package is what brings it up to date."""
     try:
-        given = None if folder.has_framework else folder.given(source.given)
+        given = None if folder.has_framework else folder.read_manifest(source.manifest)
     except UsageError as error:
         warn(str(error))
         return None
     return None if given is None or given.handed_out else given
 
 
-def _remember(folder: StudentFolder, given: Given, source: Source, copied: list[str]) -> Given:
+def _remember(
+    folder: StudentFolder, given: Manifest, source: UpdateSource, copied: list[str]
+) -> Manifest:
     """Record the files that were copied, now or by a start that was cut off; return the record."""
-    offered = source.given.files
+    offered = source.manifest.files
     files = {name: file for name, file in offered.items() if folder.digest(name) == file.digest}
     files |= {**given.files, **{name: offered[name] for name in copied}}
-    given = (source.given if given.is_older_than(source.given) else given)._replace(files=files)
-    if digest(encode(given)) != folder.digest(RECORD):
+    given = (source.manifest if given.is_older_than(source.manifest) else given)._replace(
+        files=files
+    )
+    if content_digest(encode_manifest(given)) != folder.digest(MANIFEST_NAME):
         try:
-            write_whole(folder.path / RECORD, encode(given))
+            write_atomically(folder.path / MANIFEST_NAME, encode_manifest(given))
         except OSError as error:
-            warn(f"cannot write {folder.path / RECORD}, which --update needs: {error.strerror}")
+            warn(
+                f"cannot write {folder.path / MANIFEST_NAME}, which --update needs: {error.strerror}"
+            )
     return given
 
 
-def _purposes(source: Source) -> list[tuple[str, str]]:
+def _purposes(source: UpdateSource) -> list[tuple[str, str]]:
     """Return the folders that a student gets, each with what it is for."""
     data = {
         name.partition("/")[0]: f"the data of lecture {number}"
-        for number in LECTURES
-        for name in LECTURES.data(number)
+        for number in BUILTIN_COURSE
+        for name in BUILTIN_COURSE.data_files(number)
         if name in source.contents
     }
     return [*_PURPOSES.items(), *(item for item in data.items() if item[0] not in _PURPOSES)]

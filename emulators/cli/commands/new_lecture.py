@@ -7,21 +7,21 @@ import os
 from pathlib import Path
 from string import Template
 
-from emulators.base.errors import shown_path
-from emulators.base.files import write_whole
-from emulators.base.input_limits import LECTURE_NUMBER, TITLE_CHARACTERS, at_most
+from emulators.base.errors import display_path
+from emulators.base.files import write_atomically
+from emulators.base.input_limits import MAX_LECTURE_NUMBER, MAX_TITLE_LENGTH, check_limit
 from emulators.base.usage_error import UsageError, warn
 from emulators.cli.options.parser import confirm
-from emulators.course.catalog import LECTURES, Course, current_course
-from emulators.start.course_folders import SETTINGS, declarations_in
+from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
+from emulators.start.course_folders import COURSE_SETTINGS_FILE, declarations_in
 from emulators.start.file_locations import (
     COURSE_VARIABLE,
-    ORIGINALS,
-    PACKAGE,
+    PACKAGE_DIR,
+    PROVIDED_COURSE_DIR,
     command,
 )
 
-EXAMPLE = Path(PACKAGE, "course", "example")
+EXAMPLE = Path(PACKAGE_DIR, "course", "example")
 """The files of that lecture. They have its solution, so students get none of them."""
 _SHARED = "conftest.py"
 
@@ -36,15 +36,17 @@ def write_lecture(options: argparse.Namespace, title: str) -> int:
     if there := taken or [os.path.relpath(file, folder) for file in declared]:
         raise UsageError(f"new: {folder / there[0]} already exists; choose another number")
     new = {name: file for name, file in files.items() if not os.path.lexists(folder / name)}
-    replaced = LECTURES.get(number)  # in a checkout, the new one is among them afterwards
+    replaced = BUILTIN_COURSE.get(number)  # in a checkout, the new one is among them afterwards
     _write(folder, {name: text for name, (_, text) in new.items()})
     confirm(options, f"Lecture {number}, {title.strip()}, is in {folder}:")
     confirm(options, *(f"  {name:<36}{purpose}" for name, (purpose, _) in new.items()))
     if replaced is not None:
         confirm(options, f"It replaces {replaced}, {replaced.title}.")
-    if number not in Course(str(folder), ORIGINALS):
-        warn(f"add {number} to the lectures in {folder / SETTINGS}: until then it is left out")
-    solutions = shown_path(str(folder / "tests" / "solutions"))
+    if number not in Course(str(folder), PROVIDED_COURSE_DIR):
+        warn(
+            f"add {number} to the lectures in {folder / COURSE_SETTINGS_FILE}: until then it is left out"
+        )
+    solutions = display_path(str(folder / "tests" / "solutions"))
     confirm(
         options,
         f"Run it:             {command('--lecture', number, '--algorithm', 'Largest')}",
@@ -57,9 +59,9 @@ def _check(number: int, title: str) -> None:
     if not title.strip() or not title.isprintable():
         example = command("new", "--lecture", number, "The largest number")
         raise UsageError(f"new: a lecture needs a one-line title, as in: {example}")
-    at_most(len(title), TITLE_CHARACTERS, "characters in a title")
-    if number > LECTURE_NUMBER:
-        raise UsageError(f"new: the largest lecture number is {LECTURE_NUMBER:,}")
+    check_limit(len(title), MAX_TITLE_LENGTH, "characters in a title")
+    if number > MAX_LECTURE_NUMBER:
+        raise UsageError(f"new: the largest lecture number is {MAX_LECTURE_NUMBER:,}")
     if not EXAMPLE.is_dir():
         raise UsageError("new --lecture is for instructors: this is a copy for students")
 
@@ -101,7 +103,7 @@ def _write(folder: Path, files: dict[str, str]) -> None:
     try:
         for name, text in files.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            write_whole(folder / name, text.encode())
+            write_atomically(folder / name, text.encode())
             written.append(folder / name)
     except OSError as error:
         for file in written:

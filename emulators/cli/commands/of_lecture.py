@@ -22,7 +22,7 @@ from emulators.commands.lecture_command import LectureCommand
 from emulators.commands.result import CommandResult, Table
 from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import current_course
-from emulators.experiments.report import aligned
+from emulators.experiments.report import align_columns
 from emulators.options.declaration import options_of
 
 _REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html")
@@ -34,7 +34,7 @@ class OfLecture:
     def __init__(self, kind: type[LectureCommand | RunRequest], name: str) -> None:
         self._kind = kind
         self._lecture = next(
-            own.number for own in current_course().usable() if name in own.commands
+            own.number for own in current_course().valid_lectures() if name in own.commands
         )
 
     def parser(self) -> Parser:
@@ -89,5 +89,5 @@ def _lines_of(table: Table | None) -> list[str]:
     return (
         []
         if table is None
-        else [*aligned([[*table.columns], *([*row.cells] for row in table.rows)])]
+        else [*align_columns([[*table.columns], *([*row.cells] for row in table.rows)])]
     )

@@ -23,10 +23,10 @@ from emulators.commands.run import RunListener
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
 from emulators.kernel.decisions import ReplayDiverged
-from emulators.runs.config import REAL, RunConfig
+from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig
 from emulators.runs.prepared_run import Run
-from emulators.runs.stuck_code import printing_to
-from emulators.trace.console_and_log_files import Console, colored, colored_device
+from emulators.runs.stuck_code import redirect_output
+from emulators.trace.console_and_log_files import ConsolePrinter, colorize, colorize_for_device
 from emulators.trace.events import Observer, RawEvent
 
 if TYPE_CHECKING:
@@ -55,10 +55,10 @@ def present(request: RunRequest, options: argparse.Namespace) -> CommandResult |
     with scratch_for_page(options) as scratch:
         printer = _Printer(options, scratch)
         try:
-            with printer.output(is_real=request.type in REAL and not request.replay):
+            with printer.output(is_real=request.type in REAL_PROCESS_TYPES and not request.replay):
                 result = running.run(request, printer)
         except ReplayDiverged as departed:  # while the devices were built
-            print(colored(f"Replay: {departed}", "red", sys.stderr), file=sys.stderr)
+            print(colorize(f"Replay: {departed}", "red", sys.stderr), file=sys.stderr)
             return 1
         conclude(result, options, has_page=scratch is not None)
     return result
@@ -84,7 +84,7 @@ class _Printer(Printer, RunListener):
         if not self.is_quiet:
             self.observers = [*self.observers, self._leaders]
         if not options.json:
-            self.console = Console(not options.quiet, reports=False, logs=not options.quiet)
+            self.console = ConsolePrinter(not options.quiet, reports=False, logs=not options.quiet)
 
     @contextlib.contextmanager
     def output(self, is_real: bool) -> Iterator[None]:
@@ -125,7 +125,7 @@ class _Printer(Printer, RunListener):
 
     def give_up(self, result: CommandResult) -> None:
         """Print the verdict, or the JSON."""
-        with printing_to(self._stdout if self.options.json else sys.stdout):
+        with redirect_output(self._stdout if self.options.json else sys.stdout):
             super().give_up(result)
 
 
@@ -148,7 +148,7 @@ _VIRTUAL = {
 
 def _in_steps(request: RunRequest, options: argparse.Namespace) -> RunRequest:
     """Return the request of a live run, which is always one in steps."""
-    if options.replay or options.check_determinism or options.type in REAL:
+    if options.replay or options.check_determinism or options.type in REAL_PROCESS_TYPES:
         raise UsageError("--live steps through a new simulated run")
     options.type = "stepping"
     return request if request.type else replace(request, type="stepping")
@@ -165,7 +165,9 @@ def _check_together(options: argparse.Namespace) -> None:
         raise UsageError("--html is for a whole run: use Export in the window, or `export`")
     if options.remote and not options.gui and options.type != "stepping":
         raise UsageError("--remote is for stepping: add --type stepping")
-    for name, why in _VIRTUAL.items() if options.type in REAL and not options.replay else ():
+    for name, why in (
+        _VIRTUAL.items() if options.type in REAL_PROCESS_TYPES and not options.replay else ()
+    ):
         if getattr(options, name):
             raise UsageError(
                 f"{typed[name]} does not work with real processes, {why}. Record the "
@@ -215,6 +217,6 @@ class _Leaders(Observer):
                 if index not in self._leading:
                     self._leading.add(index)
                     text = f"Device {index} becomes leader"
-                    print(f"\t{colored_device(text, index, sys.stdout)}")
+                    print(f"\t{colorize_for_device(text, index, sys.stdout)}")
             else:
                 self._leading.discard(index)

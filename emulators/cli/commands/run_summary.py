@@ -5,11 +5,11 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING
 
-from emulators.base.errors import group_reports
+from emulators.base.errors import format_grouped_failures
 from emulators.commands.run_result import RunResult
-from emulators.runs.config import OWN_CLOCKS, REAL, RunConfig
+from emulators.runs.config import OWN_CLOCKS_LABEL, REAL_PROCESS_TYPES, RunConfig
 from emulators.runs.verdict import untouched_parts
-from emulators.trace.console_and_log_files import colored
+from emulators.trace.console_and_log_files import colorize
 
 if TYPE_CHECKING:
     from emulators.trace.recording import Recorded
@@ -24,24 +24,28 @@ _KINDS = {
 def announce(config: RunConfig, recorded: Recorded | None) -> None:
     """Print which algorithm is going to run, and how."""
     kind = _KINDS.get(config.type, f"{config.type} network")
-    kind = OWN_CLOCKS if config.has_own_clocks else kind
+    kind = OWN_CLOCKS_LABEL if config.has_own_clocks else kind
     print(f"{config.heading}: {config.devices} devices, {kind}")
     if recorded is not None:
         print(f"Seed {config.seed}, replayed from {recorded.path}", flush=True)
     else:
-        again = "" if config.type in REAL else f" (repeat this run with --seed {config.seed})"
+        again = (
+            ""
+            if config.type in REAL_PROCESS_TYPES
+            else f" (repeat this run with --seed {config.seed})"
+        )
         print(f"Seed {config.seed}{again}", flush=True)
     for text in untouched_parts(config):
-        print(colored(f"Not implemented yet: {text}", "yellow", sys.stdout), flush=True)
+        print(colorize(f"Not implemented yet: {text}", "yellow", sys.stdout), flush=True)
 
 
 def print_report(result: RunResult) -> None:
     """Print all that comes before the verdict of a run; failures go to standard error."""
-    print(colored("Results", "bold", sys.stdout), *result.result_lines(), sep="\n")
-    print(colored("Statistics", "bold", sys.stdout))
+    print(colorize("Results", "bold", sys.stdout), *result.result_lines(), sep="\n")
+    print(colorize("Statistics", "bold", sys.stdout))
     result.run.emulator.print_statistics()
     if lines := result.property_lines():
-        print(colored("Properties", "bold", sys.stdout), *lines, sep="\n")
+        print(colorize("Properties", "bold", sys.stdout), *lines, sep="\n")
     sys.stdout.flush()
     _print_failures(result)
     for line in result.why_without_end():
@@ -56,12 +60,12 @@ def print_report(result: RunResult) -> None:
 
 def _print_failures(result: RunResult) -> None:
     if departure := result.run.departure:
-        print(colored(f"Replay: {departure}", "red", sys.stderr), file=sys.stderr)
-    for report in group_reports(result.run.emulator.warnings):
+        print(colorize(f"Replay: {departure}", "red", sys.stderr), file=sys.stderr)
+    for report in format_grouped_failures(result.run.emulator.warnings):
         print(f"\n{report}", file=sys.stderr)
     if reports := result.failure_reports():
         print(file=sys.stderr)
-        if (count := len(group_reports(result.failures))) > 1:
-            print(colored(f"{count} failures", "red", sys.stderr), file=sys.stderr)
+        if (count := len(format_grouped_failures(result.failures))) > 1:
+            print(colorize(f"{count} failures", "red", sys.stderr), file=sys.stderr)
         for report in reports:
             print(report, file=sys.stderr)

@@ -21,16 +21,16 @@ from emulators.handout.site_python import python_files
 from emulators.handout.student_files import student_files
 from emulators.handout.template_points import solved_templates
 from emulators.options.values import path
-from emulators.start.file_locations import PROGRAM
+from emulators.start.file_locations import PROGRAM_NAME
 from emulators.start.progress import Progress
-from emulators.start.status_line import hidden
+from emulators.start.status_line import hide_status_line
 
 
 def main(arguments: list[str]) -> int:
     """Write the site, and show it in a browser if that was asked for."""
     options = _parser().read(arguments)
     if options.folder is None and not options.open:
-        raise UsageError(f"site needs a folder, as in: {PROGRAM} site my-course; or --open")
+        raise UsageError(f"site needs a folder, as in: {PROGRAM_NAME} site my-course; or --open")
     numbers = chosen_lectures(options.lectures)
     with temporary_folder() as temporary:
         folder: Path = options.folder or temporary / "site"
@@ -44,7 +44,7 @@ def main(arguments: list[str]) -> int:
         confirm(options, f"The course is in {folder.resolve()}: {what}")
         for warning in solved_templates(numbers):
             warn(warning)
-        with hidden():
+        with hide_status_line():
             return _serve(folder) if options.open else 0
 
 

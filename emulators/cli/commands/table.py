@@ -86,8 +86,8 @@ In an example, ``{run}`` and ``{lecture}`` stand for the options of the course's
 def all_commands() -> dict[str, Command]:
     """Return the commands of the framework, then those of the lectures with their whole `home`."""
     course, commands = current_course(), dict(COMMANDS)
-    for lecture in course.usable():
+    for lecture in course.valid_lectures():
         for name, command in lecture.commands.items():
-            package = course.package(lecture.number)
+            package = course.package_name(lecture.number)
             commands.setdefault(name, command._replace(home=f"{package}.{command.home}"))
     return commands

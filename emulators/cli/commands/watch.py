@@ -9,7 +9,7 @@ import textwrap
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError, warn
 from emulators.check.judgement import OPEN
 from emulators.cli.options import run_options
@@ -43,7 +43,7 @@ from emulators.picture.story import Story
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.start.file_locations import command
 from emulators.start.progress import Progress
-from emulators.start.status_line import hidden
+from emulators.start.status_line import hide_status_line
 
 _OWN_KEYS = ("lecture", "algorithm", "devices", "type", "seed", "exercises", "file")
 """The options of a run that watch.toml has keys for, or that follow from its lecture."""
@@ -71,7 +71,7 @@ def show(options: argparse.Namespace) -> Watched | int:
     elif options.host.is_confined:
         return Watched(story)
     elif not options.record or options.gui is not None:
-        with hidden():
+        with hide_status_line():
             return _play(story, options.gui)
     return 0
 
@@ -121,7 +121,7 @@ def _which_have_one() -> str:
 
 def _write(path: Path, content: bytes) -> None:
     try:
-        write_whole(path, content)
+        write_atomically(path, content)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
 
@@ -130,7 +130,7 @@ def _write(path: Path, content: bytes) -> None:
 
 
 def _record(lecture: Lecture, options: argparse.Namespace) -> None:
-    files = current_course().captioned_run(lecture.number)
+    files = current_course().captioned_run_paths(lecture.number)
     if files is None:
         raise UsageError(f"{lecture} needs a declaration, with its watch.toml next to it")
     path, stored = files
@@ -150,7 +150,7 @@ def config_of_watched(
         if word.startswith("-") and word.partition("=")[0] not in flags:
             known = ", ".join(flags)
             raise UsageError(f"{path}: options cannot contain {word!r}; choose from {known}")
-    solution = course.solution(lecture.number)
+    solution = course.solution_path(lecture.number)
     given = {name: getattr(watched, name) for name in _OWN_KEYS if hasattr(watched, name)}
     try:
         options = run_options.parser().read(watched.options, {"lecture": lecture.number, **given})

@@ -16,7 +16,7 @@ from emulators.commands.hints import first_runs
 from emulators.options.declaration import Option, options_of
 from emulators.options.run_options import RunOptions
 from emulators.options.values import BadValue, output_path
-from emulators.start.file_locations import PROGRAM, command
+from emulators.start.file_locations import PROGRAM_NAME, command
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -43,7 +43,7 @@ class Parser(argparse.ArgumentParser):
         """The options that win where a beginning, such as ``--dev``, fits several."""
         meanings = [*sorted([*statuses.split("; "), "2 invalid input"]), "130 interrupted"]
         super().__init__(
-            prog=PROGRAM if name == "run" else f"{PROGRAM} {name}",
+            prog=PROGRAM_NAME if name == "run" else f"{PROGRAM_NAME} {name}",
             description=description,
             epilog=f"{more} Exit status: {'; '.join(meanings)}.".strip(),
             add_help=False,  # adding it here would import what measures the terminal
@@ -63,7 +63,7 @@ class Parser(argparse.ArgumentParser):
 
     def declare(self, declared: Iterable[Option], others: Options) -> None:
         """Add the flags of some options, each to its own group, or else to that of the `others`."""
-        for known in (known for known in declared if known.is_typed):
+        for known in (known for known in declared if known.is_on_command_line):
             self._declared[known.name] = known
             group = self.group(known.group) if known.group else others
             if known.name == "exercises":
@@ -95,7 +95,7 @@ class Parser(argparse.ArgumentParser):
         """Return the value of an option as if it had been typed."""
         if (known := self._declared.get(name)) is None:
             return value
-        checked = known.checked(value)
+        checked = known.parse(value)
         return (
             [*(checked.items() if isinstance(checked, dict) else checked)]
             if known.is_repeated

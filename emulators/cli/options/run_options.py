@@ -12,7 +12,7 @@ from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.run_request import MACHINES, OUTPUT, RunRequest
 from emulators.options import values
 from emulators.options.declaration import options_of
-from emulators.options.run_options import PROGRAM, ConfigOptions, RunOptions
+from emulators.options.run_options import PROGRAM_GROUP, ConfigOptions, RunOptions
 from emulators.start import file_locations
 from emulators.start.version import __version__
 
@@ -57,7 +57,7 @@ def add_options_of_run(
     `title` for the command's own options, which take the place of any with the same name.
     """
     parser.conflict_handler = "resolve"
-    program, own = parser.group(PROGRAM), parser.group(title)
+    program, own = parser.group(PROGRAM_GROUP), parser.group(title)
     output, network = parser.group(OUTPUT), parser.group("network and limits")
     parser.group(MACHINES)
     _add_output(output)
@@ -70,7 +70,7 @@ def add_options_of_run(
         "--algorithm as well, show the properties that the algorithm promises"
     )
     program.add_argument("--list", action="store_true", help=lectures)
-    version = f"{file_locations.PROGRAM} {__version__}"
+    version = f"{file_locations.PROGRAM_NAME} {__version__}"
     program.add_argument("--version", action="version", version=version, help="show the version")
     parser.add_help_option(program)
     parser.abbreviated = {f"--{name}" for name in _ABBREVIATED.split()}

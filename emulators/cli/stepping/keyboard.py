@@ -7,7 +7,7 @@ import sys
 from typing import TextIO
 
 from emulators.base.errors import UsageError
-from emulators.start.status_line import hidden
+from emulators.start.status_line import hide_status_line
 
 _NAMES = {
     "KEY_ENTER": "enter",
@@ -73,7 +73,7 @@ class Keys:
 
         Keys without a name are called by their character; raises EOFError when there is no more.
         """
-        with hidden():
+        with hide_status_line():
             stroke = self._terminal.inkey(timeout=timeout)
         text = str(stroke)
         if stroke.is_sequence:

@@ -15,9 +15,9 @@ from emulators.commands.run import opened
 from emulators.commands.run_request import RunRequest
 from emulators.kernel.decisions import draw_seed
 from emulators.network.actions import Action
-from emulators.runs.default_checks import with_promises
-from emulators.runs.run import RunConfig, check
-from emulators.start.status_line import hidden
+from emulators.runs.default_checks import with_default_checks
+from emulators.runs.run import RunConfig, validate_config
+from emulators.start.status_line import hide_status_line
 
 
 def run_stepped(request: RunRequest, options: argparse.Namespace) -> int:
@@ -26,7 +26,7 @@ def run_stepped(request: RunRequest, options: argparse.Namespace) -> int:
         status = _run_in_window(request, options)
         if status is not None:
             return status
-    return run_in_terminal(options, lambda: with_promises(_config(request, options)))
+    return run_in_terminal(options, lambda: with_default_checks(_config(request, options)))
 
 
 def _config(request: RunRequest, options: argparse.Namespace) -> RunConfig:
@@ -34,9 +34,9 @@ def _config(request: RunRequest, options: argparse.Namespace) -> RunConfig:
     with opened(request) as recorded:
         config = config_for(request.without("type") if recorded else request, recorded)
     prepare_data(config)
-    check(config)
+    validate_config(config)
     if options.live:
-        config = replace(config.in_steps(), actions=(Action(0, "live"),), operation_steps=True)
+        config = replace(config.for_stepping(), actions=(Action(0, "live"),), operation_steps=True)
     return replace(config, seed=draw_seed() if config.seed is None else config.seed)
 
 
@@ -60,5 +60,5 @@ def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | No
     warn_of_ignored(options, ("record",), "in the window, where Save writes the run to a file")
     warn_of_ignored(options, ("remote",), "in the window, where F9 switches the remote on")
     warn_of_ignored(options, ("pace", "show_all"), "in the window")
-    with hidden():
+    with hide_status_line():
         return run_stepping(config, options.replay, options.host.step, options.host.is_outdated)

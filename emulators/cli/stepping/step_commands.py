@@ -12,7 +12,7 @@ from emulators.base.usage_error import closest_match
 from emulators.cli.stepping import step_bookmarks
 from emulators.cli.stepping.step_walk import Walk
 from emulators.picture.asking.questions import device_in, names_in
-from emulators.runs.stepping.action_syntax import SYNTAX, Syntax
+from emulators.runs.stepping.action_syntax import ACTION_SYNTAX, ActionSyntax
 
 
 @dataclass(frozen=True)
@@ -42,11 +42,11 @@ def _pick(walk: Walk, text: str) -> None:
         walk.pick(_number(text) if text else None)
 
 
-def _action(syntax: Syntax) -> Command:
+def _action(syntax: ActionSyntax) -> Command:
     def act(walk: Walk, text: str) -> None:
-        walk.act_as_typed(f"{syntax.word} {text}")
+        walk.act_as_typed(f"{syntax.keyword} {text}")
 
-    return Command(syntax.word, syntax.takes, syntax.does, act, syntax.example)
+    return Command(syntax.keyword, syntax.usage, syntax.description, act, syntax.example)
 
 
 def _help(walk: Walk, text: str) -> None:
@@ -119,7 +119,7 @@ COMMANDS = {
             _pick,
             "pick 5",
         ),
-        *(_action(syntax) for syntax in SYNTAX.values() if syntax.word != "pick"),
+        *(_action(syntax) for syntax in ACTION_SYNTAX.values() if syntax.keyword != "pick"),
         Command(
             "undo",
             "",

@@ -13,7 +13,7 @@ from queue import SimpleQueue
 from types import ModuleType
 
 from emulators.base.errors import UsageError
-from emulators.check.guard import raise_mistake
+from emulators.check.guard import raise_first_mistake
 from emulators.check.judgement import BAD
 from emulators.cli.commands import run_summary
 from emulators.cli.stepping import step_bookmarks
@@ -25,12 +25,12 @@ from emulators.cli.terminal.presenter import conclude
 from emulators.commands.run_result import RunResult
 from emulators.page.saved_run import save_run
 from emulators.picture.lookahead import result_so_far
-from emulators.runs.prepared_run import open_for_writing, report_unrecorded
+from emulators.runs.prepared_run import open_recording_for_writing, report_recording_error
 from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording, save_recording
 from emulators.runs.signal_handlers import interruptible
 from emulators.runs.stepping.run_in_steps import config_of_branch
 from emulators.runs.stepping.stepper import Stepper
-from emulators.runs.stuck_code import printing_to, speaking
+from emulators.runs.stuck_code import finish_if_stuck, redirect_output
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
 from emulators.trace.recording import Recorded
@@ -79,11 +79,11 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
             result.explain = None if repetition is None else partial(explain, repetition)
             if not options.json:
                 run_summary.print_report(result)
-            with printing_to(stdout if options.json else sys.stdout):
+            with redirect_output(stdout if options.json else sys.stdout):
                 conclude(result, options)
             return result
 
-        with interruptible(stepped), speaking(stepped, finish):
+        with interruptible(stepped), finish_if_stuck(stepped, finish):
             interrupted = _interrupted(options, walk, keyboard)
         if options.record:
             _end_record(options.record, config, stepper)
@@ -94,7 +94,7 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
         repetition = config_of_branch(config, stepper)
         walk.close()
         result = finish(stepped.result(interrupted), repetition)
-    raise_mistake(result.run.emulator.properties)
+    raise_first_mistake(result.run.emulator.properties)
     return result.status
 
 
@@ -104,7 +104,7 @@ def _begin_record(options: argparse.Namespace, config: RunConfig, stepper: Stepp
     if replay and record.exists() and record.samefile(replay):
         raise UsageError(f"{record} cannot be both replayed and recorded to")
     if record.is_file():
-        with open_for_writing(record):  # the old one stays until the new one is whole
+        with open_recording_for_writing(record):  # the old one stays until the new one is whole
             return
     save_recording(config, stepper, record)
 
@@ -114,7 +114,7 @@ def _end_record(record: Path, config: RunConfig, stepper: Stepper) -> None:
     try:
         save_run(config, stepper, record)
     except UsageError as error:
-        report_unrecorded(stepper.emulator, str(error))
+        report_recording_error(stepper.emulator, str(error))
 
 
 def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, Stepper]:

@@ -10,10 +10,10 @@ from queue import Empty, SimpleQueue
 from typing import Protocol, TextIO
 
 from emulators.base.errors import UsageError
-from emulators.base.input_limits import ARGUMENT_CHARACTERS
+from emulators.base.input_limits import MAX_ARGUMENT_LENGTH
 from emulators.cli.stepping.step_commands import completed, do, print_keys, say
 from emulators.cli.stepping.step_walk import Walk
-from emulators.start.status_line import hidden
+from emulators.start.status_line import hide_status_line
 from emulators.window.presenter_remote import DuplicateKeys
 
 _LOOK = 0.05
@@ -44,8 +44,8 @@ def by_lines(walk: Walk, stream: TextIO | None) -> None:
         if interactive:
             print("> ", end="", flush=True)
         try:
-            with hidden():
-                line = stream.readline(ARGUMENT_CHARACTERS)
+            with hide_status_line():
+                line = stream.readline(MAX_ARGUMENT_LENGTH)
         except (OSError, ValueError):
             line = ""
         if not line:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from emulators.base.errors import shown_path
+from emulators.base.errors import display_path
 from emulators.cli.stepping.step_text import (
     device_lines,
     headline,
@@ -12,14 +12,14 @@ from emulators.cli.stepping.step_text import (
     marks_in_words,
     state_lines,
 )
-from emulators.inspection.source import lines_of
+from emulators.inspection.source import cached_source_lines
 from emulators.picture.asking.inquiry import Inquiry
 from emulators.picture.description import NOBODY, Failure, Step
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Stepper
-from emulators.trace.console_and_log_files import marked
+from emulators.trace.console_and_log_files import format_device_index
 
 _CONTEXT = 2
 
@@ -74,15 +74,15 @@ class Teller:
         """Print the line at which a device stands, its marks and its state."""
         self._lookahead.select(self._config, index)
         view, emulator = self.step().devices[index], self._stepper.emulator
-        who = f"Device {marked(index, emulator.liars)}"
+        who = f"Device {format_device_index(index, emulator.liars)}"
         if emulator.ports[index].ended or "ended" in view.flags:
             print(f"{who} has ended")
         elif view.place is None:
-            has_begun = emulator.is_live and emulator.ports[index].begun
+            has_begun = emulator.is_live and emulator.ports[index].has_started
             print(f"{who} {'is waiting for your requests' if has_begun else 'has not started'}")
         else:
             file = self._lookahead.files[view.place.file]
-            print(f"{who} is at {shown_path(file)}, line {view.place.line}")
+            print(f"{who} is at {display_path(file)}, line {view.place.line}")
             for line in _in_context(file, view.place.line):
                 print(line)
         if marks := marks_in_words(view):
@@ -98,7 +98,7 @@ def failure_in_words(failure: Failure) -> str:
 
 def _in_context(file: str, line: int) -> list[str]:
     """Return a line of source code with the lines around it, all with their numbers."""
-    lines = lines_of(file)
+    lines = cached_source_lines(file)
     return [
         f"  {'>' if number == line else ' '} {number:4}  {lines[number - 1].rstrip()}"
         for number in range(max(1, line - _CONTEXT), min(len(lines), line + _CONTEXT) + 1)

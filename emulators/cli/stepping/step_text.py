@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from emulators.picture.description import NOBODY, DeviceView, Mark, Sentence, Step
 from emulators.picture.marks import value_in_words
 from emulators.picture.sentences import names_of
-from emulators.trace.console_and_log_files import colored, colored_device
+from emulators.trace.console_and_log_files import colorize, colorize_for_device
 
 CHANGED = "*"
 """Stands before what a step has changed."""
@@ -18,7 +18,7 @@ def in_colors(sentence: Sentence) -> str:
     """Return a sentence with its devices in their colors, and its messages in brackets."""
     texts = ((f"[{part.text}]" if part.is_message else part.text, part) for part in sentence)
     return "".join(
-        text if part.device == NOBODY else colored_device(text, part.device, sys.stdout)
+        text if part.device == NOBODY else colorize_for_device(text, part.device, sys.stdout)
         for text, part in texts
     )
 
@@ -40,7 +40,7 @@ def mark_in_words(mark: Mark) -> str:
 
 
 def _changed(text: str) -> str:
-    return colored(f"{CHANGED}{text}", "yellow", sys.stdout)
+    return colorize(f"{CHANGED}{text}", "yellow", sys.stdout)
 
 
 def marks_in_words(view: DeviceView) -> str:
@@ -60,7 +60,7 @@ def device_lines(step: Step, views: Sequence[DeviceView]) -> Iterator[str]:
     ]
     width = max((len(name) for _, name, _ in shown), default=0)
     for index, name, words in shown:
-        yield f"  {colored_device(name.ljust(width), index, sys.stdout)}  {words}"
+        yield f"  {colorize_for_device(name.ljust(width), index, sys.stdout)}  {words}"
 
 
 def state_lines(view: DeviceView) -> Iterator[str]:

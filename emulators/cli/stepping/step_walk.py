@@ -25,13 +25,13 @@ from emulators.picture.sentences import names_of, with_names
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
-from emulators.runs.stepping.breakpoints import mark_named, parse_condition
+from emulators.runs.stepping.breakpoints import parse_condition, parse_mark_name
 from emulators.runs.stepping.stepper import Stepper, check_message_class
-from emulators.runs.unpromised import beyond_model
+from emulators.runs.unpromised import describe_untolerated_action
 from emulators.simulation.stepping_emulator import PendingMessage
 from emulators.start.progress import Progress
-from emulators.stdlib.output_capture import without_output
-from emulators.trace.console_and_log_files import from_liar
+from emulators.stdlib.output_capture import suppress_output
+from emulators.trace.console_and_log_files import byzantine_sender_note
 
 _MOST_SHOWN = 50
 OVER = "The run is over"
@@ -91,7 +91,7 @@ class Walk:
         """Go to the first of some steps that is told, and print only that one."""
         with self._progress():
             stop = next(self.teller.stops(steps, to_change))  # beginning and end are always told
-            with without_output():
+            with suppress_output():
                 self.stepper.go_to(stop)
         print(end=how)
         self.teller.tell(stop)
@@ -116,7 +116,7 @@ class Walk:
 
     def until(self, condition: str) -> None:
         """Run until a condition that the user typed is true."""
-        if word := mark_named(condition):
+        if word := parse_mark_name(condition):
             with self._progress():
                 found = next(filter(None, seek_mark(self.config, self.stepper, word)))
             with self._told():
@@ -125,13 +125,13 @@ class Walk:
             return
         predicate = parse_condition(condition)
         emulator = self.stepper.emulator
-        predicate.check(emulator)
+        predicate.validate(emulator)
         with self._told():
             held = self.stepper.run_until(lambda event: predicate(emulator, event))
-        trouble = predicate.trouble(emulator)
-        if held and not predicate.broken:
+        trouble = predicate.describe_error(emulator)
+        if held and not predicate.is_broken:
             self._say_where("Stopped at", f" ({predicate.text})")
-        elif predicate.broken:
+        elif predicate.is_broken:
             raise UsageError(f"{predicate.text} cannot be evaluated: {trouble}")
         else:
             where = OVER if self.stepper.ended else f"Step {self.stepper.position}"
@@ -161,7 +161,7 @@ class Walk:
             if not self._is_filtered:
                 yield
                 return
-            with without_output():
+            with suppress_output():
                 yield
             for stop in self.teller.stops(range(first, self.stepper.position + 1)):
                 self.teller.tell(stop)
@@ -185,12 +185,12 @@ class Walk:
         stepper = self.stepper
         last = stepper.last
         at = f"step {stepper.position}" if stepper.position else "the beginning"
-        what = OVER if stepper.ended else stepper.emulator.when()
+        what = OVER if stepper.ended else stepper.emulator.describe_time()
         if last is not None and last.envelope is None and not stepper.ended:
             what += f": {describe_event(last)}"
         elif last is not None and not stepper.ended:
             what += f": {last.kind.capitalize()} {safe_str(last.message)}"
-            what += from_liar(last.subject, stepper.emulator.liars)
+            what += byzantine_sender_note(last.subject, stepper.emulator.liars)
         print(f"{how} {at}, {what}{why}" if stepper.position else f"{how} {at}{why}")
 
     # -- fewer steps
@@ -243,7 +243,7 @@ class Walk:
             return
         print(f"Messages in transit{whose}: {len(waiting)}")
         for pending in waiting[:_MOST_SHOWN]:
-            origin = from_liar(pending.envelope, self.stepper.emulator.liars)
+            origin = byzantine_sender_note(pending.envelope, self.stepper.emulator.liars)
             text = safe_str(pending.envelope.open())
             print(f"{pending.serial:6}  {text}{origin}  ({self._fate(pending)})")
         if len(waiting) > _MOST_SHOWN:
@@ -297,7 +297,9 @@ class Walk:
         """Carry out a typed action. The run prints its events; without any, it is confirmed."""
         events = len(self.stepper.trace)
         action = self.stepper.do(line)
-        for remark in filter(None, (self.stepper.remark, beyond_model(self.config, action))):
+        for remark in filter(
+            None, (self.stepper.action_note, describe_untolerated_action(self.config, action))
+        ):
             print(remark)
         with self._folded():
             self.stepper.follow()
@@ -351,7 +353,7 @@ class Walk:
         path = Path(file).expanduser()
         save_run(self.config, self.stepper, path)
         print(f"Saved {path}; --replay {path} replays it; add --type stepping to step through it")
-        if self.stepper.bookmarks.on(self.stepper.branch):
+        if self.stepper.bookmarks.on_branch(self.stepper.branch):
             print(f"watch {path} plays it from bookmark to bookmark")
         if left_out := left_out_of_watch(self.stepper):
             print(left_out)

@@ -9,7 +9,7 @@ from emulators.cli.stepping.step_teller import Teller, failure_in_words
 from emulators.cli.stepping.step_text import headline
 from emulators.picture.asking.inquiry import next_subject
 from emulators.runs.stepping.stepper import Stepper
-from emulators.stdlib.output_capture import without_output
+from emulators.stdlib.output_capture import suppress_output
 from emulators.why.answer import Why
 
 
@@ -37,7 +37,7 @@ class Answers:
         why, step = teller.inquiry.answer(subject), teller.step()
         lines = [failure_in_words(step.failure)] if subject is None and step.failure else []
         if subject is not None and why.step is not None and why.step != before:
-            with without_output():
+            with suppress_output():
                 stepper.go_to(why.step)
             lines = [headline(teller.step())]
         self._last, self._place = why, () if why.problem else self._here

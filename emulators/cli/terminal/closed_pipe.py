@@ -14,7 +14,7 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from emulators.start.status_line import watch
+from emulators.start.status_line import watch_stream
 
 
 def end_with_reader() -> None:
@@ -32,7 +32,7 @@ def outlive_reader() -> None:
     for name, stream in _pipes():
         forgiving = _written_through(_Pipe, stream)
         setattr(sys, name, forgiving)
-        watch(forgiving)
+        watch_stream(forgiving)
         if hasattr(signal, "SIGPIPE"):
             signal.signal(signal.SIGPIPE, signal.SIG_IGN)
 

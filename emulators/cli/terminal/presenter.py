@@ -13,7 +13,7 @@ from emulators.cli.options.parser import write_json
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult
 from emulators.start.progress import Progress
-from emulators.trace.console_and_log_files import colored
+from emulators.trace.console_and_log_files import colorize
 
 _COLORS = {GOOD: "green", BAD: "red", OPEN: "yellow"}
 
@@ -73,7 +73,7 @@ def conclude(result: CommandResult, options: argparse.Namespace, has_page: bool 
 def print_last(text: str, tone: str) -> None:
     """Print a verdict in the color of its tone, after all else that was written."""
     sys.stderr.flush()
-    print(colored(text, _COLORS[tone], sys.stdout), flush=True)
+    print(colorize(text, _COLORS[tone], sys.stdout), flush=True)
 
 
 def _is_page_written(result: CommandResult, options: argparse.Namespace) -> bool:

@@ -9,8 +9,8 @@ import warnings
 from collections.abc import Iterator
 from difflib import SequenceMatcher
 
-from emulators.base.input_limits import MERGED_BYTES, MERGED_LINES
-from emulators.course.given_files import is_text, plain
+from emulators.base.input_limits import MAX_MERGE_BYTES, MAX_MERGE_LINES
+from emulators.course.given_files import is_text, normalize_text
 
 _LINES_COMPARED_EXACTLY = 1000
 """In a longer text no match begins with a frequent line; that would take long."""
@@ -20,21 +20,21 @@ class Unmergeable(Exception):
     """Raised where two versions of a file cannot be made one; the text tells the student why."""
 
 
-def merge(name: str, base: bytes, own: bytes, new: bytes) -> bytes:
+def three_way_merge(name: str, base: bytes, own: bytes, new: bytes) -> bytes:
     """Return a student's `own` file with the changes from `base` to `new`. Raises `Unmergeable`."""
     merged = b"".join(_merged(_lines(base), _lines(own), _lines(new)))
     if not _is_well_formed(name, merged):
         raise Unmergeable("merged with yours, it would have a syntax error")
-    return in_style_of(own, merged)
+    return match_line_endings(own, merged)
 
 
-def in_style_of(own: bytes, content: bytes) -> bytes:
+def match_line_endings(own: bytes, content: bytes) -> bytes:
     """Return a text with the line ends and the byte order mark of the student's `own` file."""
     if not (is_text(own) and is_text(content) and _is_utf8(content)):
         return content
     mark = codecs.BOM_UTF8 if own.startswith(codecs.BOM_UTF8) else b""
     line_end = b"\r\n" if 2 * own.count(b"\r\n") > own.count(b"\n") else b"\n"
-    return mark + plain(content).replace(b"\n", line_end)
+    return mark + normalize_text(content).replace(b"\n", line_end)
 
 
 def _is_utf8(content: bytes) -> bool:
@@ -48,8 +48,8 @@ def _is_utf8(content: bytes) -> bool:
 def _lines(content: bytes) -> list[bytes]:
     if not (is_text(content) and _is_utf8(content)):
         raise Unmergeable("only UTF-8 text can be merged")
-    text = plain(content)
-    if len(text) > MERGED_BYTES or text.count(b"\n") > MERGED_LINES:
+    text = normalize_text(content)
+    if len(text) > MAX_MERGE_BYTES or text.count(b"\n") > MAX_MERGE_LINES:
         raise Unmergeable("it is too long to be merged")
     return [line + b"\n" for line in text.removesuffix(b"\n").split(b"\n")] if text else []
 

@@ -9,13 +9,18 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.base.input_limits import HANDOUT_BYTES, too_large
+from emulators.base.input_limits import MAX_HANDOUT_BYTES, too_large_error
 from emulators.base.usage_error import UsageError
 from emulators.course import manual
-from emulators.course.catalog import LECTURES
-from emulators.course.given_files import RECORD, Given, decode, given_file
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.given_files import (
+    MANIFEST_NAME,
+    Manifest,
+    decode_manifest,
+    make_manifest_entry,
+)
 from emulators.network.scenario import scenario_files
-from emulators.start.course_folders import SUITES, declaration_folders
+from emulators.start.course_folders import SUITES_FOLDER, declaration_folders
 
 _FOR_ALL_LECTURES = ("exercises/*", "exercise_runner*.py", "docs/lectures/README.md")
 _PICTURE = re.compile(r"\]\((pictures/[\w.-]+\.svg)\)")
@@ -24,40 +29,44 @@ _Reader = Callable[[str, int], bytes | None]
 """Given a path in a handout and a number of bytes, returns at most so many; None for no file."""
 
 
-class Source(NamedTuple):
+class UpdateSource(NamedTuple):
     """Files for a student: the record of them, and the contents of those that are there."""
 
-    given: Given
+    manifest: Manifest
     contents: Mapping[str, bytes]
 
 
-def installed_package() -> Source:
+def read_installed_package() -> UpdateSource:
     """Return the files that a student of the installed framework works with."""
-    home = Path(os.path.realpath(LECTURES.folder))
+    home = Path(os.path.realpath(BUILTIN_COURSE.folder))
     contents = {name: file.read_bytes() for name, file in _package_files(home) if file.is_file()}
-    contents[manual.CONTENTS] = manual.contents_for_students(home).encode()
-    files = {name: given_file(name, content) for name, content in contents.items()}
-    return Source(Given(files), contents)
+    contents[manual.CONTENTS_PAGE] = manual.contents_for_students(home).encode()
+    files = {name: make_manifest_entry(name, content) for name, content in contents.items()}
+    return UpdateSource(Manifest(files), contents)
 
 
 def _package_files(home: Path) -> Iterator[tuple[str, Path]]:
     """Return each file with its path in a student's folder. Suites stay in the package."""
     yield from manual.files_for_students(home)
     files = [file for pattern in _FOR_ALL_LECTURES for file in sorted(home.glob(pattern))]
-    for number in LECTURES:
-        text = LECTURES.text(number)
+    for number in BUILTIN_COURSE:
+        text = BUILTIN_COURSE.text_path(number)
         pictures = _PICTURE.findall(text.read_text("utf-8")) if text.is_file() else []
-        files += [LECTURES.template(number), text, *(text.parent / name for name in pictures)]
-        files += [home / name for name in LECTURES.data(number)]
+        files += [
+            BUILTIN_COURSE.template_path(number),
+            text,
+            *(text.parent / name for name in pictures),
+        ]
+        files += [home / name for name in BUILTIN_COURSE.data_files(number)]
     for file in files:
-        if not file.is_relative_to(home / SUITES):
+        if not file.is_relative_to(home / SUITES_FOLDER):
             yield file.relative_to(home).as_posix(), file
     for file in scenario_files().values():
         if not str(file).startswith(declaration_folders()[:-1]):  # of another course
             yield f"networks/{file.name}", file
 
 
-def handout(path: Path) -> Source:
+def read_handout(path: Path) -> UpdateSource:
     """Return the files of a handout, which is a folder or a zip archive. Raises `UsageError`."""
     try:
         if path.is_dir():
@@ -75,33 +84,38 @@ def handout(path: Path) -> Source:
         raise UsageError(f"cannot unpack {path} ({error}): download it again") from None
 
 
-def _read(path: Path, read: _Reader) -> Source:
+def _read(path: Path, read: _Reader) -> UpdateSource:
     """Return the files that the record of a handout names; nothing else in it is looked at."""
-    left = HANDOUT_BYTES
+    left = MAX_HANDOUT_BYTES
 
     def within_limit(name: str) -> bytes | None:
         nonlocal left
         content = read(name, left + 1)
         left -= len(content or b"")
         if left < 0:
-            raise too_large(path, "a handout", HANDOUT_BYTES)
+            raise too_large_error(path, "a handout", MAX_HANDOUT_BYTES)
         return content
 
-    record = within_limit(RECORD)
+    record = within_limit(MANIFEST_NAME)
     if record is None:
-        raise UsageError(f"{path} is not a handout: it lacks {RECORD}, which `handout` writes")
-    given = decode(record, path / RECORD, "download the handout again")
+        raise UsageError(
+            f"{path} is not a handout: it lacks {MANIFEST_NAME}, which `read_handout` writes"
+        )
+    given = decode_manifest(record, path / MANIFEST_NAME, "download the handout again")
     if not given.handed_out:
         raise UsageError(f"{path} is not a handout: it was made by `new`")
     contents = {name: within_limit(name) for name in given.files}
     files = {name: file._replace(beside="") for name, file in given.files.items()}
     present = {name: content for name, content in contents.items() if content is not None}
-    return Source(given._replace(files=files), present)
+    return UpdateSource(given._replace(files=files), present)
 
 
 def _in_folder(folder: Path) -> _Reader:
     """Return the reader of a handout in a folder, or in the one folder that unpacking put there."""
-    if not (folder / RECORD).exists() and len(inner := [*folder.glob(f"*/{RECORD}")]) == 1:
+    if (
+        not (folder / MANIFEST_NAME).exists()
+        and len(inner := [*folder.glob(f"*/{MANIFEST_NAME}")]) == 1
+    ):
         folder = inner[0].parent
 
     def read(name: str, most: int) -> bytes | None:
@@ -119,7 +133,9 @@ def _in_folder(folder: Path) -> _Reader:
 def _in_archive(path: Path, archive: zipfile.ZipFile) -> _Reader:
     """Return the reader of a handout in an archive, at its top or in a folder."""
     members = {member.filename.replace("\\", "/"): member for member in archive.infolist()}
-    tops = [name.removesuffix(RECORD) for name in members if name.split("/")[-1] == RECORD]
+    tops = [
+        name.removesuffix(MANIFEST_NAME) for name in members if name.split("/")[-1] == MANIFEST_NAME
+    ]
     if len(tops) > 1:
         raise UsageError(f"{path} has several handouts: unpack it, and name one")
     top = "".join(tops)
@@ -129,7 +145,7 @@ def _in_archive(path: Path, archive: zipfile.ZipFile) -> _Reader:
         if member is None:
             return None
         if member.file_size >= most:
-            raise too_large(path, "a handout", HANDOUT_BYTES)
+            raise too_large_error(path, "a handout", MAX_HANDOUT_BYTES)
         with archive.open(member) as stream:
             return stream.read(member.file_size + 1)
 

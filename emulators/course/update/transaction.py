@@ -13,7 +13,7 @@ from pathlib import Path
 from emulators.base.usage_error import UsageError
 
 
-def change_files(folder: Path, changes: Mapping[str, bytes | None]) -> None:
+def apply_file_changes(folder: Path, changes: Mapping[str, bytes | None]) -> None:
     """Give files their new contents, in order; None removes one. Raises `UsageError`.
 
     A full disk, a missing permission or Ctrl-C leaves all files as they were.

@@ -12,7 +12,7 @@ from typing import Protocol, TypeVar
 from emulators.explore import budget
 
 
-class OfDevice(Protocol):
+class HasDevice(Protocol):
     """Interface of a part of a counterexample."""
 
     @property
@@ -20,7 +20,7 @@ class OfDevice(Protocol):
         """The device that it belongs to."""
 
 
-Item = TypeVar("Item", bound=OfDevice)
+Item = TypeVar("Item", bound=HasDevice)
 Trial = tuple[tuple[int, ...], Sequence[Item]]
 """The size of a counterexample, and its items; the first one stands for the construction."""
 
@@ -46,7 +46,7 @@ def minimize(
     return best
 
 
-def with_fewer(best: list[Item]) -> Iterator[list[Item]]:
+def shorter_variants(best: list[Item]) -> Iterator[list[Item]]:
     """Return shorter variants of a counterexample to try, each with some items left out.
 
     First go the last items of each device, then ever smaller chunks, as long as `best` shrinks.
@@ -73,7 +73,7 @@ def with_fewer(best: list[Item]) -> Iterator[list[Item]]:
             size //= 2
 
 
-def grouped_by_device(best: list[Item]) -> Iterator[list[Item]]:
+def regrouped_variants(best: list[Item]) -> Iterator[list[Item]]:
     """Move an item right behind the previous one of its device."""
     for place, one in enumerate(best):
         last = next((at for at in range(place - 1, 0, -1) if best[at].device == one.device), place)

@@ -29,30 +29,30 @@ from typing import Any, NamedTuple
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
 from emulators.explore.device.isolated_device import MessageTable
-from emulators.explore.transition import Step, Transition
-from emulators.simulation.timing.untimed import RESTART_AFTER, STOPS
+from emulators.explore.transition import ScheduleStep, Transition
+from emulators.simulation.timing.untimed import FAULTS_AT_SEND, RESTART_AFTER
 
-START = Step("draw")
+CONSTRUCTION_STEP = ScheduleStep("draw")
 """The first step of every schedule: the construction of the devices, with its draws."""
 
 
-class Position(NamedTuple):
+class MessagePosition(NamedTuple):
     """Name of a message in a schedule, by which another run can find it again.
 
-    So many messages of its `sender` were sent `before` it and are not received yet. With a `type`,
-    only those of its class count (`alike`), so that steps with other messages can be left out.
+    So many messages of its `sender` were sent `index_in_channel` it and are not received yet. With a `class_name`,
+    only those of its class count (`index_in_class`), so that steps with other messages can be left out.
     """
 
     sender: int
-    before: int
-    type: str = ""
-    alike: int = 0
+    index_in_channel: int
+    class_name: str = ""
+    index_in_class: int = 0
 
 
-class Schedule(NamedTuple):
+class StepSchedule(NamedTuple):
     """The steps of a run, and its number of rounds if it is synchronous."""
 
-    steps: Sequence[Step]
+    steps: Sequence[ScheduleStep]
     rounds: int = 0
 
     @property
@@ -61,15 +61,17 @@ class Schedule(NamedTuple):
         return self.rounds or len(self.steps) - 1
 
     def __str__(self) -> str:
-        words = filter(None, (step_text(step, bool(self.rounds)) for step in self.steps))
+        words = filter(None, (format_step(step, bool(self.rounds)) for step in self.steps))
         runs = ((word, len([*same])) for word, same in groupby(words))
         text = " ".join(word if times == 1 else f"{word}*{times}" for word, times in runs)
         return f"rounds {self.rounds}: {text}" if self.rounds else text
 
 
-def schedule_of(path: Iterable[Transition], table: MessageTable, in_rounds: bool) -> Schedule:
+def schedule_from_path(
+    path: Iterable[Transition], table: MessageTable, in_rounds: bool
+) -> StepSchedule:
     """Return the steps of a path of the search, with positions in place of message numbers."""
-    steps, rounds = [START], 0
+    steps, rounds = [CONSTRUCTION_STEP], 0
     in_transit: list[int] = []
     arrived: Counter[int] = Counter()
     for transition in path:
@@ -84,20 +86,24 @@ def schedule_of(path: Iterable[Transition], table: MessageTable, in_rounds: bool
                     in_transit.remove(step.message)
                 arrived[step.device] -= 1
                 if not in_rounds or arrived[step.device]:  # the last one of a round is no choice
-                    steps.append(step._replace(message=Position(sender, channels.count(channel))))
+                    steps.append(
+                        step._replace(message=MessagePosition(sender, channels.count(channel)))
+                    )
             elif step.kind == "round":
                 rounds += 1
                 arrived = Counter(table.destinations[one] for one in in_transit)
             elif step.kind == "draw" and not in_rounds:
                 last = steps[-1]._replace(draws=steps[-1].draws + step.draws)
                 sends = last.sends + step.sends
-                steps[-1] = last if last.stops else last._replace(sends=sends, stops=step.stops)
+                steps[-1] = (
+                    last if last.stop_kind else last._replace(sends=sends, stop_kind=step.stop_kind)
+                )
             elif step.kind == "draw" or not in_rounds:
                 steps.append(step)
-    return Schedule(steps, rounds)
+    return StepSchedule(steps, rounds)
 
 
-def step_text(step: Step, in_rounds: bool = False) -> str:
+def format_step(step: ScheduleStep, in_rounds: bool = False) -> str:
     """Return a step as a word of a schedule."""
     mark = {"lose": "x", "duplicate": "+"}.get(step.kind, "")
     task = f":{step.task}" if step.task else ""
@@ -107,8 +113,8 @@ def step_text(step: Step, in_rounds: bool = False) -> str:
     text += {"nothing": "-", "alarm": "@", **_SIGNS}.get(step.kind, "")
     if any(step.draws) or (step.draws and in_rounds):
         text += f"({','.join(map(str, step.draws))})"
-    if step.stops:
-        text += f"{_SIGNS[STOPS[step.stops]]}{step.sends}{'+' * (step.stops == RESTART_AFTER)}"
+    if step.stop_kind:
+        text += f"{_SIGNS[FAULTS_AT_SEND[step.stop_kind]]}{step.sends}{'+' * (step.stop_kind == RESTART_AFTER)}"
     return text
 
 
@@ -123,9 +129,9 @@ _STOPS = {"~": "crash", "^": "restart", "^+": RESTART_AFTER}
 _ROUNDS = re.compile(r"rounds ([1-9]\d{0,8}):")
 
 
-def parse_schedule(text: str) -> Schedule:
+def parse_schedule(text: str) -> StepSchedule:
     """Parse the text of ``--schedule``. Raises `UsageError` for a step that cannot be read."""
-    rounds, steps = _ROUNDS.match(text), [START]
+    rounds, steps = _ROUNDS.match(text), [CONSTRUCTION_STEP]
     for place, word in enumerate(text[rounds.end() if rounds else 0 :].split(), start=1):
         read = _WORD.fullmatch(word)
         step = _parse_step(read.groupdict()) if read is not None else None
@@ -135,10 +141,14 @@ def parse_schedule(text: str) -> Schedule:
             steps[0] = step
         else:
             times = int(read["times"] or 1)
-            input_limits.at_most(len(steps) - 1 + times, input_limits.SCHEDULE_STEPS, _STEPS)
+            input_limits.check_limit(
+                len(steps) - 1 + times, input_limits.MAX_SCHEDULE_STEPS, _STEPS
+            )
             steps += [step] * times
-    input_limits.at_most(int(rounds[1]) if rounds else 0, input_limits.SCHEDULE_STEPS, _STEPS)
-    return Schedule(steps, int(rounds[1]) if rounds else 0)
+    input_limits.check_limit(
+        int(rounds[1]) if rounds else 0, input_limits.MAX_SCHEDULE_STEPS, _STEPS
+    )
+    return StepSchedule(steps, int(rounds[1]) if rounds else 0)
 
 
 _STEPS = "steps or rounds in --schedule"
@@ -147,10 +157,10 @@ _EXAMPLES = (
 )
 
 
-def _parse_step(read: dict[str, Any]) -> Step | None:
+def _parse_step(read: dict[str, Any]) -> ScheduleStep | None:
     draws = tuple(map(int, read["draws"].split(","))) if read["draws"] else ()
     if read["device"] is None:
-        return START._replace(draws=draws) if draws else None
+        return CONSTRUCTION_STEP._replace(draws=draws) if draws else None
     if read["mark"] and read["sender"] is None:
         return None
     kind = _MARKS.get(read["mark"] or read["what"]) or ("message" if read["sender"] else "go")
@@ -160,5 +170,7 @@ def _parse_step(read: dict[str, Any]) -> Step | None:
     if stop and read["sends"] is None:
         kind, stop = stop, ""
     device, task, sends = (int(read[name] or 0) for name in ("device", "task", "sends"))
-    message = Position(int(read["sender"]), int(read["before"] or 0)) if read["sender"] else None
-    return Step(kind, device, task, message, draws, sends, stop)
+    message = (
+        MessagePosition(int(read["sender"]), int(read["before"] or 0)) if read["sender"] else None
+    )
+    return ScheduleStep(kind, device, task, message, draws, sends, stop)

@@ -13,48 +13,48 @@ from itertools import islice, pairwise
 from typing import NamedTuple
 
 from emulators.explore import budget
-from emulators.explore.answer import UNVIOLATED, VIOLATED, Answer, Counterexample
+from emulators.explore.answer import UNVIOLATED, VIOLATED, Counterexample, ExploreAnswer
 from emulators.explore.counterexample.delta_debugging import (
     Trial,
-    grouped_by_device,
     minimize,
-    with_fewer,
+    regrouped_variants,
+    shorter_variants,
 )
-from emulators.explore.counterexample.schedule_notation import Schedule
+from emulators.explore.counterexample.schedule_notation import StepSchedule
 from emulators.explore.counterexample.schedule_replay import (
     RecordedPolicy,
-    Replayer,
+    ReplayPolicy,
     ScheduledRun,
     replay_schedule,
 )
-from emulators.explore.search.liveness import Judge
+from emulators.explore.search.liveness import StateChecker
 from emulators.explore.search_options import CAN_FINISH, RunChecks
-from emulators.explore.transition import FAULTS, State, Step, Transition
+from emulators.explore.transition import FAULT_STEP_KINDS, GlobalState, ScheduleStep, Transition
 from emulators.runs.config import RunConfig
 from emulators.simulation.timing.untimed import EnabledAction
-from emulators.stdlib.loader import Program
+from emulators.stdlib.loader import ProgramCode
 
-MOST_RUNS, _MOST_IN_ROUNDS = 600, 100
+MAX_SHRINK_RUNS, _MOST_IN_ROUNDS = 600, 100
 """Runs of the program for one minimization, without rounds and with them."""
 _MOST_FOLLOWED = 500_000
 """Transitions that are followed in the tables for one minimization."""
 
 
-def _with_first_alternatives(best: list[Step]) -> Iterator[list[Step]]:
+def _with_first_alternatives(best: list[ScheduleStep]) -> Iterator[list[ScheduleStep]]:
     """Replace the results of the random draws of a step by 0."""
     for place, step in enumerate(best):
         if any(step.draws):
             yield [*best[:place], step._replace(draws=()), *best[place + 1 :]]
 
 
-def short_path(
-    judge: Judge, name: str, states: list[State], is_shortest: bool
-) -> tuple[list[Transition], State]:
+def shrink_path(
+    judge: StateChecker, name: str, states: list[GlobalState], is_shortest: bool
+) -> tuple[list[Transition], GlobalState]:
     """Shorten the path through `states` to a violation; return its transitions and last state."""
     system, start, last = judge.system, Transition(-1), states[-1]
     edges, followed = system.edges, 0
 
-    def follow(wanted: list[Transition]) -> tuple[list[Transition], State]:
+    def follow(wanted: list[Transition]) -> tuple[list[Transition], GlobalState]:
         """Take enabled transitions of `wanted` up to a violation; return path and last state."""
         path, state = [start], states[0]
         for transition in (*wanted[1:], start):
@@ -77,44 +77,49 @@ def short_path(
     path = [start]
     path += [next(one for one, to in edges(old) if to == new) for old, new in pairwise(states)]
     if name != CAN_FINISH:
-        changes = [grouped_by_device] if is_shortest else [with_fewer, grouped_by_device]
-        shorter = minimize(((len(path),), path), replay, changes, 10 * MOST_RUNS)
+        changes = [regrouped_variants] if is_shortest else [shorter_variants, regrouped_variants]
+        shorter = minimize(((len(path),), path), replay, changes, 10 * MAX_SHRINK_RUNS)
         if shorter != path:
             path, last = follow(shorter)
-    return system.constructions[states[0]] + path[1:], last
+    return system.construction_paths[states[0]] + path[1:], last
 
 
-def short_run(run: ScheduledRun) -> ScheduledRun:
+def shrink_random_run(run: ScheduledRun) -> ScheduledRun:
     """Return a short recorded run that violates the same property as a random one."""
-    config, checks, name, program = run.config, run.checks, run.violations[0].property, Program()
+    config, checks, name, program = (
+        run.config,
+        run.checks,
+        run.violations[0].property,
+        ProgramCode(),
+    )
 
-    def trial(one: ScheduledRun) -> Trial[Step]:
-        return (one.events, one.schedule.length), one.schedule.steps
+    def trial(one: ScheduledRun) -> Trial[ScheduleStep]:
+        return (one.message_event_count, one.schedule.length), one.schedule.steps
 
-    def replay(steps: list[Step]) -> Trial[Step] | None:
-        one = ScheduledRun(config, checks, Replayer(config, steps), program=program)
-        return trial(one) if one.violation(name) else None
+    def replay(steps: list[ScheduleStep]) -> Trial[ScheduleStep] | None:
+        one = ScheduledRun(config, checks, ReplayPolicy(config, steps), program=program)
+        return trial(one) if one.violation_of(name) else None
 
     steps = run.schedule.steps
     with suppress(KeyboardInterrupt):  # a longer run shows it as well
         if run.schedule.rounds:  # no device can miss its turn
             steps = minimize(trial(run), replay, [_with_first_alternatives], _MOST_IN_ROUNDS)
         else:
-            changes = (with_fewer, _with_first_alternatives, grouped_by_device)
-            steps = minimize(trial(run), replay, changes, MOST_RUNS)
+            changes = (shorter_variants, _with_first_alternatives, regrouped_variants)
+            steps = minimize(trial(run), replay, changes, MAX_SHRINK_RUNS)
     length = None if run.schedule.rounds else len(steps) - 1
-    return ScheduledRun(config, checks, Replayer(config, steps), length, record=True)
+    return ScheduledRun(config, checks, ReplayPolicy(config, steps), length, record=True)
 
 
-def shortest(name: str, *examples: Counterexample | None) -> Counterexample:
+def shortest_counterexample(name: str, *examples: Counterexample | None) -> Counterexample:
     """Return the first counterexample for a property that has the fewest messages."""
     found = [one for one in examples if one is not None and one.violation.property == name]
-    return min(found, key=lambda one: one.events)
+    return min(found, key=lambda one: one.message_event_count)
 
 
 # -- one schedule, and the delay that would have prevented its violation
 
-AFTERWARDS = 700
+CONTINUATION_MOVES = 700
 """Moves after the end of a schedule: at least 50 rounds, for which some properties wait."""
 _MOST_TRIES = 40
 _MOST_DELAYED = 12
@@ -122,21 +127,23 @@ _LONGEST_DELAY = 100
 """Moves for which a message is held back, at most."""
 
 
-class _FairReplayer(Replayer):
+class _FairReplayer(ReplayPolicy):
     """Replays a schedule, then lets the devices take turns and delivers the oldest messages first.
 
     The message of the step `held` is delivered only after another one to its device, or late.
     """
 
-    def __init__(self, config: RunConfig, steps: Sequence[Step], held: Step | None = None) -> None:
+    def __init__(
+        self, config: RunConfig, steps: Sequence[ScheduleStep], held: ScheduleStep | None = None
+    ) -> None:
         super().__init__(config, steps)
         self._last = -1
         self._held = held
         self._delay_left = _LONGEST_DELAY
 
-    def at_end(self, menu: Sequence[EnabledAction]) -> int:
+    def choose_after_schedule(self, menu: Sequence[EnabledAction]) -> int:
         """Choose the action of the next device in turn, and return its index in `menu`."""
-        possible = [one for one in menu if one.kind not in FAULTS]
+        possible = [one for one in menu if one.kind not in FAULT_STEP_KINDS]
         held = self.action_of(self._held) if self._held is not None else None
         possible = [one for one in possible if one != held] or possible
         self._delay_left -= 1
@@ -153,7 +160,9 @@ class _FairReplayer(Replayer):
         return menu.index(chosen)
 
 
-def answer_for_schedule(config: RunConfig, checks: RunChecks, schedule: Schedule) -> Answer:
+def answer_for_schedule(
+    config: RunConfig, checks: RunChecks, schedule: StepSchedule
+) -> ExploreAnswer:
     """Run one schedule, and a fair continuation of it; return whether a property is violated.
 
     A schedule of an earlier release has no steps for the switch points of threads.
@@ -166,47 +175,50 @@ def answer_for_schedule(config: RunConfig, checks: RunChecks, schedule: Schedule
     return answer
 
 
-def _answer_for(config: RunConfig, checks: RunChecks, schedule: Schedule) -> Answer:
+def _answer_for(config: RunConfig, checks: RunChecks, schedule: StepSchedule) -> ExploreAnswer:
     run = replay_schedule(config, checks, schedule)
     if run.mismatch:
         reason = f"this schedule no longer fits the program: {run.mismatch}"
-        return Answer(UNVIOLATED, [reason])
+        return ExploreAnswer(UNVIOLATED, [reason])
     if not schedule.rounds:
-        replayer, moves = _FairReplayer(config, schedule.steps), schedule.length + AFTERWARDS
+        replayer, moves = (
+            _FairReplayer(config, schedule.steps),
+            schedule.length + CONTINUATION_MOVES,
+        )
         longer = ScheduledRun(config, checks, replayer, moves, record=True)
         if not (run.violations and longer.violations):  # the end of a schedule is no end of a run
             run = longer
     if not run.violations:
-        return Answer(UNVIOLATED, ["this schedule violates nothing"])
-    example = replace(run.counterexample(run.violations[0]), followed=schedule)
-    return Answer(VIOLATED, counterexample=example)
+        return ExploreAnswer(UNVIOLATED, ["this schedule violates nothing"])
+    example = replace(run.to_counterexample(run.violations[0]), parsed_schedule=schedule)
+    return ExploreAnswer(VIOLATED, counterexample=example)
 
 
 class Prevention(NamedTuple):
     """A run without a violation, and in words how it differs from the counterexample."""
 
-    change: str
+    description: str
     config: RunConfig
 
 
-def prevention_of_saved(config: RunConfig, checks: tuple[str, ...]) -> Prevention | None:
-    """Return `preventing_delay` for a counterexample that was read from its recording."""
+def find_prevention_for_recording(config: RunConfig, checks: tuple[str, ...]) -> Prevention | None:
+    """Return `find_preventing_delay` for a counterexample that was read from its recording."""
     assert config.plan is not None
     policy, judged = RecordedPolicy(config), RunChecks(checks)
     run = ScheduledRun(replace(config, decisions=()), judged, policy, config.plan.moves)
     example = answer_for_schedule(run.config, judged, run.schedule).counterexample
-    return None if example is None else preventing_delay(example, judged)
+    return None if example is None else find_preventing_delay(example, judged)
 
 
-def preventing_delay(example: Counterexample, checks: RunChecks) -> Prevention | None:
+def find_preventing_delay(example: Counterexample, checks: RunChecks) -> Prevention | None:
     """Find a message whose later arrival prevents the violation.
 
     The program is run with one message delayed: each of the last messages is delivered behind each
     later message to the same device, and behind all of them.
     """
-    program = Program()
+    program = ProgramCode()
     config = replace(example.config, decisions=())
-    original = example.followed.steps
+    original = example.parsed_schedule.steps
     received = (one.text.partition(" receives ")[2] for one in example.lines)
     places = (place for place, step in enumerate(original) if step.kind == "message")
     messages = dict(zip(places, filter(None, received), strict=False))
@@ -214,16 +226,18 @@ def preventing_delay(example: Counterexample, checks: RunChecks) -> Prevention |
         if budget.is_grace_over():
             break
         held = original[place] if behind < 0 else None
-        replayer, moves = _FairReplayer(config, steps, held), len(steps) + AFTERWARDS
+        replayer, moves = _FairReplayer(config, steps, held), len(steps) + CONTINUATION_MOVES
         run = ScheduledRun(config, checks, replayer, moves, record=True, program=program)
         if not run.violations and place in messages:
             how = f"{messages[behind]} first" if behind in messages else f"{messages[place]} later"
             change = f"if device {original[place].device} receives {how}"
-            return Prevention(change, run.repetition())
+            return Prevention(change, run.replay_config())
     return None
 
 
-def _with_a_delay(steps: Sequence[Step]) -> Iterator[tuple[int, int, Sequence[Step]]]:
+def _with_a_delay(
+    steps: Sequence[ScheduleStep],
+) -> Iterator[tuple[int, int, Sequence[ScheduleStep]]]:
     """Return schedules with one message delayed: its index, the index it moves behind, the
     steps.
     """

@@ -34,17 +34,24 @@ from types import (
 )
 from typing import Any
 
-from emulators.explore.device.suspended_frame import EMPTY, NotComparable, analysis_of, stack_values
-from emulators.inspection.attributes import IMMUTABLE, attributes_of, hides_state
+from emulators.explore.device.suspended_frame import (
+    EMPTY_SLOT,
+    NotComparable,
+    analysis_of,
+    stack_values,
+)
+from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, has_hidden_c_state
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
-from emulators.start.file_locations import PACKAGE
+from emulators.start.file_locations import PACKAGE_DIR
 
 Fingerprint = tuple[Any, ...]
-Writer = Callable[["Encoder", Any], None]
+EncodeFunction = Callable[["FingerprintEncoder", Any], None]
 Tokens = list[Any]
 
-_SEARCH_AND_KERNEL = tuple(os.path.join(PACKAGE, folder, "") for folder in ("explore", "kernel"))
+_SEARCH_AND_KERNEL = tuple(
+    os.path.join(PACKAGE_DIR, folder, "") for folder in ("explore", "kernel")
+)
 _MOST_DEPTH = 200
 _COROUTINES = inspect.CO_COROUTINE | inspect.CO_ITERABLE_COROUTINE | inspect.CO_ASYNC_GENERATOR
 _SAMPLES: tuple[Any, ...] = (
@@ -67,16 +74,16 @@ def fingerprint(device: object, frames: Iterable[FrameType], *more: Any) -> Fing
 
     Raises `NotComparable` for a value that hides its state.
     """
-    encoder = Encoder()
-    encoder.put(device)
+    encoder = FingerprintEncoder()
+    encoder.encode(device)
     for frame in frames:
-        encoder.frame(frame)
+        encoder.encode_frame(frame)
     for value in more:
-        encoder.put(value)
+        encoder.encode(value)
     return tuple(encoder.tokens)
 
 
-def chain(suspended: Iterable[FrameType], base: CodeType) -> list[FrameType]:
+def program_frames(suspended: Iterable[FrameType], base: CodeType) -> list[FrameType]:
     """Return the stack frames of a suspended task, outermost first, without those of the framework.
 
     `suspended` are all of them, the innermost first.
@@ -100,7 +107,7 @@ def chain(suspended: Iterable[FrameType], base: CodeType) -> list[FrameType]:
             _check_driver(one, below)
         else:
             name = above if below is None else below.f_code.co_name
-            analysis_of(one.f_code).check_call(one.f_lasti, name)
+            analysis_of(one.f_code).require_direct_call(one.f_lasti, name)
     return frames
 
 
@@ -108,15 +115,15 @@ def _check_driver(frame: FrameType, of_generator: FrameType) -> None:
     """Raise `NotComparable` unless a frame calls a generator in a loop or by ``yield from``."""
     offset, known = frame.f_lasti, analysis_of(frame.f_code)
     name = of_generator.f_code.co_name
-    if not known.asks_for_next(offset):
+    if not known.advances_iterator(offset):
         raise NotComparable(f"{name}, a generator that is not called by a loop")
-    below = stack_values(frame, known.under_call(offset))
-    driven = next(value for value in reversed(below) if value is not EMPTY)
+    below = stack_values(frame, known.depth_below_call(offset))
+    driven = next(value for value in reversed(below) if value is not EMPTY_SLOT)
     if getattr(driven, "gi_frame", None) is not of_generator:
         raise NotComparable(f"{name}, a generator inside {type(driven).__name__}")
 
 
-class Encoder:
+class FingerprintEncoder:
     """Writes Python values as a list of tokens; two equal lists mean equal values."""
 
     def __init__(self) -> None:
@@ -125,39 +132,39 @@ class Encoder:
         self._alive: list[Any] = []
         self._depth = 0
 
-    def frame(self, frame: FrameType) -> None:
-        """Encode a suspended stack frame, whose call `chain` has checked."""
-        self._suspended(frame, analysis_of(frame.f_code).under_call(frame.f_lasti))
+    def encode_frame(self, frame: FrameType) -> None:
+        """Encode a suspended stack frame, whose call `program_frames` has checked."""
+        self._suspended(frame, analysis_of(frame.f_code).depth_below_call(frame.f_lasti))
 
-    def generator(self, frame: FrameType) -> None:
+    def encode_generator_frame(self, frame: FrameType) -> None:
         """Encode the stack frame of a suspended generator."""
-        self._suspended(frame, analysis_of(frame.f_code).under_yield(frame.f_lasti))
+        self._suspended(frame, analysis_of(frame.f_code).depth_at_yield(frame.f_lasti))
 
     def _suspended(self, frame: FrameType, count: int) -> None:
         """Encode what a suspended frame may still read: local variables and stack values."""
         offset, code = frame.f_lasti, frame.f_code
         known = analysis_of(code)
-        self.tokens += (id(code), known.at(offset))
+        self.tokens += (id(code), known.instruction_index(offset))
         live, values = known.live_variables(offset), frame.f_locals
-        for name in known.names:
+        for name in known.variable_names:
             if name in live and name in values:
                 self.tokens.append(name)
-                self.put(values[name])
+                self.encode(values[name])
         if count:
             self.tokens.append(count)
             for value in stack_values(frame, count):
-                self.put(value)
+                self.encode(value)
 
-    def put(self, value: Any) -> None:
+    def encode(self, value: Any) -> None:
         """Encode any Python value."""
         kind = type(value)
         tokens = self.tokens
-        if kind in IMMUTABLE:
+        if kind in IMMUTABLE_TYPES:
             tokens.append(kind)
             tokens.append(repr(value) if kind is float else value)
             return
         if kind is tuple and _is_plain_tuple(value):  # nobody can tell one from an equal one
-            self.put_all(tuple, value)
+            self.encode_items(tuple, value)
             return
         place = self._met.get(id(value))
         if place is not None:
@@ -171,18 +178,18 @@ class Encoder:
         write(self, value)
         self._depth -= 1
 
-    def put_all(self, kind: Any, values: Iterable[Any]) -> None:
+    def encode_items(self, kind: Any, values: Iterable[Any]) -> None:
         """Encode the items of a collection."""
         self.tokens.append(kind)
         before = len(self.tokens)
         self.tokens.append(0)
         count = 0
         for value in values:
-            self.put(value)
+            self.encode(value)
             count += 1
         self.tokens[before] = count
 
-    def keep(self, value: Any) -> Any:
+    def keep_alive(self, value: Any) -> Any:
         """Keep a temporary object alive, so that no other one gets its address."""
         self._alive.append(value)
         return value
@@ -190,65 +197,66 @@ class Encoder:
 
 def _is_plain_tuple(value: tuple[Any, ...]) -> bool:
     return all(
-        type(item) in IMMUTABLE or (type(item) is tuple and _is_plain_tuple(item)) for item in value
+        type(item) in IMMUTABLE_TYPES or (type(item) is tuple and _is_plain_tuple(item))
+        for item in value
     )
 
 
 # -- how values are written
 
 
-def _put_items(encoder: Encoder, value: Any) -> None:
-    encoder.put_all(type(value), value)
+def _put_items(encoder: FingerprintEncoder, value: Any) -> None:
+    encoder.encode_items(type(value), value)
 
 
-def _put_pairs(encoder: Encoder, value: Any) -> None:
-    encoder.put_all(type(value), (part for pair in list(value.items()) for part in pair))
+def _put_pairs(encoder: FingerprintEncoder, value: Any) -> None:
+    encoder.encode_items(type(value), (part for pair in list(value.items()) for part in pair))
 
 
-def _put_default(encoder: Encoder, value: Any) -> None:
-    encoder.put(value.default_factory)
+def _put_default(encoder: FingerprintEncoder, value: Any) -> None:
+    encoder.encode(value.default_factory)
     _put_pairs(encoder, value)
 
 
-def _put_deque(encoder: Encoder, value: Any) -> None:
-    encoder.put(value.maxlen)
+def _put_deque(encoder: FingerprintEncoder, value: Any) -> None:
+    encoder.encode(value.maxlen)
     _put_items(encoder, value)
 
 
-def _put_text(encoder: Encoder, value: Any) -> None:
+def _put_text(encoder: FingerprintEncoder, value: Any) -> None:
     """Encode an immutable value whose ``repr`` says all about it."""
     encoder.tokens += (type(value), repr(value))
 
 
-def _put_address(encoder: Encoder, value: Any) -> None:
+def _put_address(encoder: FingerprintEncoder, value: Any) -> None:
     """Encode a module or built-in function by its address: it remains for the whole search."""
     encoder.tokens += ("at", id(value))
 
 
-def _put_class(encoder: Encoder, value: Any) -> None:
+def _put_class(encoder: FingerprintEncoder, value: Any) -> None:
     """Encode a class by its memory address; a class that a function defines, by its content."""
     if not _is_local_class(value):
         encoder.tokens += ("at", id(value))
         return
     encoder.tokens += ("class", value.__qualname__)
-    encoder.put(value.__bases__)
+    encoder.encode(value.__bases__)
     for name, member in vars(value).items():
         if not isinstance(member, GetSetDescriptorType):
             encoder.tokens.append(name)
-            encoder.put(member)
+            encoder.encode(member)
 
 
-def _put_function(encoder: Encoder, value: Any) -> None:
+def _put_function(encoder: FingerprintEncoder, value: Any) -> None:
     encoder.tokens += ("function", id(value.__code__))
-    encoder.put(value.__defaults__)
-    encoder.put(encoder.keep(list((value.__kwdefaults__ or {}).items())))
+    encoder.encode(value.__defaults__)
+    encoder.encode(encoder.keep_alive(list((value.__kwdefaults__ or {}).items())))
     cells = value.__closure__ or ()
     encoder.tokens.append(len(cells))
     for cell in cells:
         _put_cell(encoder, cell)
 
 
-def _put_cell(encoder: Encoder, cell: Any) -> None:
+def _put_cell(encoder: FingerprintEncoder, cell: Any) -> None:
     place = encoder._met.get(id(cell))
     if place is not None:
         encoder.tokens += ("again", place)
@@ -259,62 +267,62 @@ def _put_cell(encoder: Encoder, cell: Any) -> None:
     except ValueError:
         encoder.tokens.append("empty")
     else:
-        encoder.put(content)
+        encoder.encode(content)
 
 
-def _put_method(encoder: Encoder, value: Any) -> None:
+def _put_method(encoder: FingerprintEncoder, value: Any) -> None:
     encoder.tokens.append("method")
-    encoder.put(value.__func__)
-    encoder.put(value.__self__)
+    encoder.encode(value.__func__)
+    encoder.encode(value.__self__)
 
 
-def _put_builtin(encoder: Encoder, value: Any) -> None:
+def _put_builtin(encoder: FingerprintEncoder, value: Any) -> None:
     owner = value.__self__
     encoder.tokens += ("builtin", value.__name__)
-    encoder.put(None if isinstance(owner, ModuleType) else owner)
+    encoder.encode(None if isinstance(owner, ModuleType) else owner)
 
 
-def _put_member(encoder: Encoder, value: Any) -> None:
+def _put_member(encoder: FingerprintEncoder, value: Any) -> None:
     encoder.tokens += ("member", id(type(value)), value._name_)
 
 
-def _put_reduced(encoder: Encoder, value: Any) -> None:
+def _put_reduced(encoder: FingerprintEncoder, value: Any) -> None:
     """Encode an object in C by what pickle would keep of it."""
-    reduced = encoder.keep(value.__reduce__())
+    reduced = encoder.keep_alive(value.__reduce__())
     encoder.tokens.append(type(value))
-    encoder.put(encoder.keep(list(reduced[1:])))
+    encoder.encode(encoder.keep_alive(list(reduced[1:])))
 
 
-def _put_generator(encoder: Encoder, value: Any) -> None:
+def _put_generator(encoder: FingerprintEncoder, value: Any) -> None:
     """Encode a generator; the frame of a running one is encoded with that of its caller."""
     frame = value.gi_frame
     encoder.tokens += ("generator", id(value.gi_code), frame is None, value.gi_running)
     if frame is not None and not value.gi_running:
-        encoder.generator(frame)
+        encoder.encode_generator_frame(frame)
 
 
-def _put_medium(encoder: Encoder, value: Any) -> None:
+def _put_medium(encoder: FingerprintEncoder, value: Any) -> None:
     encoder.tokens += ("medium", value._id)
 
 
-def _put_logger(encoder: Encoder, value: Any) -> None:
+def _put_logger(encoder: FingerprintEncoder, value: Any) -> None:
     encoder.tokens += ("logging", value.name)
 
 
-def _put_task(encoder: Encoder, value: Any) -> None:
+def _put_task(encoder: FingerprintEncoder, value: Any) -> None:
     encoder.tokens += ("task", value.number, value.alive)
 
 
-def _put_type_only(encoder: Encoder, value: Any) -> None:
+def _put_type_only(encoder: FingerprintEncoder, value: Any) -> None:
     encoder.tokens.append(type(value))
 
 
-def _put_object(encoder: Encoder, value: Any) -> None:
+def _put_object(encoder: FingerprintEncoder, value: Any) -> None:
     """Encode an object of a Python class: the part inherited from C, and its attributes."""
     kind: Any = type(value)
     tokens = encoder.tokens
     if _is_local_class(kind):
-        encoder.put(kind)
+        encoder.encode(kind)
     else:
         tokens.append(kind)
     if (inherited := _inherited_writer(kind)) is not None:
@@ -323,11 +331,11 @@ def _put_object(encoder: Encoder, value: Any) -> None:
     tokens.append(len(attributes))
     for name, content in attributes.items():
         tokens.append(name)
-        encoder.put(content)
+        encoder.encode(content)
 
 
 @lru_cache(maxsize=256)
-def _inherited_writer(kind: type) -> Writer | None:
+def _inherited_writer(kind: type) -> EncodeFunction | None:
     """Return the encoder for what a class inherits from C."""
     for base in kind.__mro__:
         if base in (int, str, float):
@@ -337,13 +345,13 @@ def _inherited_writer(kind: type) -> Writer | None:
     return None
 
 
-def _put_as(kind: Any, encoder: Encoder, value: Any) -> None:
-    encoder.put(
-        encoder.keep(kind.__getnewargs__(value))
+def _put_as(kind: Any, encoder: FingerprintEncoder, value: Any) -> None:
+    encoder.encode(
+        encoder.keep_alive(kind.__getnewargs__(value))
     )  # not by a conversion, which a subclass may replace
 
 
-_BUILT_IN: dict[Any, Writer] = {
+_BUILT_IN: dict[Any, EncodeFunction] = {
     list: _put_items,
     tuple: _put_items,
     set: _put_items,
@@ -356,8 +364,10 @@ _BUILT_IN: dict[Any, Writer] = {
     type({}.keys()): _put_items,
     type({}.values()): _put_items,
     type({}.items()): _put_items,
-    range: lambda encoder, value: encoder.put_all(range, (value.start, value.stop, value.step)),
-    bytearray: lambda encoder, value: encoder.put(bytes(value)),
+    range: lambda encoder, value: encoder.encode_items(
+        range, (value.start, value.stop, value.step)
+    ),
+    bytearray: lambda encoder, value: encoder.encode(bytes(value)),
     Random: lambda encoder, value: encoder.tokens.append(value.getstate()),
     **dict.fromkeys((timedelta, timezone, Decimal), _put_text),
     type(...): _put_text,
@@ -371,7 +381,7 @@ _BUILT_IN: dict[Any, Writer] = {
     Task: _put_task,
     **dict.fromkeys(_ITERATORS, _put_reduced),
     **dict.fromkeys((partial, attrgetter, itemgetter, methodcaller, array), _put_reduced),
-    re.Pattern: lambda encoder, value: encoder.put((value.pattern, value.flags)),
+    re.Pattern: lambda encoder, value: encoder.encode((value.pattern, value.flags)),
     type(vars(abc.ABC).get("_abc_impl")): _put_type_only,
 }
 _WRITERS = dict(_BUILT_IN)
@@ -384,21 +394,21 @@ def ignore_content_of(*kinds: type) -> None:
         _WRITERS[kind] = _put_type_only
 
 
-def _writer_of(kind: Any, value: Any) -> Writer:
+def _writer_of(kind: Any, value: Any) -> EncodeFunction:
     """Return the function that encodes objects of a class. Raises `NotComparable` for a class
     in C.
     """
     if issubclass(kind, type):
-        found: Writer = _put_class
+        found: EncodeFunction = _put_class
     elif issubclass(kind, enum.Enum):
         found = _put_member
     elif issubclass(kind, Medium):
         found = _put_medium
-    elif is_of_logging(kind):
+    elif is_logging_class(kind):
         found = _put_logger
     elif issubclass(kind, Scheduler):
         found = _put_type_only
-    elif all(base in _BASES or not hides_state(base) for base in kind.__mro__):
+    elif all(base in _BASES or not has_hidden_c_state(base) for base in kind.__mro__):
         found = _put_object
     else:
         raise NotComparable(f"an object of the class {kind.__name__}")
@@ -407,7 +417,7 @@ def _writer_of(kind: Any, value: Any) -> Writer:
     return found
 
 
-def is_of_logging(kind: type) -> bool:
+def is_logging_class(kind: type) -> bool:
     """Return whether a class is a logger, or one of Python's handlers: they only write.
 
     Each program has a ``logging`` of its own, so there is no class to compare with.

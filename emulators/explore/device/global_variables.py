@@ -21,14 +21,14 @@ from random import Random
 from types import BuiltinFunctionType, CodeType, FunctionType, ModuleType
 from typing import Any
 
-from emulators.explore.device.fingerprint import Fingerprint, fingerprint, is_of_logging
+from emulators.explore.device.fingerprint import Fingerprint, fingerprint, is_logging_class
 from emulators.explore.device.suspended_frame import NotComparable
-from emulators.explore.transition import CannotTell
-from emulators.inspection.attributes import IMMUTABLE
+from emulators.explore.transition import SearchInconclusive
+from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.inspection.generated_messages import complete_message_classes
 
 
-class UnsupportedSharing(CannotTell):
+class UnsupportedSharing(SearchInconclusive):
     """Raised if devices share a variable that a search cannot restore; the text says which."""
 
     def __str__(self) -> str:
@@ -43,14 +43,14 @@ _HARMLESS = (
 """Types of values that devices do not change."""
 
 
-class SharedVariables:
+class SharedVariableStore:
     """Global and class variables that all devices share; numbers stand for their values.
 
-    `number` is that of the present content, 0 that of the initial one. `at_work` says whether a
+    `number` is that of the present content, 0 that of the initial one. `is_device_running` says whether a
     device is running at the moment.
     """
 
-    at_work = False
+    is_device_running = False
 
     def __init__(self, modules: Iterable[ModuleType]) -> None:
         modules = list(modules)
@@ -73,8 +73,8 @@ class SharedVariables:
         self._initial = [vars(holder)[name] for holder, name in self._variables]
         self._numbers: dict[tuple[Any, ...], int] = {}
         self._contents: list[tuple[Any, ...]] = []
-        self.number = 0
-        self.number = self.current()
+        self.current_number = 0
+        self.current_number = self.capture()
 
     def _classify(self, holder: Any, name: str, value: Any, assigned: set[str]) -> None:
         """Decide whether a variable is saved and restored in a search, or must never change."""
@@ -84,7 +84,11 @@ class SharedVariables:
             self._variables.append((holder, name))
         if isinstance(value, ModuleType) and isinstance(vars(value).get("_inst"), Random):
             value = value._inst  # the generator behind ``random``, which has a state after `seed`
-        if type(value) in IMMUTABLE or isinstance(value, _HARMLESS) or is_of_logging(type(value)):
+        if (
+            type(value) in IMMUTABLE_TYPES
+            or isinstance(value, _HARMLESS)
+            or is_logging_class(type(value))
+        ):
             return
         where = f"{holder.__name__}.{name}"
         try:
@@ -94,7 +98,7 @@ class SharedVariables:
             if not (is_empty or hasattr(type(value), "__get__") or _is_typing(value)):
                 self.not_comparable.append(where)
 
-    def current(self) -> int:
+    def capture(self) -> int:
         """Return the number that stands for the present values of all shared variables.
 
         Raises `UnsupportedSharing` where devices have changed a value that cannot be restored.
@@ -105,8 +109,8 @@ class SharedVariables:
             if fingerprint(value, ()) != before:
                 raise UnsupportedSharing(f"{where}, which devices change")
         content = tuple([vars(holder)[name] for holder, name in self._variables])
-        if self._contents and all(map(is_, content, self._contents[self.number])):
-            return self.number
+        if self._contents and all(map(is_, content, self._contents[self.current_number])):
+            return self.current_number
         return self._number_of(content)
 
     def _number_of(self, content: tuple[Any, ...]) -> int:
@@ -114,13 +118,13 @@ class SharedVariables:
         number = self._numbers.setdefault(key, len(self._contents))
         if number == len(self._contents):
             self._contents.append(content)
-        self.number = number
+        self.current_number = number
         return number
 
     def restore(self, number: int) -> None:
         """Set the shared variables to the values that a number stands for."""
-        if number != self.number:
-            self.number = number
+        if number != self.current_number:
+            self.current_number = number
             for (holder, name), value in zip(self._variables, self._contents[number], strict=True):
                 if vars(holder)[name] is not value:
                     setattr(holder, name, value)
@@ -146,7 +150,7 @@ def _key(variable: tuple[Any, str], value: Any, initial: Any) -> Hashable:
 def _can_be_kept(value: Any) -> bool:
     if isinstance(value, (tuple, frozenset)):
         return all(map(_can_be_kept, value))
-    return type(value) in IMMUTABLE or isinstance(value, (enum.Enum, type, FunctionType))
+    return type(value) in IMMUTABLE_TYPES or isinstance(value, (enum.Enum, type, FunctionType))
 
 
 def _is_typing(value: Any) -> bool:

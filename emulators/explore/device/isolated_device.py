@@ -18,35 +18,51 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
 from emulators.base import errors
-from emulators.base.blame import FrameworkFault, calls_program, fault, is_ours
+from emulators.base.blame import (
+    FrameworkFault,
+    calls_program,
+    framework_failure,
+    is_framework_fault,
+)
 from emulators.base.errors import SourceLocation, StudentError, describe
 from emulators.Device import Device, explain_missing_init
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
-from emulators.explore.device.fingerprint import Fingerprint, chain, fingerprint, ignore_content_of
-from emulators.explore.device.next_life import STORED, Life
+from emulators.explore.device.fingerprint import (
+    Fingerprint,
+    fingerprint,
+    ignore_content_of,
+    program_frames,
+)
+from emulators.explore.device.next_life import RESTART_POINT, IncarnationStart
 from emulators.explore.device.suspended_frame import NotComparable, analysis_of, is_stack_readable
 from emulators.explore.fault_model import Faults
-from emulators.explore.monitors.scene import Reporter, Snapshots
-from emulators.explore.transition import Abstraction, BoundedDecisions, Output, Step
-from emulators.inspection.attributes import has_slots
+from emulators.explore.monitors.scene import SnapshotReporter, SnapshotTable
+from emulators.explore.transition import Abstraction, BoundedDecisions, DeviceOutput, ScheduleStep
+from emulators.inspection.attributes import has_slots_or_is_frozen
 from emulators.kernel.coroutines import Killed
-from emulators.kernel.scheduler import Scheduler, Task, Timer, active, set_active_scheduler
+from emulators.kernel.scheduler import (
+    Scheduler,
+    Task,
+    TimerHandle,
+    activate_scheduler,
+    set_active_scheduler,
+)
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.byzantine import Byzantine
-from emulators.network.topology import Graph
+from emulators.network.topology import TopologyGraph
 from emulators.simulation.device_lifecycle import stable_attributes
 from emulators.simulation.port import check_message, run_device
 from emulators.simulation.timing.untimed import (
-    OF_LENGTH,
-    OF_WORK,
+    HAS_WORK_CHOICES,
+    WORK_LENGTH_CHOICES,
     Bounds,
     FaultScope,
-    representative,
+    representative_draw,
 )
-from emulators.stdlib.synchronization import EXPLORED
-from emulators.trace.console_and_log_files import log_line
+from emulators.stdlib.synchronization import EXPLORED_SWITCH_POINTS
+from emulators.trace.console_and_log_files import make_log_line
 from emulators.trace.copies import all_immutable, copy_message_fields
 from emulators.trace.events import CALL, RawEnvelope, open_envelope
 
@@ -55,30 +71,30 @@ _BODY = Scheduler._body.__code__
 """Code at the bottom of each task, below that of a thread."""
 
 
-Request = tuple[Any, ...]
+DeviceRequest = tuple[Any, ...]
 """What a task of a device waits for: a word, and for random draws the numbers of alternatives."""
-BEGIN: Request = ("begin",)
-RECEIVE: Request = ("receive",)
-RECEIVE_ALL: Request = ("receive all",)
-FIRST: Request = ("first",)
-NEXT: Request = ("next",)
-LISTEN: Request = ("listen",)
-LISTEN_FOR_A_TIME: Request = ("listen", "for a time")
+BEGIN: DeviceRequest = ("begin",)
+RECEIVE: DeviceRequest = ("receive",)
+RECEIVE_ALL: DeviceRequest = ("receive all",)
+RECEIVE_FIRST: DeviceRequest = ("first",)
+RECEIVE_NEXT: DeviceRequest = ("next",)
+LISTEN: DeviceRequest = ("listen",)
+LISTEN_WITH_TIMEOUT: DeviceRequest = ("listen", "for a time")
 RECEIVE_FROM, LISTEN_FROM = "receive from", "listen from"
 """Words of requests for a message of certain senders, whose indices follow."""
-WAIT: Request = ("wait",)
-SWITCH: Request = ("switch",)
+WAIT: DeviceRequest = ("wait",)
+SWITCH: DeviceRequest = ("switch",)
 """That of a thread at a switch point: it may be in the middle of a change of its device."""
-PARKED: Request = ("parked",)
-OVER: Request = ("over",)
+PARKED: DeviceRequest = ("parked",)
+ENDED: DeviceRequest = ("over",)
 
 
-def is_blocking(request: Request) -> bool:
+def is_blocking(request: DeviceRequest) -> bool:
     """Return whether only a message, another task or a timeout ends a request."""
     return request[0] in (LISTEN[0], LISTEN_FROM, PARKED[0])
 
 
-class Sent(NamedTuple):
+class SentMessage(NamedTuple):
     """Subject of a ``send`` event: the content of a message at the moment of sending."""
 
     destination: Any
@@ -86,11 +102,11 @@ class Sent(NamedTuple):
     fields: dict[str, Any]
 
 
-class Failed(NamedTuple):
+class FailureOutput(NamedTuple):
     """Subject of a ``fail`` event: the problem and where it happened."""
 
     problem: str
-    place: SourceLocation | None
+    location: SourceLocation | None
     hint: str
 
 
@@ -104,7 +120,9 @@ class MessageTable:
         self.destinations: list[int] = []
         self.origins: list[tuple[Any, ...]] = []
 
-    def number(self, sender: int, sent: Sent, origin: tuple[Any, ...], serial: int = 0) -> int:
+    def number_of(
+        self, sender: int, sent: SentMessage, origin: tuple[Any, ...], serial: int = 0
+    ) -> int:
         """Return the number of a message; messages with equal contents have the same number.
 
         `origin` is the step that sent the message: the device, its stimulus, the place among the
@@ -123,7 +141,9 @@ class MessageTable:
             self.senders.append(sender)
             self.destinations.append(sent.destination)
             fields, serial = sent.fields, serial or number + 1
-            plain = all_immutable(map(type, fields.values())) and not has_slots(sent.cls)
+            plain = all_immutable(map(type, fields.values())) and not has_slots_or_is_frozen(
+                sent.cls
+            )
             self.envelopes.append((0, serial, sender, sent.destination, sent.cls, fields, plain, 0))
         return number
 
@@ -131,36 +151,36 @@ class MessageTable:
 class ProgramModel(NamedTuple):
     """The program and the network of a search.
 
-    Equal messages are different where they are `numbered`. A device that is `watched` keeps its
-    attributes at its end. `graph` is the topology, None a complete one; `ordered` has for each
-    device the senders of its FIFO channels; `liars` are the byzantine devices. With `timeouts`,
+    Equal messages are different where they are `numbers_messages`. A device that is `keeps_final_state` keeps its
+    attributes at its end. `graph` is the topology, None a complete one; `fifo_senders` has for each
+    device the senders of its FIFO channels; `byzantine` are the byzantine devices. With `early_timeouts`,
     timers may end at any moment. Internal steps are joined where the search is `reduced`; with
-    `keep_all` no other state is left out. `open_parts` gets what is not implemented yet.
+    `keeps_all_states` no other state is left out. `reached_todos` gets what is not implemented yet.
     There are `snapshots` where a property looks at the devices.
     """
 
-    kind: Callable[[int, int, Medium], Any]
+    device_factory: Callable[[int, int, Medium], Any]
     devices: int
     abstraction: Abstraction
-    medium: type[Medium]
+    medium_class: type[Medium]
     bounds: Bounds
     synchronous: bool
-    numbered: bool
-    watched: bool
-    snapshots: Snapshots | None
-    graph: Graph | None
-    ordered: tuple[frozenset[int], ...]
-    liars: Mapping[int, Byzantine]
+    numbers_messages: bool
+    keeps_final_state: bool
+    snapshots: SnapshotTable | None
+    graph: TopologyGraph | None
+    fifo_senders: tuple[frozenset[int], ...]
+    byzantine: Mapping[int, Byzantine]
     faults: Faults
-    where: FaultScope
-    timeouts: bool
+    fault_scope: FaultScope
+    early_timeouts: bool
     reduced: bool
-    keep_all: bool
-    open_parts: dict[str, None]
+    keeps_all_states: bool
+    reached_todos: dict[str, None]
 
     def may_restart(self, index: int) -> bool:
         """Return whether a device may restart in this search."""
-        is_victim = self.where.may_crash(index) and index not in self.liars
+        is_victim = self.fault_scope.may_crash(index) and index not in self.byzantine
         return bool(self.faults.restarts) and is_victim
 
 
@@ -178,59 +198,61 @@ class IsolatedDevice(EmulatorStub):
         program: ProgramModel,
         index: int,
         responses: Sequence[Any] = (),
-        life: Life | None = None,
+        life: IncarnationStart | None = None,
     ) -> None:
-        self.done_work = 0
-        self.sent = 0
+        self.work_count = 0
+        self.sent_count = 0
         self.in_critical_section = False
         self.rounds_left = 0
-        self.unsupported = ""
+        self.unsupported_reason = ""
         self.has_read_clock = False
         self.in_lazy_loop = False
         self.program = program
         self.past_responses = list(responses)[::-1]
         self.index = index
         self.device: Any = None
-        self.outputs: list[Output] = []
-        self.before_receive: list[Output] = []
-        self.reporter = None if program.snapshots is None else Reporter(program.snapshots)
+        self.outputs: list[DeviceOutput] = []
+        self.outputs_before_receive: list[DeviceOutput] = []
+        self.reporter = None if program.snapshots is None else SnapshotReporter(program.snapshots)
         self.left_lazy_loop = self._has_begun = False
-        self.dead = 0
+        self.calls_since_stop = 0
         self.scheduler = IsolatedScheduler(self)
         self.scheduler.attach()
         self._may_restart, self._beginning = program.may_restart(index), life
         if life is not None:
-            _, self.done_work, self.sent, self.scheduler.time = life
+            _, self.work_count, self.sent_count, self.scheduler.time = life
         self.scheduler.on_task_end, self.scheduler.on_refusal = self._task_ended, self._fail
-        self.medium = program.medium(index, self)
-        lies, choices = program.liars.get(index), self.scheduler.choices
-        self.liar = None if lies is None else lies.liar(index, program.devices, choices)
+        self.medium = program.medium_class(index, self)
+        lies, choices = program.byzantine.get(index), self.scheduler.choices
+        self.byzantine_behavior = (
+            None if lies is None else lies.create_liar(index, program.devices, choices)
+        )
         self._response: Any = None
-        self._timers: dict[Callable[[], Any], Timer] = {}
-        self.requests: dict[Task, Request] = {}
+        self._timers: dict[Callable[[], Any], TimerHandle] = {}
+        self.requests: dict[Task, DeviceRequest] = {}
         self._durations: dict[object, int] = {}
         self.scheduler.callback_owner = self
-        self.scheduler.at_switch_point = None if program.synchronous else self._offer_switch
-        self.main = self.scheduler.spawn(self._run_device, f"device {index}", self)
+        self.scheduler.on_switch_point = None if program.synchronous else self._offer_switch
+        self.main_task = self.scheduler.spawn(self._run_device, f"device {index}", self)
         self.scheduler.ready.clear()
-        self.advance(Step("go"), None)
+        self.advance(ScheduleStep("go"), None)
 
     # -- calls of the search
 
     @property
-    def all_requests(self) -> tuple[Request, ...]:
+    def all_requests(self) -> tuple[DeviceRequest, ...]:
         """The request of each task."""
-        return tuple(self.requests.values()) or (OVER,)
+        return tuple(self.requests.values()) or (ENDED,)
 
     @property
-    def request(self) -> Request:
+    def main_request(self) -> DeviceRequest:
         """The request at which the main task of the device is suspended."""
-        return self.requests.get(self.main, OVER)
+        return self.requests.get(self.main_task, ENDED)
 
-    def advance(self, step: Step, response: Any) -> None:
+    def advance(self, step: ScheduleStep, response: Any) -> None:
         """Answer the request of a suspended task, and run the device until its next request.
 
-        Afterwards `outputs` are those of this step, and `before_receive` precede its message.
+        Afterwards `outputs` are those of this step, and `outputs_before_receive` precede its message.
         """
         before = set_active_emulator(self)
         try:
@@ -238,19 +260,19 @@ class IsolatedDevice(EmulatorStub):
         finally:
             set_active_emulator(before)
 
-    def _advance(self, step: Step, response: Any) -> None:
-        self.outputs, self.before_receive = [], []
+    def _advance(self, step: ScheduleStep, response: Any) -> None:
+        self.outputs, self.outputs_before_receive = [], []
         scheduler = self.scheduler
         before = set_active_scheduler(scheduler)
         try:
             if step.kind == "alarm":
-                scheduler.ring()
+                scheduler.fire_next_timer()
                 self._start_ready_tasks()
             else:
-                chosen = list(self.requests)[step.task] if self.requests else self.main
+                chosen = list(self.requests)[step.task] if self.requests else self.main_task
                 self._response = response
                 if step.kind == "message" and self.reporter is not None:
-                    self.before_receive = self.reporter.at_event(self.device)
+                    self.outputs_before_receive = self.reporter.outputs_before_event(self.device)
                 self._resume(chosen)
         finally:
             set_active_scheduler(before)
@@ -258,7 +280,7 @@ class IsolatedDevice(EmulatorStub):
             self._request_turns()
         if self.reporter is not None and self._is_between_steps():
             unblocked = [task for task, asked in self.requests.items() if not is_blocking(asked)]
-            self.outputs += self.reporter.after_step(unblocked)
+            self.outputs += self.reporter.outputs_after_step(unblocked)
 
     def _is_between_steps(self) -> bool:
         """Return whether the device is constructed, and a run would let others go on now."""
@@ -281,23 +303,23 @@ class IsolatedDevice(EmulatorStub):
         self.scheduler.current = None
         if self.reporter is not None and self._is_between_steps():
             is_blocked = is_blocking(self.requests.get(task, PARKED))
-            self.outputs += self.reporter.at_wait(self.device, task, is_blocked)
+            self.outputs += self.reporter.outputs_at_wait(self.device, task, is_blocked)
 
     def _request_turns(self) -> None:
         """Suspend all ready tasks until the search lets each of them continue."""
         ready = self.scheduler.ready
         while ready:
             task = ready.popleft()
-            if isinstance(task, Task) and task.alive and self.main.alive:
+            if isinstance(task, Task) and task.alive and self.main_task.alive:
                 self.requests[task] = BEGIN
 
     @calls_program
     def _run_device(self) -> None:
         """Construct the device and call its `run`: the function of its main task."""
         program = self.program
-        self.device = program.kind(self.index, program.devices, self.medium)
+        self.device = program.device_factory(self.index, program.devices, self.medium)
         if not isinstance(self.device, Device):
-            name = getattr(program.kind, "__name__", "it")
+            name = getattr(program.device_factory, "__name__", "it")
             raise StudentError(
                 f"{name} made {self.device!r}, which is not a Device",
                 "make the class extend Device, or make its __new__ return a Device",
@@ -308,16 +330,16 @@ class IsolatedDevice(EmulatorStub):
             for name, value in self._beginning.stable.items():
                 setattr(self.device, name, deepcopy(value))
             self._beginning = None
-            self.tell("restart")
+            self.record_output("restart")
         self._has_begun = True
-        self.query(BEGIN)
+        self.await_response(BEGIN)
         run_device(self.device)
 
-    def query(self, request: Request) -> Any:
+    def await_response(self, request: DeviceRequest) -> Any:
         """Suspend the running task until the search responds; return the response."""
-        if self.dead:
-            self.dead += 1
-            if self.dead <= _MOST_CALLS_OF_DEAD:
+        if self.calls_since_stop:
+            self.calls_since_stop += 1
+            if self.calls_since_stop <= _MOST_CALLS_OF_DEAD:
                 raise Killed
             return self.scheduler.suspend()
         current = self.scheduler.current
@@ -335,15 +357,15 @@ class IsolatedDevice(EmulatorStub):
 
     def _offer_switch(self, task: Task, deed: str) -> None:
         """Let the search decide which thread goes on, if the constructed device has several."""
-        is_running = self._has_begun and self.main in self.requests
-        if is_running and len(self.scheduler.tasks) > 1 and deed in EXPLORED:
-            self.query(SWITCH)
+        is_running = self._has_begun and self.main_task in self.requests
+        if is_running and len(self.scheduler.tasks) > 1 and deed in EXPLORED_SWITCH_POINTS:
+            self.await_response(SWITCH)
 
-    def query_for(self, duration: int, request: Request) -> Any:
+    def await_timed_response(self, duration: int, request: DeviceRequest) -> Any:
         """Return the response to a request that lasts `duration` ticks, unless a message comes."""
         task = self.scheduler.current
         self._durations[task] = duration
-        response = self.query(request)
+        response = self.await_response(request)
         del self._durations[task]
         if not isinstance(response, tuple):
             self.scheduler.time += duration
@@ -351,36 +373,38 @@ class IsolatedDevice(EmulatorStub):
 
     def _task_ended(self, task: Task, error: BaseException | None) -> None:
         self.requests.pop(task, None)
-        if self.dead:
+        if self.calls_since_stop:
             return
-        if error is not None and is_ours(error):
-            raise FrameworkFault(fault(error))
+        if error is not None and is_framework_fault(error):
+            raise FrameworkFault(framework_failure(error))
         if error is not None and not isinstance(error, errors.Refusal):  # told when it was raised
             self._fail(explain_missing_init(error))
-        if task is self.main:
+        if task is self.main_task:
             self.requests.clear()  # nobody asks its threads and timers any more
             self.scheduler.alarms.clear()
             if error is None:
                 self.device._finished = True
-                self.tell("end")
+                self.record_output("end")
 
     def _fail(self, error: BaseException) -> None:
         hint = getattr(error, "hint", "")
-        self.tell("fail", Failed(describe(error), errors.location_of_error(error), hint))
+        self.record_output(
+            "fail", FailureOutput(describe(error), errors.location_of_error(error), hint)
+        )
 
-    def tell(self, kind: str, subject: Any = None) -> None:
+    def record_output(self, kind: str, subject: Any = None) -> None:
         """Record an event of the device, such as a send, for the search."""
-        if not self.dead and not self.past_responses:
+        if not self.calls_since_stop and not self.past_responses:
             if self.reporter is not None and self.device is not None and kind != "todo":
-                self.outputs += self.reporter.at_event(self.device)
-            self.outputs.append(Output(kind, subject))
+                self.outputs += self.reporter.outputs_before_event(self.device)
+            self.outputs.append(DeviceOutput(kind, subject))
 
     def stop(self) -> None:
         """Stop the device; its ``finally`` blocks run, but their outputs are lost."""
-        self.dead = 1
+        self.calls_since_stop = 1
         before = set_active_emulator(self)
         try:
-            with active(self.scheduler):
+            with activate_scheduler(self.scheduler):
                 self.scheduler.kill_all()
         finally:
             set_active_emulator(before)
@@ -389,28 +413,28 @@ class IsolatedDevice(EmulatorStub):
 
     def queue(self, index: int, message: MessageStub) -> None:
         """Send a message of the device; a byzantine device may change it."""
-        if self.dead:
-            self.query(WAIT)
-        if self.liar is None:
+        if self.calls_since_stop:
+            self.await_response(WAIT)
+        if self.byzantine_behavior is None:
             self._send(message)
             return
         check_message(message)
         private = (0, 0, 0, None, type(message), copy_message_fields(message), False, 0)
-        for said in self.liar.sends(open_envelope(private)):
+        for said in self.byzantine_behavior.sends(open_envelope(private)):
             self._send(said)
 
     def _send(self, message: MessageStub) -> None:
-        self.sent += 1
+        self.sent_count += 1
         if self.past_responses:
             return
         check_message(message)
         fields = copy_message_fields(message)
         destination = fields.get("_destination")
         known = isinstance(destination, int) and self._reaches(destination)
-        subject = Sent(destination, type(message), fields)
-        if known and (life := self.next_life()):
-            self.outputs.append(Output(STORED, life))
-        self.tell("send" if known else "undeliverable", subject)
+        subject = SentMessage(destination, type(message), fields)
+        if known and (life := self.next_incarnation()):
+            self.outputs.append(DeviceOutput(RESTART_POINT, life))
+        self.record_output("send" if known else "undeliverable", subject)
 
     def _reaches(self, destination: int) -> bool:
         graph = self.program.graph
@@ -420,7 +444,7 @@ class IsolatedDevice(EmulatorStub):
 
     def dequeue(self, index: int) -> MessageStub | None:
         """Receive a message, or None; the search decides which of them."""
-        return self._opened(self.query(RECEIVE))
+        return self._opened(self.await_response(RECEIVE))
 
     def receive_all(self) -> Iterable[MessageStub]:
         """Return all messages that have arrived, in the order that the search decides.
@@ -430,10 +454,10 @@ class IsolatedDevice(EmulatorStub):
         """
         caller = sys._getframe(2)
         lazy = self.program.abstraction.lazy_loops
-        lazy = lazy and analysis_of(caller.f_code).is_iterated(caller.f_lasti)
+        lazy = lazy and analysis_of(caller.f_code).is_result_iterated(caller.f_lasti)
         if lazy and is_stack_readable() and len(self.requests) == 1:
             return LazyInbox(self)
-        return [open_envelope(envelope) for envelope in self.query(RECEIVE_ALL)]
+        return [open_envelope(envelope) for envelope in self.await_response(RECEIVE_ALL)]
 
     def dequeue_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
         """Receive a message of one of these devices, or None."""
@@ -445,26 +469,26 @@ class IsolatedDevice(EmulatorStub):
 
     def _query_from(self, word: str, sources: Collection[int]) -> MessageStub | None:
         if self.program.synchronous:
-            self.unsupported = "chooses whose messages it takes, in rounds"
-            self.query(PARKED)
-        return self._opened(self.query((word, *sources)))
+            self.unsupported_reason = "chooses whose messages it takes, in rounds"
+            self.await_response(PARKED)
+        return self._opened(self.await_response((word, *sources)))
 
     def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
         """Wait for a message and return it; return None only after a timeout."""
         if self.program.synchronous and timeout is not None:
             return self._await_rounds(ceil(timeout))
         if timeout is None:
-            return self._opened(self.query(LISTEN))
-        return self._opened(self.query_for(ticks(timeout), LISTEN_FOR_A_TIME))
+            return self._opened(self.await_response(LISTEN))
+        return self._opened(self.await_timed_response(ticks(timeout), LISTEN_WITH_TIMEOUT))
 
     def _await_rounds(self, rounds: int) -> MessageStub | None:
         """Wait up to a number of rounds for a message; return it, or None."""
         self.rounds_left = rounds
-        message = self._opened(self.query(RECEIVE))
+        message = self._opened(self.await_response(RECEIVE))
         while message is None and self.rounds_left:
             self.rounds_left -= 1
             self.done(self.index)
-            message = self._opened(self.query(RECEIVE))
+            message = self._opened(self.await_response(RECEIVE))
         self.rounds_left = 0
         return message
 
@@ -473,7 +497,7 @@ class IsolatedDevice(EmulatorStub):
 
     def done(self, index: int) -> None:
         """End the turn of the device, and wait for the next round."""
-        self.query(WAIT)
+        self.await_response(WAIT)
         self.scheduler.time += ROUND
 
     def now(self) -> float:
@@ -512,19 +536,19 @@ class IsolatedDevice(EmulatorStub):
 
     def log(self, index: int, text: str, name: str = "") -> None:
         """Record a line that the device prints."""
-        self.tell("log", log_line(text, name))
+        self.record_output("log", make_log_line(text, name))
 
     def ask(self, index: int) -> None:
         """Record that the device has work to do."""
-        self.tell("ask")
+        self.record_output("ask")
 
     def note(self, index: int, kind: str, subject: Any) -> None:
         """Record that an operation of the device, such as a read, begins or ends."""
-        self.tell(kind, subject)
+        self.record_output(kind, subject)
 
     def report_call(self, name: str, value: Any) -> None:
         """Record a call between the device and its application."""
-        self.tell(CALL, (name, value))
+        self.record_output(CALL, (name, value))
 
     def device_at(self, index: int) -> Device | None:
         """Return the device, if it has this index: no other one runs here."""
@@ -532,76 +556,81 @@ class IsolatedDevice(EmulatorStub):
 
     def todo(self, text: str, file: str, line: int) -> None:
         """Record that the device reached a part of the exercise that is not implemented yet."""
-        self.program.open_parts[text] = None
-        self.tell("todo", (text, file, line))
+        self.program.reached_todos[text] = None
+        self.record_output("todo", (text, file, line))
 
     def is_byzantine(self) -> bool:
         """Return whether the device is byzantine."""
-        return self.liar is not None
+        return self.byzantine_behavior is not None
 
     def draw(self, count: int) -> int:
         """Draw for a worker whether it has work (`count` 2), or how long the work takes (4)."""
-        if count == OF_LENGTH and not self.program.synchronous:
+        if count == WORK_LENGTH_CHOICES and not self.program.synchronous:
             return 0  # as long as the schedule makes it
-        if count != OF_WORK:
+        if count != HAS_WORK_CHOICES:
             return self.decide(count)
-        drawn = self.program.bounds.work_drawn(self.done_work, self.decide)
-        self.done_work += drawn if self.program.bounds.work is not None else 0
+        drawn = self.program.bounds.draw_work(self.work_count, self.decide)
+        self.work_count += drawn if self.program.bounds.work is not None else 0
         return drawn
 
     def decide(self, count: int) -> int:
         """Return an integer from 0 to `count` - 1; the search tries all of them."""
         most = self.program.bounds.most
-        response: int = self.query(("draw", min(count, most), count))
-        return representative(response, count, most)
+        response: int = self.await_response(("draw", min(count, most), count))
+        return representative_draw(response, count, most)
 
     def enter(self, index: int) -> None:
         """Record that the device enters the critical section."""
-        self.tell("enter")
+        self.record_output("enter")
         self.in_critical_section = True
 
     def leave(self, index: int) -> None:
         """Record that the device leaves the critical section."""
-        if self.in_critical_section and not self.dead:
+        if self.in_critical_section and not self.calls_since_stop:
             self.in_critical_section = False
-            self.tell("leave")
+            self.record_output("leave")
 
     # -- its state
 
-    def next_life(self) -> Life | None:
+    def next_incarnation(self) -> IncarnationStart | None:
         """Return how the device would begin if it restarted now; None if it cannot restart."""
         device, program = self.device, self.program
-        if not self._may_restart or device is None or self.request is OVER:
+        if not self._may_restart or device is None or self.main_request is ENDED:
             return None
         try:
             stable = {name: deepcopy(getattr(device, name)) for name in stable_attributes(device)}
         except Exception:
-            self.unsupported = "has a stable attribute that cannot be saved across a crash"
+            self.unsupported_reason = "has a stable attribute that cannot be saved across a crash"
             return None
-        sent = self.sent if program.numbered else 0
+        sent = self.sent_count if program.numbers_messages else 0
         is_timed = program.abstraction.reads_clock
-        return Life(stable, self.done_work, sent, self.scheduler.time if is_timed else 0)
+        return IncarnationStart(
+            stable, self.work_count, sent, self.scheduler.time if is_timed else 0
+        )
 
     def fingerprint(self) -> Fingerprint:
         """Return a value that is equal for equal states of the device. Raises `NotComparable`."""
-        if self.request is OVER:
-            return (*OVER, *(fingerprint(self.device, ()) if self.program.watched else ()))
+        if self.main_request is ENDED:
+            return (
+                *ENDED,
+                *(fingerprint(self.device, ()) if self.program.keeps_final_state else ()),
+            )
         is_timed = self.program.abstraction.reads_clock or self.scheduler.alarms
         extras = (
-            *self.request,
-            self.done_work,
-            self.sent if self.program.numbered else 0,
+            *self.main_request,
+            self.work_count,
+            self.sent_count if self.program.numbers_messages else 0,
             self.scheduler.time if self.program.abstraction.reads_clock else 0,
             tuple(map(self._durations.get, self.requests)) if is_timed else None,
             self.in_critical_section,
             self.rounds_left,
-            self.liar,
+            self.byzantine_behavior,
             self._beginning,
         )
-        frames = self._frames(self.main, IsolatedDevice._run_device.__code__)
-        if not self.several:
+        frames = self._frames(self.main_task, IsolatedDevice._run_device.__code__)
+        if not self.is_multitasking:
             return fingerprint(self.device, frames, *extras)
-        threads = [task for task in self.requests if task is not self.main]
+        threads = [task for task in self.requests if task is not self.main_task]
         for task in threads:
             frames += self._frames(task, _BODY)
         requests = [list(request) for request in self.requests.values()]
@@ -612,7 +641,7 @@ class IsolatedDevice(EmulatorStub):
         coroutine = task.coroutine
         if self.requests.get(task) is BEGIN or coroutine is None:
             return []
-        return chain(coroutine.frames(), base)
+        return program_frames(coroutine.frames(), base)
 
     def _alarms(self) -> list[Any]:
         """Return the timers of the device, with the time from now until each ends."""
@@ -622,14 +651,14 @@ class IsolatedDevice(EmulatorStub):
         ]
 
     @property
-    def several(self) -> bool:
+    def is_multitasking(self) -> bool:
         """Whether the device has several tasks, or may get more by a timer."""
         return len(self.requests) > 1 or bool(self.scheduler.alarms)
 
     @cached_property
     def source_line(self) -> SourceLocation | None:
         """The line of the student's code at which a device stands that will not be continued."""
-        coroutine = self.main.coroutine
+        coroutine = self.main_task.coroutine
         return errors.location_of_frames(coroutine.frames()) if coroutine else None
 
 
@@ -638,14 +667,14 @@ class LazyInbox:
 
     def __init__(self, isolated: IsolatedDevice) -> None:
         self._isolated = isolated
-        self._request = FIRST
+        self._request = RECEIVE_FIRST
 
     def __iter__(self) -> LazyInbox:
         return self
 
     def __next__(self) -> MessageStub:
-        response = self._isolated.query(self._request)
-        self._request = NEXT
+        response = self._isolated.await_response(self._request)
+        self._request = RECEIVE_NEXT
         self._isolated.in_lazy_loop = isinstance(response, tuple)
         if not self._isolated.in_lazy_loop:
             raise StopIteration
@@ -672,7 +701,7 @@ class IsolatedScheduler(Scheduler):
     def __init__(self, isolated: IsolatedDevice) -> None:
         self._isolated = isolated
         self.time = 0
-        self.alarms: list[tuple[int, int, Timer]] = []
+        self.alarms: list[tuple[int, int, TimerHandle]] = []
         super().__init__(BoundedDecisions(isolated.decide, isolated.program.bounds.most))
 
     @property
@@ -691,16 +720,16 @@ class IsolatedScheduler(Scheduler):
 
     def pause(self, duration: int) -> None:
         """Suspend the task for some time; the search decides when it continues."""
-        self._isolated.query_for(duration, WAIT)
+        self._isolated.await_timed_response(duration, WAIT)
 
-    def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
+    def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
         """Set a timer that calls a function at a time."""
-        timer = Timer(function)
+        timer = TimerHandle(function)
         self.alarms.append((time, self.next_serial(), timer))
         self.alarms.sort(key=lambda alarm: alarm[:2])
         return timer
 
-    def ring(self) -> None:
+    def fire_next_timer(self) -> None:
         """Let the first timer end, which starts its task."""
         time, _, timer = self.alarms.pop(0)
         self.time = max(self.time, time)

@@ -1,6 +1,6 @@
 """What a device takes over a restart in a search: its stable storage, and what is counted of it.
 
-Each state of the automaton, and each send, has the number of the `Life` that would follow a restart
+Each state of the automaton, and each send, has the number of the `IncarnationStart` that would follow a restart
 there. The history of a restarted device therefore starts at its restart. With restarts,
 `receive_all()` takes its messages in single steps, and no transition continues past a wait.
 """
@@ -13,11 +13,11 @@ from typing import Any, NamedTuple
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.explore.device.suspended_frame import NotComparable
 
-STORED = "stored"
+RESTART_POINT = "stored"
 """Kind of the output before each send of a device that may restart: the life it would then get."""
 
 
-class Life(NamedTuple):
+class IncarnationStart(NamedTuple):
     """The beginning of a device's life after a restart.
 
     `stable` has copies of the attributes that survive. Its entries into the critical section, the
@@ -25,25 +25,25 @@ class Life(NamedTuple):
     """
 
     stable: dict[str, Any]
-    done_work: int
-    sent: int
+    work_count: int
+    sent_count: int
     time: int
 
 
-class Lives:
+class IncarnationTable:
     """Numbers the lives of one device, from 1: equal ones have the same number. 0 is the first."""
 
     def __init__(self) -> None:
         self._numbers: dict[Hashable, int] = {}
-        self.at: list[Life | None] = [None]
+        self.by_number: list[IncarnationStart | None] = [None]
 
-    def number(self, life: Life, origin: Hashable) -> int:
+    def number_of(self, life: IncarnationStart, origin: Hashable) -> int:
         """Return the number of a life; its `origin` identifies one that cannot be compared."""
         try:
             key: Hashable = fingerprint(life, ())
         except NotComparable:
             key = ("opaque", origin)
-        number = self._numbers.setdefault(key, len(self.at))
-        if number == len(self.at):
-            self.at.append(life)
+        number = self._numbers.setdefault(key, len(self.by_number))
+        if number == len(self.by_number):
+            self.by_number.append(life)
         return number

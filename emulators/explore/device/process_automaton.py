@@ -13,31 +13,31 @@ from typing import Any, NamedTuple
 
 from emulators.Device import serves
 from emulators.explore.device.fingerprint import Fingerprint
-from emulators.explore.device.global_variables import SharedVariables
+from emulators.explore.device.global_variables import SharedVariableStore
 from emulators.explore.device.isolated_device import (
     BEGIN,
+    ENDED,
     LISTEN,
-    LISTEN_FOR_A_TIME,
     LISTEN_FROM,
-    OVER,
+    LISTEN_WITH_TIMEOUT,
     PARKED,
     SWITCH,
     WAIT,
+    DeviceRequest,
     IsolatedDevice,
     ProgramModel,
-    Request,
 )
-from emulators.explore.device.next_life import STORED, Lives
+from emulators.explore.device.next_life import RESTART_POINT, IncarnationTable
 from emulators.explore.device.suspended_frame import NotComparable
 from emulators.explore.monitors.property_monitors import OBSERVE, UNOBSERVED, PropertyMonitors
-from emulators.explore.monitors.scene import LOOK, REST
+from emulators.explore.monitors.scene import IDLE, SNAPSHOT
 from emulators.explore.transition import (
-    SENDS,
+    SEND_OUTPUT_KINDS,
+    DeviceOutput,
     Nondeterministic,
     Numbering,
-    Output,
+    ScheduleStep,
     SearchStopped,
-    Step,
     Transition,
     Unsupported,
 )
@@ -57,36 +57,36 @@ _MOST_OUTPUTS = 64
 ABSENT = -1
 """State of a device that is not constructed yet, or has crashed."""
 
-Stimulus = tuple[int, Step, int]
+Stimulus = tuple[int, ScheduleStep, int]
 """Cause of a transition: a state, a step, and the number for the values of shared variables."""
-_CONSTRUCT = Step("construct")
+_CONSTRUCT = ScheduleStep("construct")
 
 
-class DeviceState(NamedTuple):
+class AutomatonState(NamedTuple):
     """State of an automaton: the request of each task, and the stimulus that first led there.
 
-    A `busy` worker has work that is not done; `observed` stands for what conditions read. `life`
+    A `has_work` worker has work that is not done; `observed` stands for what conditions read. `life`
     is the number of that which a restart would begin, 0 if there can be none.
     """
 
-    requests: tuple[Request, ...]
+    requests: tuple[DeviceRequest, ...]
     origin: Stimulus
     fingerprint: Fingerprint | None = None
     observed: int = UNOBSERVED
-    busy: bool = False
-    worked: int = 0
-    alarm: bool = False
-    life: int = 0
+    has_work: bool = False
+    work_count: int = 0
+    has_timer: bool = False
+    next_incarnation: int = 0
 
     @property
-    def is_over(self) -> bool:
+    def has_ended(self) -> bool:
         """Whether the device has ended or crashed."""
-        return self.requests == (OVER,)
+        return self.requests == (ENDED,)
 
     @property
     def is_waiting(self) -> bool:
         """Whether the device waits for a message, a lock or the critical section."""
-        return self.busy or all(
+        return self.has_work or all(
             one in (LISTEN, PARKED) or one[0] == LISTEN_FROM for one in self.requests
         )
 
@@ -95,20 +95,24 @@ class ProcessAutomaton:
     """All states of one device, as numbers, and the transitions between them."""
 
     def __init__(
-        self, program: ProgramModel, index: int, shared: SharedVariables, monitors: PropertyMonitors
+        self,
+        program: ProgramModel,
+        index: int,
+        shared: SharedVariableStore,
+        monitors: PropertyMonitors,
     ) -> None:
         self.program, self.index, self.shared, self.monitors = program, index, shared, monitors
         self.message_table = monitors.message_table
-        self.states = {ABSENT: DeviceState((OVER,), (ABSENT, _CONSTRUCT, 0))}
-        self.numbers: Numbering[Any] = Numbering()
-        self.known: dict[Stimulus, Transition] = {}
+        self.states = {ABSENT: AutomatonState((ENDED,), (ABSENT, _CONSTRUCT, 0))}
+        self.state_numbers: Numbering[Any] = Numbering()
+        self.step_cache: dict[Stimulus, Transition] = {}
         """The transitions of single steps."""
-        self.lives = Lives()
-        self.is_worker = self.serves = False
-        self.most_worked = 0
-        self.executed = 0
-        self.not_comparable = ""
-        self.history_dependent = 0
+        self.incarnations = IncarnationTable()
+        self.is_worker = self.is_server = False
+        self.max_work_count = 0
+        self.executed_steps = 0
+        self.opaque_reason = ""
+        self.opaque_state_count = 0
         self.deadline = float("inf")
         self._replayed = 0
         self._joined: dict[Stimulus, list[Transition]] = {}
@@ -116,48 +120,57 @@ class ProcessAutomaton:
         self._count_suspended = 0
         self._shown: OrderedDict[int, IsolatedDevice] = OrderedDict()
 
-    def check_time(self) -> None:
+    def check_deadline(self) -> None:
         """Raise `SearchStopped` if the time budget of the search is used up."""
         if time.monotonic() > self.deadline:
             raise SearchStopped("time")
 
     # -- single steps
 
-    def responses(self, state: int) -> list[Step]:
+    def spontaneous_steps(self, state: int) -> list[ScheduleStep]:
         """Return the possible steps that are no message or timeout: to continue, and draws."""
         found = []
         for task, request in enumerate(self.states[state].requests):
             if request in (WAIT, BEGIN, SWITCH):
-                found.append(Step("go", self.index, task))
+                found.append(ScheduleStep("go", self.index, task))
             elif request[0] == "draw":
-                found += [Step("draw", self.index, task, None, (one,)) for one in range(request[1])]
+                found += [
+                    ScheduleStep("draw", self.index, task, None, (one,))
+                    for one in range(request[1])
+                ]
         return found
 
-    def timeouts(self, state: int) -> list[Step]:
+    def timeout_steps(self, state: int) -> list[ScheduleStep]:
         """Return the possible steps in which a timer or a timeout ends."""
         found = [
-            Step("nothing", self.index, task)
+            ScheduleStep("nothing", self.index, task)
             for task, request in enumerate(self.states[state].requests)
-            if request == LISTEN_FOR_A_TIME
+            if request == LISTEN_WITH_TIMEOUT
         ]
-        return [*found, Step("alarm", self.index)] if self.states[state].alarm else found
+        return (
+            [*found, ScheduleStep("alarm", self.index)] if self.states[state].has_timer else found
+        )
 
-    def after(self, state: int, step: Step, shared: int = 0) -> Transition:
+    def take_step(self, state: int, step: ScheduleStep, shared: int = 0) -> Transition:
         """Return the transition of a single step; run the device if it is new."""
         stimulus = (state, step, shared)
-        known = self.known.get(stimulus)
+        known = self.step_cache.get(stimulus)
         if known is None:
-            self.check_time()
+            self.check_deadline()
             isolated = self._run(None if state == ABSENT else self._device_in(state), stimulus)
-            known = self.known[stimulus] = self._transition_of(isolated, stimulus)
-            self._keep(isolated, known.state)
+            known = self.step_cache[stimulus] = self._transition_of(isolated, stimulus)
+            self._keep(isolated, known.device_state)
         return known
 
-    def transition(
-        self, state: int, shared: int, steps: Iterable[Step], outputs: Sequence[Output]
+    def build_transition(
+        self,
+        state: int,
+        shared: int,
+        steps: Iterable[ScheduleStep],
+        outputs: Sequence[DeviceOutput],
     ) -> Transition:
         """Return a transition of this device, with the effects that its outputs have on others."""
-        index, kinds, to = self.index, self.monitors.kinds, self.message_table.destinations
+        index, kinds, to = self.index, self.monitors.observed_kinds, self.message_table.destinations
         messages = tuple([(to[subject], subject) for kind, subject in outputs if kind == "send"])
         observed = tuple([(kind, index, subject) for kind, subject in outputs if kind in kinds])
         return Transition(-1, messages, observed, shared, index, state, (*steps,), (*outputs,))
@@ -167,17 +180,19 @@ class ProcessAutomaton:
     ) -> IsolatedDevice:
         """Let a device take one step; if `isolated` is None, construct it with `past` responses."""
         _, step, shared = stimulus
-        self.executed += 1 + len(past)
+        self.executed_steps += 1 + len(past)
         self.shared.restore(shared)
-        self.shared.at_work = True
+        self.shared.is_device_running = True
         if isolated is None:
-            isolated = IsolatedDevice(self.program, self.index, past, self.lives.at[step.task])
+            isolated = IsolatedDevice(
+                self.program, self.index, past, self.incarnations.by_number[step.task]
+            )
         else:
             isolated.advance(step, self._response(step))
-        self.shared.at_work = False
+        self.shared.is_device_running = False
         return isolated
 
-    def _response(self, step: Step) -> Any:
+    def _response(self, step: ScheduleStep) -> Any:
         """Return the result of the device's request: messages, an alternative, or None."""
         if step.kind == "message":
             return self.message_table.envelopes[step.message]
@@ -188,18 +203,18 @@ class ProcessAutomaton:
     def _transition_of(self, isolated: IsolatedDevice, stimulus: Stimulus) -> Transition:
         """Return the transition that a device has just made."""
         before, step, _ = stimulus
-        shared = self.shared.current()
+        shared = self.shared.capture()
         state, outputs = self._number(isolated, stimulus), self._outputs(isolated, stimulus)
         self._check_assumptions(isolated, shared)
         if self.states[state].observed != self.states[before].observed:
-            outputs.append(Output(OBSERVE, self.states[state].observed))
+            outputs.append(DeviceOutput(OBSERVE, self.states[state].observed))
         steps = [step]
         if step.kind == "batch":  # a run receives them one by one, until it finds nothing
-            steps = [Step("message", self.index, step.task, one) for one in step.message]
-            steps.append(Step("nothing", self.index, step.task))
-        if sends := sum(one.kind in SENDS for one in outputs):
+            steps = [ScheduleStep("message", self.index, step.task, one) for one in step.message]
+            steps.append(ScheduleStep("nothing", self.index, step.task))
+        if sends := sum(one.kind in SEND_OUTPUT_KINDS for one in outputs):
             steps[-1] = steps[-1]._replace(sends=sends)
-        return self.transition(state, shared, () if before == ABSENT else steps, outputs)
+        return self.build_transition(state, shared, () if before == ABSENT else steps, outputs)
 
     def _check_assumptions(self, isolated: IsolatedDevice, shared: int) -> None:
         """Raise `RestartSearch` or `Unsupported` if a device breaks an assumption of the search."""
@@ -208,9 +223,9 @@ class ProcessAutomaton:
             if self.program.faults.restarts:
                 raise Unsupported("devices share variables, and restart")
             require(shares_variables=True)
-        if isolated.unsupported:
-            raise Unsupported(f"device {self.index} {isolated.unsupported}")
-        if isolated.several:
+        if isolated.unsupported_reason:
+            raise Unsupported(f"device {self.index} {isolated.unsupported_reason}")
+        if isolated.is_multitasking:
             if self.program.synchronous:
                 raise Unsupported(f"device {self.index} starts a thread or sets a timer, in rounds")
             require(has_threads=True)
@@ -219,22 +234,27 @@ class ProcessAutomaton:
         if isolated.has_read_clock:
             require(reads_clock=True)
 
-    def _outputs(self, isolated: IsolatedDevice, stimulus: Stimulus) -> list[Output]:
+    def _outputs(self, isolated: IsolatedDevice, stimulus: Stimulus) -> list[DeviceOutput]:
         """Return the events of the last step of a device, with messages as numbers."""
         step, program, index = stimulus[1], self.program, self.index
         received = [step.message] if step.kind == "message" else step.message or ()
-        found = [*isolated.before_receive, *(Output("receive", message) for message in received)]
-        sent = isolated.sent - sum(output.kind in SENDS for output in isolated.outputs)
+        found = [
+            *isolated.outputs_before_receive,
+            *(DeviceOutput("receive", message) for message in received),
+        ]
+        sent = isolated.sent_count - sum(
+            output.kind in SEND_OUTPUT_KINDS for output in isolated.outputs
+        )
         for output in isolated.outputs:
-            if output.kind in SENDS:
+            if output.kind in SEND_OUTPUT_KINDS:
                 sent += 1
-                serial = sent * program.devices + index + 1 if program.numbered else 0
+                serial = sent * program.devices + index + 1 if program.numbers_messages else 0
                 origin = (index, stimulus, len(found))
-                number = self.message_table.number(index, output.subject, origin, serial)
-                found.append(Output(output.kind, number))
-            elif output.kind == STORED:
-                life = self.lives.number(output.subject, (stimulus, len(found)))
-                found.append(Output(STORED, life))
+                number = self.message_table.number_of(index, output.subject, origin, serial)
+                found.append(DeviceOutput(output.kind, number))
+            elif output.kind == RESTART_POINT:
+                life = self.incarnations.number_of(output.subject, (stimulus, len(found)))
+                found.append(DeviceOutput(RESTART_POINT, life))
             else:
                 found.append(output)
         return found
@@ -246,23 +266,23 @@ class ProcessAutomaton:
             key = fingerprint = isolated.fingerprint()
         except NotComparable as reason:
             if isolated.device is not None:  # in a constructor, the history is only a few draws
-                self.not_comparable = self.not_comparable or str(reason)
+                self.opaque_reason = self.opaque_reason or str(reason)
             key, fingerprint = ("opaque", stimulus), None
         observed = self._observed_by_conditions(isolated, stimulus[0], key)
-        reported = isolated.reporter and isolated.reporter.state(isolated.requests)
-        number = self.numbers[key, observed, reported]
+        reported = isolated.reporter and isolated.reporter.state_key(isolated.requests)
+        number = self.state_numbers[key, observed, reported]
         if number not in self.states:
             busy = bool(getattr(isolated.device, "_has_work", False))
-            worked, alarm = isolated.done_work, bool(isolated.scheduler.alarms)
-            next_life = isolated.next_life()
-            life = 0 if next_life is None else self.lives.number(next_life, stimulus)
-            self.states[number] = DeviceState(
+            worked, alarm = isolated.work_count, bool(isolated.scheduler.alarms)
+            next_life = isolated.next_incarnation()
+            life = 0 if next_life is None else self.incarnations.number_of(next_life, stimulus)
+            self.states[number] = AutomatonState(
                 isolated.all_requests, stimulus, fingerprint, observed, busy, worked, alarm, life
             )
-            self.history_dependent += fingerprint is None
+            self.opaque_state_count += fingerprint is None
             self.is_worker |= busy
-            self.serves |= serves(isolated.device)
-            self.most_worked = max(self.most_worked, worked)
+            self.is_server |= serves(isolated.device)
+            self.max_work_count = max(self.max_work_count, worked)
         return number
 
     def _observed_by_conditions(self, isolated: IsolatedDevice, before: int, key: Any) -> int:
@@ -276,11 +296,11 @@ class ProcessAutomaton:
         within = {"draw", "next", *(["receive"] if self.program.synchronous else [])}
         if any(request[0] in within for request in isolated.requests.values()):
             return self.states[before].observed
-        return observed.number(self.index, isolated.device, len(self.numbers), key)
+        return observed.number_of(self.index, isolated.device, len(self.state_numbers), key)
 
     # -- several steps
 
-    def joined(self, state: int, step: Step, shared: int) -> list[Transition]:
+    def joined_transitions(self, state: int, step: ScheduleStep, shared: int) -> list[Transition]:
         """Return the transitions that begin with a step: one for each result of random draws.
 
         The device continues after a wait, if nothing is shared and no monitor sees what follows:
@@ -292,11 +312,11 @@ class ProcessAutomaton:
             return known
         ended: dict[Any, Transition] = {}
         seen: set[Any] = set()
-        todo = [(self.after(state, step, shared), frozenset[Any]())]
+        todo = [(self.take_step(state, step, shared), frozenset[Any]())]
         while todo:
-            self.check_time()
+            self.check_deadline()
             one, before = todo.pop()
-            place = (one.state, one.outputs, one.shared)
+            place = (one.device_state, one.outputs, one.shared_state)
             if place in seen and place not in before:
                 continue
             seen.add(place)
@@ -307,24 +327,24 @@ class ProcessAutomaton:
         known = self._joined[state, step, shared] = list(ended.values())
         return known
 
-    def constructions(self, shared: int, life: int = 0) -> list[Transition]:
+    def construction_transitions(self, shared: int, life: int = 0) -> list[Transition]:
         """Return the transitions that construct the device, up to the beginning of `run`."""
-        return self.joined(ABSENT, _CONSTRUCT._replace(task=life), shared)
+        return self.joined_transitions(ABSENT, _CONSTRUCT._replace(task=life), shared)
 
     def _continuations(self, one: Transition, is_cycle: bool, is_new: bool) -> list[Transition]:
         """Return the transitions that may follow `one` at once, before any other device acts."""
-        steps, state = self.responses(one.state), self.states[one.state]
+        steps, state = self.spontaneous_steps(one.device_state), self.states[one.device_state]
         if not steps or len(one.steps) > _MOST_STEPS or len(one.outputs) > _MOST_OUTPUTS:
             return []
         if draws := [step for step in steps if step.kind == "draw"]:
-            return [self.after(one.state, step, one.shared) for step in draws]
-        if len(state.requests) > 1 or state.alarm or self.program.abstraction.shares_variables:
+            return [self.take_step(one.device_state, step, one.shared_state) for step in draws]
+        if len(state.requests) > 1 or state.has_timer or self.program.abstraction.shares_variables:
             return []
         if self.program.may_restart(self.index):
             return []
         if is_cycle or (is_new and state.requests == (BEGIN,)):
             return []
-        more = self.after(one.state, steps[0], one.shared)
+        more = self.take_step(one.device_state, steps[0], one.shared_state)
         return [] if more.observed else [more]
 
     # -- suspended devices
@@ -332,7 +352,7 @@ class ProcessAutomaton:
     def _keep(self, isolated: IsolatedDevice, state: int) -> None:
         """Keep a suspended device for the next step from its state, and stop the oldest ones."""
         alike = self._suspended.setdefault(state, [])
-        if isolated.request is OVER or (alike and self._replayed < _SEVERAL_ALIKE_FROM):
+        if isolated.main_request is ENDED or (alike and self._replayed < _SEVERAL_ALIKE_FROM):
             isolated.stop()
         else:
             alike.append(isolated)
@@ -388,10 +408,10 @@ class ProcessAutomaton:
 
     def _repeat(self, isolated: IsolatedDevice | None, stimulus: Stimulus) -> IsolatedDevice:
         """Run a known step again; raise `Nondeterministic` unless it does the same."""
-        isolated, known = self._run(isolated, stimulus), self.known[stimulus]
+        isolated, known = self._run(isolated, stimulus), self.step_cache[stimulus]
         if _comparable(self._outputs(isolated, stimulus)) != _comparable(known.outputs):
             self._raise_nondeterministic(isolated, "it does something else")
-        if isolated.all_requests != self.states[known.state].requests:
+        if isolated.all_requests != self.states[known.device_state].requests:
             self._raise_nondeterministic(isolated, "it continues at a different line")
         return isolated
 
@@ -412,7 +432,7 @@ class ProcessAutomaton:
             self._shown.popitem()[1].stop()
 
 
-def _comparable(outputs: Iterable[Output]) -> list[Any]:
+def _comparable(outputs: Iterable[DeviceOutput]) -> list[Any]:
     """Return the parts of outputs that must be the same when their step is repeated."""
-    own = (output for output in outputs if output.kind not in (OBSERVE, LOOK, REST))
-    return [output if output.kind in SENDS else output.kind for output in own]
+    own = (output for output in outputs if output.kind not in (OBSERVE, SNAPSHOT, IDLE))
+    return [output if output.kind in SEND_OUTPUT_KINDS else output.kind for output in own]

@@ -77,9 +77,9 @@ class CodeAnalysis:
         self.instructions = list(dis.get_instructions(code))
         self._offsets = [one.offset for one in self.instructions]
         self._call = cache(self._analyse_call)
-        self.is_iterated = cache(self._is_iterated)
+        self.is_result_iterated = cache(self._is_iterated)
 
-    def at(self, offset: int) -> int:
+    def instruction_index(self, offset: int) -> int:
         """Return the index of the instruction at a byte offset of the code."""
         return bisect_right(self._offsets, offset) - 1
 
@@ -92,15 +92,15 @@ class CodeAnalysis:
             entries = dis.Bytecode(self.code).exception_entries
             return [
                 _Handler(
-                    self.at(entry.start),
-                    self.at(entry.end - 1) + 1,
-                    self.at(entry.target),
+                    self.instruction_index(entry.start),
+                    self.instruction_index(entry.end - 1) + 1,
+                    self.instruction_index(entry.target),
                     entry.depth + entry.lasti + 1,
                 )
                 for entry in entries
             ]
         return [
-            _Handler(0, len(self.instructions), self.at(one.argval), -1)
+            _Handler(0, len(self.instructions), self.instruction_index(one.argval), -1)
             for one in self.instructions
             if one.opname in _HANDLING
         ]
@@ -114,7 +114,7 @@ class CodeAnalysis:
         for number, one in enumerate(self.instructions):
             after = [number + 1] if one.opname not in _NO_FALL else []
             if one.opcode in _JUMPS:
-                after.append(self.at(one.argval))
+                after.append(self.instruction_index(one.argval))
             found.append([place for place in after if place < len(self.instructions)])
         return found
 
@@ -129,7 +129,7 @@ class CodeAnalysis:
     # -- live locals
 
     @cached_property
-    def names(self) -> tuple[str, ...]:
+    def variable_names(self) -> tuple[str, ...]:
         """Names of all variables of the function: local ones, and those of enclosing functions."""
         return tuple(
             dict.fromkeys((*self.code.co_varnames, *self.code.co_cellvars, *self.code.co_freevars))
@@ -138,7 +138,7 @@ class CodeAnalysis:
     @cached_property
     def _live(self) -> list[frozenset[str]]:
         """For each instruction, the variables that may be read after it."""
-        everything = frozenset(self.names)
+        everything = frozenset(self.variable_names)
         if _READS_ALL & set(self.code.co_names) or not self._is_known():
             return [everything] * len(self.instructions)
         shared = everything & {*self.code.co_cellvars, *self.code.co_freevars}
@@ -165,7 +165,11 @@ class CodeAnalysis:
 
     def live_variables(self, offset: int) -> frozenset[str]:
         """Return the variables that may be read after the instruction at an offset."""
-        return self._live[self.at(offset)] if offset >= 0 else frozenset(self.names)
+        return (
+            self._live[self.instruction_index(offset)]
+            if offset >= 0
+            else frozenset(self.variable_names)
+        )
 
     # -- the stack
 
@@ -200,28 +204,31 @@ class CodeAnalysis:
         if one.opname not in _NO_FALL and number + 1 < len(self.instructions):
             yield number + 1, depth + dis.stack_effect(one.opcode, one.arg, jump=False)
         if one.opcode in _JUMPS:
-            yield self.at(one.argval), depth + dis.stack_effect(one.opcode, one.arg, jump=True)
+            yield (
+                self.instruction_index(one.argval),
+                depth + dis.stack_effect(one.opcode, one.arg, jump=True),
+            )
         for handler in self._handlers_of(number):
             if handler.depth >= 0:
                 yield handler.target, handler.depth
 
     def _is_iterated(self, offset: int) -> bool:
         """Return whether a ``for`` loop iterates directly over the result of this call."""
-        after = [one.opname for one in self.instructions[self.at(offset) + 1 :][:2]]
+        after = [one.opname for one in self.instructions[self.instruction_index(offset) + 1 :][:2]]
         return after == ["GET_ITER", "FOR_ITER"]
 
-    def depth(self, offset: int) -> int:
+    def stack_depth(self, offset: int) -> int:
         """Return the number of values on the stack before an instruction, or -1 where unknown."""
-        depth = self._depths[self.at(offset)]
+        depth = self._depths[self.instruction_index(offset)]
         return -1 if depth is None else depth
 
-    def asks_for_next(self, offset: int) -> bool:
+    def advances_iterator(self, offset: int) -> bool:
         """Return whether an instruction gets the next item of an iterator, as in a loop."""
-        return self.instructions[self.at(offset)].opname in {"FOR_ITER", *_DELEGATES}
+        return self.instructions[self.instruction_index(offset)].opname in {"FOR_ITER", *_DELEGATES}
 
-    def under_yield(self, offset: int) -> int:
+    def depth_at_yield(self, offset: int) -> int:
         """Return the number of values on the stack of a generator suspended at an offset."""
-        place = self.at(offset)
+        place = self.instruction_index(offset)
         if offset < 0 or self._is_at(place, "GEN_START"):
             return 0
         if self._is_at(place, "RETURN_GENERATOR"):  # since 3.15, one in parentheses has its loop
@@ -240,16 +247,16 @@ class CodeAnalysis:
         """
         return name in {one.opname for one in self.instructions[max(0, place - 1) : place + 1]}
 
-    def under_call(self, offset: int) -> int:
+    def depth_below_call(self, offset: int) -> int:
         """Return the number of values on the stack below those of a call in progress."""
-        return self._call(self.at(offset))[1]
+        return self._call(self.instruction_index(offset))[1]
 
-    def check_call(self, offset: int, called: str) -> None:
+    def require_direct_call(self, offset: int, called: str) -> None:
         """Raise `NotComparable` unless an instruction calls the function `called` directly.
 
         Otherwise code in C may stand between the two, which hides its state.
         """
-        name = self._call(self.at(offset))[0]
+        name = self._call(self.instruction_index(offset))[0]
         if name != called or name in _CALL_BACK:
             raise NotComparable(f"{called} called by {name}")
 
@@ -337,10 +344,10 @@ _LOCALS = {
 _TAG = 3
 """Tag bits of a reference, since 3.14; all of them mark an integer."""
 
-EMPTY = ("an empty place on the stack",)
+EMPTY_SLOT = ("an empty place on the stack",)
 
 
-def version() -> tuple[int, int]:
+def python_version() -> tuple[int, int]:
     """Return the version of this Python."""
     return sys.version_info[:2]
 
@@ -357,7 +364,7 @@ def _slots(code: CodeType) -> int:
 
 def _base(frame: FrameType) -> int:
     """Return the memory address of the lowest value on the stack of a frame."""
-    offset = _LOCALS.get(version())
+    offset = _LOCALS.get(python_version())
     if offset is None:
         return _word(id(frame) + _VALUE_STACK_3_10)
     return _word(id(frame) + _FRAME) + offset + _slots(frame.f_code) * _WORD
@@ -370,7 +377,7 @@ def _words(frame: FrameType, count: int) -> list[int]:
 
 
 def _addresses(frame: FrameType, count: int) -> list[int]:
-    tag = _TAG if version() >= (3, 14) else 0
+    tag = _TAG if python_version() >= (3, 14) else 0
     return [word & ~tag for word in _words(frame, count)]
 
 
@@ -381,21 +388,21 @@ def stack_values(frame: FrameType, count: int) -> list[Any]:
     where the stack cannot be read.
     """
     if not is_stack_readable():
-        raise NotComparable(f"the stack of Python {'.'.join(map(str, version()))}")
+        raise NotComparable(f"the stack of Python {'.'.join(map(str, python_version()))}")
     return [_value(word) for word in _words(frame, count)]
 
 
 def _value(word: int) -> Any:
-    if version() >= (3, 14):
+    if python_version() >= (3, 14):
         if word & _TAG == _TAG:
             return word >> 2
         word &= ~_TAG
-    return ctypes.cast(word, ctypes.py_object).value if word else EMPTY
+    return ctypes.cast(word, ctypes.py_object).value if word else EMPTY_SLOT
 
 
 def is_stack_readable() -> bool:
     """Return whether the stack of a frame has the expected layout in this Python."""
-    return _is_readable(version())
+    return _is_readable(python_version())
 
 
 @cache
@@ -425,7 +432,7 @@ def _is_found(try_out: Callable[[Any, Any, Callable[[], Any]], object]) -> bool:
         if frame is None:
             return False
         expected = [id(outer), id(inner)][: 1 if try_out is _in_one_loop else 2]
-        count = analysis_of(frame.f_code).under_call(frame.f_lasti)
+        count = analysis_of(frame.f_code).depth_below_call(frame.f_lasti)
         return [address for address in _addresses(frame, count) if address] == expected
     finally:
         task.kill()

@@ -9,12 +9,12 @@ from typing import Any, NoReturn
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import describe
-from emulators.check.guard import ask, follows_devices
-from emulators.check.mistakes import codes_of, is_outside, mistake_in
+from emulators.check.guard import call_guarded, watches_devices
+from emulators.check.mistakes import is_user_defined, mistake_at_definition, user_code_objects
 from emulators.check.property import Property, frozen
-from emulators.check.snapshots.value_snapshot import Snapshot, private_subject
+from emulators.check.snapshots.value_snapshot import ValueSnapshot, copy_event_subject
 from emulators.explore import transition
-from emulators.trace.events import MESSAGE_KINDS, Event, RawEvent, named, named_envelope
+from emulators.trace.events import MESSAGE_KINDS, Event, RawEvent, as_envelope, as_event
 
 
 class _Blind(Mapping[int, Any]):
@@ -55,25 +55,27 @@ class _TimelessEvent(Event):
         return self[3]
 
 
-class Caller:
+class PropertyCaller:
     """Calls the properties of a search, which restarts when one first looks at the devices.
 
-    `calls` counts the calls of code from outside, and `at_work` says whether one goes on.
+    `call_count` counts the calls of code from outside, and `is_in_user_code` says whether one goes on.
     """
 
     def __init__(self, properties: list[Property], abstraction: transition.Abstraction) -> None:
         self._abstraction = abstraction
-        self.looks = abstraction.looks or any(map(follows_devices, properties))
-        self.calls, self.at_work = 0, False
+        self.inspects_devices = abstraction.inspects_devices or any(
+            map(watches_devices, properties)
+        )
+        self.call_count, self.is_in_user_code = 0, False
         self._doubts: dict[str, None] = {}
         sealed = filter(self.is_sealed, properties)
         self._elsewhere = [(judge, _kept_elsewhere(judge)) for judge in sealed]
 
     def is_sealed(self, judge: Property) -> bool:
         """Return whether a property gets copies of events, and all its attributes are compared."""
-        return judge.sealed or (self.looks and is_outside(judge))
+        return judge.sealed or (self.inspects_devices and is_user_defined(judge))
 
-    def tell(
+    def dispatch_event(
         self,
         judge: Property,
         method: Callable[[RawEvent], Any],
@@ -81,15 +83,15 @@ class Caller:
         event: RawEvent,
     ) -> None:
         """Call a method of a property with an event."""
-        if is_outside(judge):
+        if is_user_defined(judge):
             kind, time, device, subject = event
-            if judge.sealed or (self.looks and not judge.events_only):
-                subject = private_subject(subject)
+            if judge.sealed or (self.inspects_devices and not judge.events_only):
+                subject = copy_event_subject(subject)
             device = None if kind in _OF_ALL else device
             if judge.clock_optional:
-                event = named((kind, time, device, subject))
+                event = as_event((kind, time, device, subject))
             else:
-                subject = named_envelope(subject) if kind in MESSAGE_KINDS else subject
+                subject = as_envelope(subject) if kind in MESSAGE_KINDS else subject
                 event = _TimelessEvent(kind, time, device, subject)
                 event.note = partial(self._doubt, judge)
         self.call(judge, method, devices, event)
@@ -106,45 +108,49 @@ class Caller:
     ) -> Any:
         """Call a method of a property; `devices` is None where the search does not keep them."""
         blind = _Blind()
-        self.calls, self.at_work = self.calls + 1, is_outside(judge)
+        self.call_count, self.is_in_user_code = self.call_count + 1, is_user_defined(judge)
         try:
-            return ask(judge, method, blind if devices is None else devices, *arguments)
+            return call_guarded(judge, method, blind if devices is None else devices, *arguments)
         except CannotTell as reason:
-            raise transition.CannotTell(f"{judge.name}: {reason}; try: {reason.hint}") from None
+            raise transition.SearchInconclusive(
+                f"{judge.name}: {reason}; try: {reason.hint}"
+            ) from None
         finally:
-            self.at_work = False
+            self.is_in_user_code = False
             if blind.wanted:
-                self._abstraction.require(looks=True)
+                self._abstraction.require(inspects_devices=True)
 
     def fork(self, judge: Property) -> Property:
         """Return an independent copy of a property."""
-        if not is_outside(judge):
+        if not is_user_defined(judge):
             return judge.fork()
         is_own = type(judge).fork is not Property.fork or not self.is_sealed(judge)
         copied: Property = self.call(judge, judge.fork, {}) if is_own else _snapshot(judge).copy()
         return copied
 
-    def state(self, judge: Property) -> Hashable:
+    def state_key(self, judge: Property) -> Hashable:
         """Return a value that is equal for copies of a property that judge every future alike."""
         if type(judge).state is Property.state and self.is_sealed(judge):
             return _snapshot(judge).key
-        state = self.call(judge, judge.state, {}) if is_outside(judge) else judge.state()
+        state = self.call(judge, judge.state, {}) if is_user_defined(judge) else judge.state()
         try:
             hash(state)
         except TypeError as error:
-            raise mistake_in(f"its state cannot be compared: {error}", judge.state) from None
+            raise mistake_at_definition(
+                f"its state cannot be compared: {error}", judge.state
+            ) from None
         return state, _private_keys(judge)
 
     def doubts(self) -> list[str]:
         """Return in words why a search without a violation proves nothing."""
         return [*self._doubts]
 
-    def refuse_memory_elsewhere(self) -> None:
+    def reject_external_state(self) -> None:
         """Raise `PropertyMistake` if a property has changed what all orders of a search share."""
         for judge, before in self._elsewhere:
             for name, now in _kept_elsewhere(judge).items():
                 if now != before.get(name):
-                    raise mistake_in(
+                    raise mistake_at_definition(
                         f"it keeps state in {name}, which a search cannot roll back when it tries "
                         "another order: keep state in attributes of a Property, set in __init__",
                         type(judge),
@@ -155,12 +161,12 @@ _OF_ALL = ("round", "todo")
 """Kinds of events that belong to no device."""
 
 
-def _snapshot(judge: Property) -> Snapshot:
+def _snapshot(judge: Property) -> ValueSnapshot:
     try:
-        return Snapshot(judge, with_closures=True)
+        return ValueSnapshot(judge, with_closures=True)
     except Exception as error:
         problem = f"a search cannot copy its state: {describe(error)}"
-        raise mistake_in(problem, type(judge)) from error
+        raise mistake_at_definition(problem, type(judge)) from error
 
 
 def _private_keys(judge: Property) -> Hashable:
@@ -184,7 +190,11 @@ def _kept_elsewhere(judge: Property) -> dict[str, Hashable]:
     for kind in type(judge).__mro__:
         values |= {} if kind.__module__.startswith("emulators.") else vars(kind)
     members = (getattr(value, "__func__", value) for value in values.values())
-    todo = [member for member in members if isinstance(member, FunctionType) and codes_of(member)]
+    todo = [
+        member
+        for member in members
+        if isinstance(member, FunctionType) and user_code_objects(member)
+    ]
     for function in todo:
         code, name = function.__code__, function.__name__
         values[f"a default of {name}"] = function.__defaults__, function.__kwdefaults__
@@ -212,6 +222,6 @@ def _names_in(code: CodeType) -> set[str]:
 
 def _key(value: object) -> Hashable:
     try:
-        return Snapshot(value).key
+        return ValueSnapshot(value).key
     except Exception:
         return None

@@ -14,25 +14,30 @@ from typing import Any
 from emulators.base.errors import Failure, Unresponsive, UsageError, describe, safe_str
 from emulators.base.usage_error import closest_match
 from emulators.check import subjects
-from emulators.check.guard import as_seen_by, handlers, without_endless_loop
-from emulators.check.mistakes import is_outside
+from emulators.check.guard import handlers_for, interrupt_endless_loop, run_view_for
+from emulators.check.mistakes import is_user_defined
 from emulators.check.property import Property
 from emulators.check.snapshots.device_copies import DeviceCopies
 from emulators.check.violation import Violation
-from emulators.check.what_was_read import subjects_read
+from emulators.check.what_was_read import subjects_read_by
 from emulators.Device import Device
-from emulators.explore.device.fingerprint import Encoder
-from emulators.explore.device.isolated_device import Failed, MessageTable
+from emulators.explore.device.fingerprint import FingerprintEncoder
+from emulators.explore.device.isolated_device import FailureOutput, MessageTable
 from emulators.explore.device.suspended_frame import NotComparable
-from emulators.explore.monitors.outside_properties import Caller
-from emulators.explore.monitors.scene import LOOK, REST, Scene, Snapshots
-from emulators.explore.monitors.vacuity import Vacuity
+from emulators.explore.monitors.outside_properties import PropertyCaller
+from emulators.explore.monitors.scene import IDLE, SNAPSHOT, SnapshotTable, VisibleState
+from emulators.explore.monitors.vacuity import VacuityTracker
 from emulators.explore.transition import Abstraction, Observations
 from emulators.inspection.attributes import variables_of
-from emulators.runs.stepping.condition_expressions import MISSING, Evaluation, Expression, attribute
-from emulators.trace.events import CALL, KINDS, MESSAGE_KINDS, QUIET, RawEvent
+from emulators.runs.stepping.condition_expressions import (
+    MISSING,
+    ConditionExpression,
+    Evaluation,
+    read_attribute,
+)
+from emulators.trace.events import CALL, EVENT_KINDS, MESSAGE_KINDS, QUIET, RawEvent
 
-Devices = Mapping[int, Device]
+DevicesByIndex = Mapping[int, Device]
 Predicate = Callable[[list[Any]], Any]
 """Function that receives the devices that have not crashed, and returns whether it holds."""
 OBSERVE = "observe"
@@ -47,17 +52,17 @@ _LONGEST = 60
 # -- conditions over devices
 
 
-def is_name(text: str) -> bool:
+def is_property_name(text: str) -> bool:
     """Return whether a text of ``--check`` is one name, as ``fairness=2`` or ``safety.py:safe``."""
     return _NAME.fullmatch(text) is not None and text not in _NAMES
 
 
 def is_condition(text: str) -> bool:
     """Return whether a text of ``--check`` is a condition over devices, and no property's name."""
-    return _NAMES_DEVICES.search(text) is not None and not is_name(text)
+    return _NAMES_DEVICES.search(text) is not None and not is_property_name(text)
 
 
-class Condition:
+class StateCondition:
     """Condition over all devices: a text such as ``device[1].leader == 2``, or a function.
 
     It is evaluated whenever all devices wait. An invariant (no `role`) is triggered where it does
@@ -69,15 +74,15 @@ class Condition:
     def __init__(self, source: str | Predicate, devices: int, role: str = "") -> None:
         self.role = role
         self._function: Predicate | None = None
-        self._expression: Expression | None = None
+        self._expression: ConditionExpression | None = None
         self._found: set[str] = set()
         self._unknown: set[str] = set()
         if not isinstance(source, str):
             self._function, self.text = source, _name_of(source)
             return
         self.text = source.strip()
-        self._expression = Expression(self.text, dict.fromkeys(_NAMES))
-        for index in self._expression.indices:
+        self._expression = ConditionExpression(self.text, dict.fromkeys(_NAMES))
+        for index in self._expression.device_indices:
             if index not in range(devices):
                 raise UsageError(
                     f"the condition {self.text}: there is no device {index!r}; the devices are 0 "
@@ -94,12 +99,12 @@ class Condition:
         """Name of the condition in an answer."""
         return f"{self.role} {self.text}".strip()
 
-    def is_triggered(self, devices: Devices) -> bool:
+    def is_triggered(self, devices: DevicesByIndex) -> bool:
         """Return whether an invariant is false, or any other condition is true."""
         value = self._value(devices)
         return value is True if self.role else value is False
 
-    def _value(self, devices: Devices) -> bool | None:
+    def _value(self, devices: DevicesByIndex) -> bool | None:
         """Evaluate the condition: return True, False, or None where an attribute is missing."""
         if self._function is not None:
             try:
@@ -113,14 +118,14 @@ class Condition:
         }
         moment = Evaluation(sources)
         try:
-            value = self._expression.read(moment)
+            value = self._expression.evaluate(moment)
         except (Exception, SystemExit, Unresponsive) as error:
             raise UsageError(f"the condition {self.text}: {describe(error)}") from None
-        self._found |= moment.found
-        self._unknown |= moment.unknown
-        return None if moment.missing else bool(value)
+        self._found |= moment.found_attributes
+        self._unknown |= moment.unknown_attributes
+        return None if moment.has_missing_value else bool(value)
 
-    def unknown_attribute(self, devices: Iterable[Device]) -> str:
+    def describe_unknown_attribute(self, devices: Iterable[Device]) -> str:
         """Return an error message for an attribute that no device has, or an empty text."""
         for name in sorted(self._unknown - self._found):
             hint = closest_match(
@@ -131,10 +136,10 @@ class Condition:
             )
         return ""
 
-    def violation(self, devices: Devices) -> Violation:
+    def build_violation(self, devices: DevicesByIndex) -> Violation:
         """Return the violation of the condition, with the attribute values that it read."""
         sentence = f"In every state: {self.text}." if not self.role else f"{self.text}."
-        indices = self._expression.indices if self._expression is not None else ()
+        indices = self._expression.device_indices if self._expression is not None else ()
         read = {index: devices[index] for index in devices if not indices or index in indices}
         names = self.attributes or ()
         shown = (_values_in_words(index, device, names) for index, device in read.items())
@@ -146,7 +151,7 @@ class Condition:
             if _value_of(device, name) is not MISSING
         ]
         if self._function is not None:
-            about = subjects_read(self._function, devices.values())
+            about = subjects_read_by(self._function, devices.values())
         return Violation(self.name, sentence, reason, about=tuple(about))
 
 
@@ -168,7 +173,7 @@ def _values_in_words(index: int, device: Device, names: Iterable[str]) -> str:
 
 def _value_of(device: Device, name: str) -> Any:
     try:
-        return attribute(device, name)
+        return read_attribute(device, name)
     except (Exception, SystemExit, Unresponsive):
         return MISSING
 
@@ -179,7 +184,7 @@ class ObservedStates:
     `inspect` returns a device in a state of its automaton, which must not be changed.
     """
 
-    def __init__(self, conditions: list[Condition], devices: int) -> None:
+    def __init__(self, conditions: list[StateCondition], devices: int) -> None:
         self.conditions = conditions
         self.inspect: Callable[[int, int], Device]
         self.states: list[list[int]] = [[] for _ in range(devices)]
@@ -190,7 +195,7 @@ class ObservedStates:
         self._reads_all = None in known
         self._names = sorted({name for names in known for name in names or ()})
 
-    def number(self, index: int, device: Device, state: int, own: Any) -> int:
+    def number_of(self, index: int, device: Device, state: int, own: Any) -> int:
         """Return the number for the attribute values of a device in a state.
 
         Where a value cannot be compared, `own` stands for it, which identifies the state.
@@ -206,13 +211,13 @@ class ObservedStates:
         return number
 
     def _values(self, device: Device) -> tuple[Any, ...]:
-        encoder = Encoder()
+        encoder = FingerprintEncoder()
         for name in self._names:
-            value = encoder.keep(_value_of(device, name))
-            encoder.put(None if value is MISSING else (name,))
-            encoder.put(value)
+            value = encoder.keep_alive(_value_of(device, name))
+            encoder.encode(None if value is MISSING else (name,))
+            encoder.encode(value)
         if self._reads_all:
-            encoder.put(device)
+            encoder.encode(device)
         return tuple(encoder.tokens)
 
     def is_triggered(self, place: int, observed: Mapping[int, int]) -> bool:
@@ -221,10 +226,10 @@ class ObservedStates:
         known = self._triggered.get(key)
         if known is None:
             condition = self.conditions[place]
-            known = self._triggered[key] = condition.is_triggered(self.devices(observed))
+            known = self._triggered[key] = condition.is_triggered(self.devices_for(observed))
         return known
 
-    def devices(self, observed: Mapping[int, int]) -> dict[int, Device]:
+    def devices_for(self, observed: Mapping[int, int]) -> dict[int, Device]:
         """Return devices that have the attribute values these numbers stand for."""
         return {one: self.inspect(one, self.states[one][observed[one]]) for one in sorted(observed)}
 
@@ -268,10 +273,10 @@ class ConditionMonitor(Property):
                 self.stage += one.role == "stage"
                 self.pruned |= one.role == "prune"
                 if one.role in ("", "goal") and self.violation is None:
-                    self.violation = one.violation(self._states.devices(self.observed))
+                    self.violation = one.build_violation(self._states.devices_for(self.observed))
 
 
-def bounds_by_conditions(conditions: Sequence[Condition], stage: int) -> Iterator[str]:
+def describe_condition_bounds(conditions: Sequence[StateCondition], stage: int) -> Iterator[str]:
     """Return in words which states ``--prune`` and ``--stage`` left out of the search."""
     stages = [one.text for one in conditions if one.role == "stage"]
     for one in conditions:
@@ -329,34 +334,43 @@ class NoFailure(Property):
 class PropertyMonitors:
     """Numbers all combined states of the property monitors in a search; 0 is the initial one.
 
-    Where a property looks at the devices, there are `snapshots`, and a state has a `Scene`.
+    Where a property looks at the devices, there are `snapshots`, and a state has a `VisibleState`.
     """
 
     def __init__(
         self,
         chosen: list[Property],
-        conditions: list[Condition],
+        conditions: list[StateCondition],
         devices: int,
         in_rounds: bool,
         abstraction: Abstraction,
     ) -> None:
-        self.chosen, self.caller = chosen, Caller(chosen, abstraction)
-        self._listening = [judge.name for judge in chosen if handlers(judge, QUIET)]
+        self.chosen_properties, self.caller = chosen, PropertyCaller(chosen, abstraction)
+        self._listening = [judge.name for judge in chosen if handlers_for(judge, QUIET)]
         self.may_count_rounds = any(map(self.caller.is_sealed, chosen))
         self.message_table = MessageTable()
         self.observed_states = ObservedStates(conditions, devices)
         of_conditions = [ConditionMonitor(self.observed_states, in_rounds)] if conditions else []
         properties = [*chosen, *of_conditions, NoFailure()]
-        self.kinds = {
-            kind for kind in (*KINDS, CALL, OBSERVE) if any(one.hears(kind) for one in properties)
+        self.observed_kinds = {
+            kind
+            for kind in (*EVENT_KINDS, CALL, OBSERVE)
+            if any(one.hears(kind) for one in properties)
         }
         """The kinds of events, such as ``send``, that any of the properties handles."""
-        self.hears_messages = not self.kinds.isdisjoint(MESSAGE_KINDS)
-        self.snapshots = Snapshots(bool(self._listening)) if self.caller.looks else None
+        self.observes_messages = not self.observed_kinds.isdisjoint(MESSAGE_KINDS)
+        self.snapshots = (
+            SnapshotTable(bool(self._listening)) if self.caller.inspects_devices else None
+        )
         if self.snapshots is not None:
-            self.kinds |= {LOOK, REST, "crash", *((*KINDS, CALL) if self._listening else ())}
-        self.judges_end = any(type(judge).end is not Property.end for judge in chosen)
-        self._scenes: list[Scene | None] = []
+            self.observed_kinds |= {
+                SNAPSHOT,
+                IDLE,
+                "crash",
+                *((*EVENT_KINDS, CALL) if self._listening else ()),
+            }
+        self.has_end_checks = any(type(judge).end is not Property.end for judge in chosen)
+        self._scenes: list[VisibleState | None] = []
         self._numbers: dict[Hashable, int] = {}
         self._properties: list[list[Property]] = []
         self.violations: dict[int, Violation] = {}
@@ -366,68 +380,76 @@ class PropertyMonitors:
         self.origins: list[tuple[int, Observations]] = [(0, ())]
         for judge in properties:
             judge.number_of_devices = devices
-            with without_endless_loop(judge.sealed):
+            with interrupt_endless_loop(judge.sealed):
                 self.caller.call(judge, judge.begin, {}, devices)
-        scene = Scene(devices, bool(self._listening)) if self.caller.looks else None
-        self.vacuity = Vacuity(chosen)
+        scene = (
+            VisibleState(devices, bool(self._listening)) if self.caller.inspects_devices else None
+        )
+        self.vacuity = VacuityTracker(chosen)
         self._number([*map(self.caller.fork, properties)], scene)
 
-    def after(self, number: int, observed: Observations) -> int:
+    def state_after(self, number: int, observed: Observations) -> int:
         """Return the number of the monitors' state after some more events."""
         known = self.successors.get((number, observed))
         if known is None:
-            properties, scene = self.properties(number), self._scenes[number]
+            properties, scene = self.fork_properties(number), self._scenes[number]
             scene = scene and scene.fork()
             for kind, device, subject in observed:
                 output: RawEvent = (kind, 0, device, self._subject(kind, device, subject))
-                for event in (output,) if scene is None else scene.events_of(output):
+                for event in (output,) if scene is None else scene.apply_output(output):
                     self._tell(properties, scene, event)
-            self.vacuity.after_events(properties)
+            self.vacuity.update_after_events(properties)
             known = self.successors[number, observed] = self._number(properties, scene)
             if known == len(self.origins):
                 self.origins.append((number, observed))
         return known
 
-    def _tell(self, properties: list[Property], scene: Scene | None, event: RawEvent) -> None:
-        self.vacuity.heard.add(event[0])
+    def _tell(
+        self, properties: list[Property], scene: VisibleState | None, event: RawEvent
+    ) -> None:
+        self.vacuity.seen_kinds.add(event[0])
         for judge in properties:
-            for method in handlers(judge, event[0]):
+            for method in handlers_for(judge, event[0]):
                 if not (judge.violation and judge.final):
-                    self.caller.tell(judge, method, self._devices(judge, scene), event)
+                    self.caller.dispatch_event(judge, method, self._devices(judge, scene), event)
 
-    def _devices(self, judge: Property, scene: Scene | None) -> DeviceCopies | None:
+    def _devices(self, judge: Property, scene: VisibleState | None) -> DeviceCopies | None:
         snapshots = self.snapshots
-        if scene is None or snapshots is None or not is_outside(judge):
+        if scene is None or snapshots is None or not is_user_defined(judge):
             return None
-        return DeviceCopies(scene.indices, lambda index: snapshots.at[scene.looks[index]])
+        return DeviceCopies(
+            scene.visible_devices, lambda index: snapshots.by_number[scene.snapshot_numbers[index]]
+        )
 
     def violation_at_end(self, number: int, run: object) -> Violation | None:
         """Return what the properties in a state find when their run is over, or None."""
-        properties, scene = self.properties(number), self._scenes[number]
+        properties, scene = self.fork_properties(number), self._scenes[number]
         for judge in properties:
-            self.caller.call(judge, judge.end, self._devices(judge, scene), as_seen_by(judge, run))
-            self.vacuity.at_end(judge, self._devices(judge, scene) or {})
+            self.caller.call(
+                judge, judge.end, self._devices(judge, scene), run_view_for(judge, run)
+            )
+            self.vacuity.update_at_end(judge, self._devices(judge, scene) or {})
         return next((judge.violation for judge in properties if judge.violation), None)
 
     def doubts(self) -> list[str]:
         """Return in words why it proves nothing that no property was violated."""
-        never = [] if QUIET in self.vacuity.heard else self._listening
+        never = [] if QUIET in self.vacuity.seen_kinds else self._listening
         unjudged = (f"{name} is not checked: the network was never quiet" for name in never)
         return [*self.caller.doubts(), *unjudged]
 
     def _subject(self, kind: str, device: int, subject: Any) -> Any:
-        if isinstance(subject, Failed):
-            return Failure(device, "", subject.problem, subject.place, hint=subject.hint)
+        if isinstance(subject, FailureOutput):
+            return Failure(device, "", subject.problem, subject.location, hint=subject.hint)
         if kind in ("send", "receive", "undeliverable", "lose", "duplicate"):
             return self.message_table.envelopes[subject]
         return subject
 
-    def _number(self, properties: list[Property], scene: Scene | None) -> int:
+    def _number(self, properties: list[Property], scene: VisibleState | None) -> int:
         violation = next((one.violation for one in properties if one.violation), None)
         key: Hashable = (
             ("violated", violation.property, violation.reason)
             if violation
-            else (scene and scene.state(), *map(self.caller.state, properties))
+            else (scene and scene.state_key(), *map(self.caller.state_key, properties))
         )
         number = self._numbers.get(key)
         if number is None:
@@ -443,6 +465,6 @@ class PropertyMonitors:
                         self.pruned.add(number)
         return number
 
-    def properties(self, number: int) -> list[Property]:
+    def fork_properties(self, number: int) -> list[Property]:
         """Return copies of the monitors in a state."""
         return [*map(self.caller.fork, self._properties[number])]

@@ -7,34 +7,39 @@ from collections.abc import Mapping
 from typing import Any
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.check.guard import ask, has_end, never_told, own_kinds
-from emulators.check.mistakes import PropertyMistake, is_outside
+from emulators.check.guard import (
+    call_guarded,
+    describe_missing_events,
+    handled_event_kinds,
+    overrides_end,
+)
+from emulators.check.mistakes import PropertyMistake, is_user_defined
 from emulators.check.property import Property
 
 
-class Vacuity:
+class VacuityTracker:
     """Hears of the properties of a search after events and at ends, until each has judged.
 
-    A copy counts before it is joined with an equal one, which may have seen less. `heard` has the
+    A copy counts before it is joined with an equal one, which may have seen less. `seen_kinds` has the
     kinds of events so far.
     """
 
     def __init__(self, begun: list[Property]) -> None:
-        self.heard: set[str] = set()
+        self.seen_kinds: set[str] = set()
         self._open = {judge.name: judge for judge in begun}
         self._reasons = {judge.name: _reason(judge, {}) for judge in begun}
         # Who has an end, and no reason at first, knows only then whether there was anything.
         self._of_end = {
-            judge.name for judge in begun if has_end(judge) and not self._reasons[judge.name]
+            judge.name for judge in begun if overrides_end(judge) and not self._reasons[judge.name]
         }
 
-    def after_events(self, copies: list[Property]) -> None:
+    def update_after_events(self, copies: list[Property]) -> None:
         """Look at the properties in a state."""
         for judge in copies:
             if judge.name in self._open and judge.name not in self._of_end:
                 self._look(judge, {})
 
-    def at_end(self, judge: Property, devices: Mapping[int, Any]) -> None:
+    def update_at_end(self, judge: Property, devices: Mapping[int, Any]) -> None:
         """Look at a property that has seen the end of a run."""
         if judge.name in self._open:
             self._look(judge, devices)
@@ -46,12 +51,17 @@ class Vacuity:
             del self._open[judge.name]
 
     def _is_untold(self, judge: Property) -> bool:
-        return is_outside(judge) and not has_end(judge) and self.heard.isdisjoint(own_kinds(judge))
+        return (
+            is_user_defined(judge)
+            and not overrides_end(judge)
+            and self.seen_kinds.isdisjoint(handled_event_kinds(judge))
+        )
 
     def reasons(self) -> dict[str, str]:
         """Return why there was nothing to judge, by the names of such properties."""
         found = {
-            name: self._reasons[name] or (never_told(judge) if self._is_untold(judge) else "")
+            name: self._reasons[name]
+            or (describe_missing_events(judge) if self._is_untold(judge) else "")
             for name, judge in self._open.items()
         }
         return {name: reason for name, reason in found.items() if reason}
@@ -59,12 +69,12 @@ class Vacuity:
 
 def _reason(judge: Property, devices: Mapping[int, Any]) -> str:
     with contextlib.suppress(PropertyMistake, CannotTell):  # it may need a run that is over
-        return str(ask(judge, judge.not_judged, devices) or "")
+        return str(call_guarded(judge, judge.not_judged, devices) or "")
     return ""
 
 
-def exempt_from_start(judge: Property) -> Mapping[int, str]:
+def always_exempt_devices(judge: Property) -> Mapping[int, str]:
     """Return the devices that a property leaves out in every run of a search."""
     with contextlib.suppress(PropertyMistake, CannotTell):
-        return dict(ask(judge, judge.exempt, {}))
+        return dict(call_guarded(judge, judge.exempt, {}))
     return {}

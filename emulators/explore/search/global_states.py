@@ -12,38 +12,38 @@ from itertools import product
 from typing import Any
 
 from emulators.Device import Device
-from emulators.explore.device.global_variables import SharedVariables
+from emulators.explore.device.global_variables import SharedVariableStore
 from emulators.explore.device.isolated_device import ProgramModel
 from emulators.explore.device.process_automaton import ProcessAutomaton
 from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.search.local_states import LocalStates, RoundLocalStates
 from emulators.explore.search.transition_cache import (
     FAULT,
-    FIELD,
+    FIELD_BITS,
+    FIELD_MASK,
+    IMMEDIATE,
     INBOX,
-    LATE,
-    LATE_FAULT,
-    MASK,
     MONITOR,
-    OWN,
-    Entry,
-    Layout,
+    TIMEOUT,
+    TIMEOUT_FAULT,
     PackedTransition,
+    StateLayout,
+    TableKey,
+    TableValue,
     TransitionTable,
-    Value,
-    pack,
-    unpack,
+    pack_state,
+    unpack_state,
 )
 from emulators.explore.transition import (
+    GlobalState,
     Numbering,
     Observations,
-    State,
-    Step,
+    ScheduleStep,
     Transition,
     Unsupported,
 )
 
-Edge = tuple[Transition, State]
+Edge = tuple[Transition, GlobalState]
 """A transition, and the global state after it."""
 _RECENT = 4096
 """States whose edges are kept: walks and minimization come to the same ones again and again."""
@@ -56,12 +56,12 @@ class TransitionSystem:
     the context: the faults that are left, and the values of shared variables.
     """
 
-    further_fields = 2
+    extra_fields = 2
     """Fields of a state behind the local states."""
     local_states_type = LocalStates
 
     def __init__(
-        self, program: ProgramModel, shared: SharedVariables, monitors: PropertyMonitors
+        self, program: ProgramModel, shared: SharedVariableStore, monitors: PropertyMonitors
     ) -> None:
         self.program, self.shared, self.monitors = program, shared, monitors
         self.devices, self.message_table = program.devices, monitors.message_table
@@ -73,10 +73,10 @@ class TransitionSystem:
         self.contexts = Numbering((program.faults, 0))
         self._messages: Numbering[tuple[int, ...]] = Numbering()
         self._events: Numbering[Observations] = Numbering(())
-        layout = Layout(self.devices, not program.timeouts, bool(program.faults))
-        self.table = TransitionTable(layout, self.compute)
+        layout = StateLayout(self.devices, not program.early_timeouts, bool(program.faults))
+        self.table = TransitionTable(layout, self.compute_entry)
         self.edges = lru_cache(_RECENT)(self._edges)
-        self.constructions: dict[State, list[Transition]] = {}
+        self.construction_paths: dict[GlobalState, list[Transition]] = {}
         """For each initial state so far, the transitions that lead there."""
 
     def close(self) -> None:
@@ -85,88 +85,102 @@ class TransitionSystem:
             one.close()
         self.shared.restore(0)
 
-    def initial(self) -> Iterator[State]:
+    def initial_states(self) -> Iterator[GlobalState]:
         """Return the initial states: all devices are constructed, and none has begun to run."""
         for path in self._constructions(0, 0):
-            self.automata[0].check_time()
-            state = (*(self.local_states[one.device].number(one.state, ()) for one in path), 0, 0)
+            self.automata[0].check_deadline()
+            state = (
+                *(self.local_states[one.device].number_of(one.device_state, ()) for one in path),
+                0,
+                0,
+            )
             for one in path:
-                state = self.after(state, one._replace(target=state[one.device]))
-            if state not in self.constructions:
-                self.constructions[state] = path
+                state = self.state_after(state, one._replace(target=state[one.device]))
+            if state not in self.construction_paths:
+                self.construction_paths[state] = path
                 yield state
 
     def _constructions(self, index: int, shared: int) -> Iterator[list[Transition]]:
         """Return all ways to construct the devices from `index` on, one after the other."""
         if not self.program.abstraction.shares_variables:
-            yield from map(list, product(*(one.constructions(0) for one in self.automata)))
+            yield from map(
+                list, product(*(one.construction_transitions(0) for one in self.automata))
+            )
         elif index == self.devices:
             yield []
         else:
-            for one in self.automata[index].constructions(shared):
-                yield from ([one, *more] for more in self._constructions(index + 1, one.shared))
+            for one in self.automata[index].construction_transitions(shared):
+                yield from (
+                    [one, *more] for more in self._constructions(index + 1, one.shared_state)
+                )
 
-    def _edges(self, state: State) -> list[Edge]:
+    def _edges(self, state: GlobalState) -> list[Edge]:
         """Return the transitions that change a state, each with the state after it."""
 
         def of_all(kind: int) -> list[Transition]:
             every = enumerate(state[: self.devices])
             return [one for at in every for one in self._transitions(kind, *at, state[-1])]
 
-        found, faults = of_all(OWN), FAULT
-        if not found and not self.program.timeouts:
-            found, faults = of_all(LATE), LATE_FAULT
+        found, faults = of_all(IMMEDIATE), FAULT
+        if not found and not self.program.early_timeouts:
+            found, faults = of_all(TIMEOUT), TIMEOUT_FAULT
         if self.program.faults:
             found += of_all(faults)
-        return [(one, after) for one in found if (after := self.after(state, one)) != state]
+        return [(one, after) for one in found if (after := self.state_after(state, one)) != state]
 
     def _transitions(self, kind: int, device: int, local: int, context: int) -> list[Transition]:
         """Return the transitions of one device that belong to a kind of entry of the table."""
-        states, (left, shared) = self.local_states[device], self.contexts.at[context]
-        own = (states.transitions if kind in (OWN, FAULT) else states.timeouts)(local, shared)
-        if kind in (OWN, LATE):
+        states, (left, shared) = self.local_states[device], self.contexts.by_number[context]
+        own = (states.transitions if kind in (IMMEDIATE, FAULT) else states.timeout_transitions)(
+            local, shared
+        )
+        if kind in (IMMEDIATE, TIMEOUT):
             return own
-        restarts = states.restarts(local, kind == LATE_FAULT) if left.restarts else ()
-        return [*states.faults(local, left, shared, own), *restarts]
+        restarts = states.restart_transitions(local, kind == TIMEOUT_FAULT) if left.restarts else ()
+        return [*states.fault_transitions(local, left, shared, own), *restarts]
 
-    def after(self, state: State, transition: Transition) -> State:
+    def state_after(self, state: GlobalState, transition: Transition) -> GlobalState:
         """Return the state after a transition."""
-        self.automata[0].check_time()
+        self.automata[0].check_deadline()
         new = list(state)
         new[transition.device] = transition.target
         for destination, message in transition.messages:
-            new[destination] = self.local_states[destination].add(new[destination], message)
+            new[destination] = self.local_states[destination].with_message(
+                new[destination], message
+            )
         if transition.observed:
-            new[-2] = self.monitors.after(state[-2], transition.observed)
+            new[-2] = self.monitors.state_after(state[-2], transition.observed)
         new[-1] = self._context_after(state[-1], transition)
         return tuple(new)
 
     def _context_after(self, context: int, transition: Transition) -> int:
-        left = self.contexts.at[context][0]
+        left = self.contexts.by_number[context][0]
         if any(left) and transition.fault:
             left = left.after(transition.fault)
-        return self.contexts[left, transition.shared]
+        return self.contexts[left, transition.shared_state]
 
     # -- states as integers
 
-    def unpack(self, number: int) -> State:
+    def unpack(self, number: int) -> GlobalState:
         """Return the state that an integer stands for."""
-        self.automata[0].check_time()
-        return unpack(number, self.devices + self.further_fields)
+        self.automata[0].check_deadline()
+        return unpack_state(number, self.devices + self.extra_fields)
 
-    def expand(self, state: State) -> tuple[list[State], bool]:
+    def expand(self, state: GlobalState) -> tuple[list[GlobalState], bool]:
         """Return the successors of a state, and whether it is quiescent: only faults can happen."""
-        successors = self.table.successors(pack(state))
-        return [*map(self.unpack, successors)], self.table.quiescent
+        successors = self.table.successors(pack_state(state))
+        return [*map(self.unpack, successors)], self.table.was_quiescent
 
-    def compute(self, entry: Entry) -> Value:
+    def compute_entry(self, entry: TableKey) -> TableValue:
         """Compute one entry of the transition table, such as the transitions of a device."""
         kind, field, content, more = entry
         if kind == INBOX:
-            after = reduce(self.local_states[field].add, self._messages.at[more], content)
+            after = reduce(
+                self.local_states[field].with_message, self._messages.by_number[more], content
+            )
             return _difference(field, content, after)
         if kind == MONITOR:
-            after = self.monitors.after(content, self._events.at[more])
+            after = self.monitors.state_after(content, self._events.by_number[more])
             return _difference(self.devices, content, after)
         return tuple(self._packed(one, content, more) for one in self._transitions(*entry))
 
@@ -183,12 +197,12 @@ class TransitionSystem:
 
 def _difference(field: int, before: int, after: int) -> int:
     """Return what to add to a state to change a field. Raises `MemoryError` for a large value."""
-    if after > MASK:
+    if after > FIELD_MASK:
         raise MemoryError
-    return (after - before) << (field * FIELD)
+    return (after - before) << (field * FIELD_BITS)
 
 
-_ROUND = Step("round")
+_ROUND = ScheduleStep("round")
 _NEW_ROUND: Observations = (("round", -1, 0),)
 
 
@@ -201,7 +215,7 @@ class RoundBasedSystem(TransitionSystem):
     for a message.
     """
 
-    further_fields = 3
+    extra_fields = 3
     local_states_type = RoundLocalStates
     local_states: list[Any]
 
@@ -209,47 +223,47 @@ class RoundBasedSystem(TransitionSystem):
         super().__init__(*parts)
         self.table = _RoundTable(self)
 
-    def initial(self) -> Iterator[State]:
+    def initial_states(self) -> Iterator[GlobalState]:
         """Return the states in which the first round begins."""
-        for state in list(super().initial()):
-            self.automata[0].check_time()
-            path, begun = self.constructions.pop(state), self._next_round(state)
-            self.constructions[begun] = [*path, Transition(-1, steps=(_ROUND,))]
+        for state in list(super().initial_states()):
+            self.automata[0].check_deadline()
+            path, begun = self.construction_paths.pop(state), self._next_round(state)
+            self.construction_paths[begun] = [*path, Transition(-1, steps=(_ROUND,))]
             for one, name in product(path, ("before_round", "after_round")):
                 device = self.automata[one.device].inspect(one.state).device
                 if getattr(type(device), name, None) is not getattr(Device, name):
                     raise Unsupported(f"device {one.device} has a hook {name}")
             yield begun
 
-    def _edges(self, state: State) -> list[Edge]:
+    def _edges(self, state: GlobalState) -> list[Edge]:
         """Return the possible turns; the last one of a round ends with a step ``round``."""
         return [
             (one if after[self.devices] else one._replace(steps=(*one.steps, _ROUND)), after)
             for one, after in self._turns(state)
         ]
 
-    def expand(self, state: State) -> tuple[list[State], bool]:
+    def expand(self, state: GlobalState) -> tuple[list[GlobalState], bool]:
         """Return the successors of a state, and whether it is quiescent."""
         found = [after for _, after in self._turns(state)]
         return found, not found
 
-    def _turns(self, state: State) -> Iterator[Edge]:
+    def _turns(self, state: GlobalState) -> Iterator[Edge]:
         """Return the transitions of the device whose turn it is, and the state after each."""
-        place, shared = self._next_turn(state), self.contexts.at[state[-1]][1]
+        place, shared = self._next_turn(state), self.contexts.by_number[state[-1]][1]
         if place is None or self._changes_nothing(state, shared):
             return
         device = place % self.devices
         for one in self.local_states[device].transitions(state[device], shared):
-            after = self.after((*state[:-3], place + 1, *state[-2:]), one)
+            after = self.state_after((*state[:-3], place + 1, *state[-2:]), one)
             yield one, self._next_round(after) if self._next_turn(after) is None else after
 
-    def _next_round(self, state: State) -> State:
+    def _next_round(self, state: GlobalState) -> GlobalState:
         new = [one.next_round(state[one.index]) for one in self.local_states]
         if self.monitors.may_count_rounds and self._next_turn((*new, 0)) is None:
             return (*new, 0, *state[-2:])  # a run ends without another round
-        return (*new, 0, self.monitors.after(state[-2], _NEW_ROUND), state[-1])
+        return (*new, 0, self.monitors.state_after(state[-2], _NEW_ROUND), state[-1])
 
-    def _next_turn(self, state: State) -> int | None:
+    def _next_turn(self, state: GlobalState) -> int | None:
         """Return the position in the round at which the next device can act, or None."""
         for place in range(state[self.devices], 2 * self.devices):
             listening, device = divmod(place, self.devices)
@@ -257,7 +271,7 @@ class RoundBasedSystem(TransitionSystem):
                 return place
         return None
 
-    def _changes_nothing(self, state: State, shared: int) -> bool:
+    def _changes_nothing(self, state: GlobalState, shared: int) -> bool:
         """Return whether the next round, and so every later one, leaves the state as it is."""
         if state[self.devices]:
             return False
@@ -266,18 +280,21 @@ class RoundBasedSystem(TransitionSystem):
             if states.has_turn(local, True) or any(one.changes(local, shared) for one in turns):
                 return False
         monitors = self.monitors
-        return not monitors.may_count_rounds or monitors.after(state[-2], _NEW_ROUND) == state[-2]
+        return (
+            not monitors.may_count_rounds
+            or monitors.state_after(state[-2], _NEW_ROUND) == state[-2]
+        )
 
 
 class _RoundTable(TransitionTable):
     """Transition table of a synchronous network, where one device at a time has its turn."""
 
     def __init__(self, system: RoundBasedSystem) -> None:
-        super().__init__(system.table.layout, system.compute)
+        super().__init__(system.table.layout, system.compute_entry)
         self._system = system
-        self.monitor_shift += FIELD
+        self.monitor_shift += FIELD_BITS
 
     def successors(self, state: int) -> list[int]:
         """Return the states that the next turn may lead to."""
-        found, self.quiescent = self._system.expand(self._system.unpack(state))
-        return [*map(pack, found)]
+        found, self.was_quiescent = self._system.expand(self._system.unpack(state))
+        return [*map(pack_state, found)]

@@ -15,30 +15,34 @@ from types import SimpleNamespace
 from typing import Any, NoReturn
 
 from emulators.check import subjects
-from emulators.check.describe_violations import devices, wait
+from emulators.check.describe_violations import devices, wait_or_waits
 from emulators.check.violation import Violation
 from emulators.Device import Device, serves
-from emulators.explore.device.process_automaton import ABSENT, DeviceState
+from emulators.explore.device.process_automaton import ABSENT, AutomatonState
 from emulators.explore.search.global_states import Edge, TransitionSystem
-from emulators.explore.search.local_states import FEW_INTERNAL, not_reaching, strong_components
+from emulators.explore.search.local_states import (
+    MAX_COUNTING_STATES,
+    nodes_not_reaching,
+    strong_components,
+)
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, LIVELOCK, QUIESCENT_CHECKS
-from emulators.explore.transition import State, Transition
-from emulators.simulation.hints.suspicious_lines import hidden_errors
+from emulators.explore.transition import GlobalState, Transition
+from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
 from emulators.trace.events import CALL
 
 
-class Judge:
+class StateChecker:
     """Decides which property a global state violates, and describes the violation.
 
-    `ends` counts the ends of runs. `doubt` says in words why a state could not be judged.
+    `completed_runs` counts the ends of runs. `doubt` says in words why a state could not be judged.
     """
 
     def __init__(self, system: TransitionSystem, quiescent_checks: Collection[str]) -> None:
         self.system = system
         self._checks = [name for name in QUIESCENT_CHECKS if name in quiescent_checks]
-        self.ends, self.doubt = 0, ""
+        self.completed_runs, self.doubt = 0, ""
 
-    def __call__(self, state: State, quiescent: bool) -> str:
+    def __call__(self, state: GlobalState, quiescent: bool) -> str:
         """Return the name of the property that a state violates, or an empty text."""
         system = self.system
         if state[-2] in system.monitors.violations:
@@ -46,16 +50,18 @@ class Judge:
         if not quiescent:
             return ""
         ways = self._last_transitions(state)
-        counting = [one.index for one in system.local_states if state[one.index] in one.cut_off]
-        self.ends += not counting
+        counting = [
+            one.index for one in system.local_states if state[one.index] in one.truncated_states
+        ]
+        self.completed_runs += not counting
         name = next((name for name in self._checks if self._stuck(name, state)), "")
         if not name and (violation := self._final_violation(state, ways)):
             name = violation.property
         if name and counting:
-            system.program.abstraction.require(follows_counts=True)
+            system.program.abstraction.require(follows_counting_loops=True)
             # As in a run, a long silence while a worker waits to enter is a deadlock.
             last = tuple(one.target for one in (ways | self._stuck(name, state)).values())
-            if name != "deadlock" or not any(one.busy for one in self.device_states(last)):
+            if name != "deadlock" or not any(one.has_work for one in self.device_states(last)):
                 self._cannot_tell(name, counting)
                 return ""
         return name
@@ -67,14 +73,14 @@ class Judge:
             f"ends, {found}. Make the loop count to a smaller number, or not count at all"
         )
 
-    def device_states(self, state: State) -> list[DeviceState]:
+    def device_states(self, state: GlobalState) -> list[AutomatonState]:
         """Return the state of each device in a global state."""
         return [one.device_state(state[one.index]) for one in self.system.local_states]
 
-    def _last_transitions(self, state: State) -> dict[int, Transition]:
+    def _last_transitions(self, state: GlobalState) -> dict[int, Transition]:
         """Return for each device a path to where it remains when nothing else can happen."""
         every = enumerate(self.system.local_states)
-        return {device: one.to_quiescence(state[device])[-1] for device, one in every}
+        return {device: one.paths_to_quiescence(state[device])[-1] for device, one in every}
 
     @property
     def _is_silent(self) -> bool:
@@ -86,7 +92,7 @@ class Judge:
         """Whether any device has had work for a critical section, in any schedule."""
         return any(one.is_worker for one in self.system.automata)
 
-    def _stuck(self, name: str, state: State) -> dict[int, Transition]:
+    def _stuck(self, name: str, state: GlobalState) -> dict[int, Transition]:
         """Return the devices that violate ``deadlock`` or ``termination``, with their last paths.
 
         A device that looks for messages again and again may be a server, and so is in no deadlock,
@@ -95,45 +101,49 @@ class Judge:
         found: dict[int, Transition] = {}
         must_end = name == "termination" or self._is_silent
         for device, states in enumerate(self.system.local_states):
-            is_server = self.system.automata[device].serves
-            for one in () if is_server else states.to_quiescence(state[device]):
+            is_server = self.system.automata[device].is_server
+            for one in () if is_server else states.paths_to_quiescence(state[device]):
                 last = states.device_state(one.target)
-                if (must_end and not last.is_over) or (name == "deadlock" and last.is_waiting):
+                if (must_end and not last.has_ended) or (name == "deadlock" and last.is_waiting):
                     found.setdefault(device, one)
         return found
 
-    def _final_violation(self, state: State, ways: dict[int, Transition]) -> Violation | None:
+    def _final_violation(self, state: GlobalState, ways: dict[int, Transition]) -> Violation | None:
         """Return the violation of a property that is checked at the end of a run, or None."""
-        if not self.system.monitors.judges_end:
+        if not self.system.monitors.has_end_checks:
             return None
         return self.system.monitors.violation_at_end(state[-2], _FinalRun(self.system, ways))
 
-    def _wanting_to_work(self, state: State) -> list[int]:
+    def _wanting_to_work(self, state: GlobalState) -> list[int]:
         """Return the devices that have work to do now, or may still get some."""
         return [
             automaton.index
             for automaton, one in zip(self.system.automata, self.device_states(state), strict=True)
-            if not one.is_over and (one.busy or one.worked < automaton.most_worked)
+            if not one.has_ended and (one.has_work or one.work_count < automaton.max_work_count)
         ]
 
-    def _is_complete(self, state: State) -> bool:
+    def _is_complete(self, state: GlobalState) -> bool:
         """Return whether all work is done; without any work, whether all devices have ended."""
         if self.has_workers:
             return not self._wanting_to_work(state)
         return not self.system.expand(state)[0] and not self._stuck("termination", state)
 
-    def first_incompletable(self, states: Collection[int]) -> int | None:
+    def first_state_unable_to_finish(self, states: Collection[int]) -> int | None:
         """Return the first of all states that violates ``can_finish``, or None."""
         system = self.system
         complete = [one for one in states if self._is_complete(system.unpack(one))]
-        stuck = not_reaching(complete, states, system.table.successors)
-        if stuck and (counting := [one.index for one in system.local_states if one.cut_off]):
-            system.program.abstraction.require(follows_counts=True)
+        stuck = nodes_not_reaching(complete, states, system.table.successors)
+        if stuck and (
+            counting := [one.index for one in system.local_states if one.truncated_states]
+        ):
+            system.program.abstraction.require(follows_counting_loops=True)
             self._cannot_tell(CAN_FINISH, counting)
             return None
         return stuck[0] if stuck else None
 
-    def describe(self, name: str, state: State) -> tuple[Violation | None, list[Transition]]:
+    def build_violation(
+        self, name: str, state: GlobalState
+    ) -> tuple[Violation | None, list[Transition]]:
         """Return the violation in a state, and the internal transitions that complete its run.
 
         It is None for a property of events, which the run itself describes better.
@@ -141,7 +151,7 @@ class Judge:
         if name == CAN_FINISH:
             busy = self._wanting_to_work(state)
             pairs = zip(self.system.automata, self.device_states(state), strict=True)
-            lasting = [own.index for own, last in pairs if not (last.is_over or own.serves)]
+            lasting = [own.index for own, last in pairs if not (last.has_ended or own.is_server)]
             what = "enter the critical section" if busy else "terminate"
             reason = f"{devices(busy or lasting)} can never {what}, whatever happens"
             about = tuple(map(subjects.device, busy or lasting))
@@ -154,7 +164,7 @@ class Judge:
         guilty = self._stuck(name, state)
         if name == "deadlock":
             whom = "each other" if len(guilty) > 1 else "a message that never comes"
-            reason = f"{devices(guilty)} {wait(guilty)} for {whom}"
+            reason = f"{devices(guilty)} {wait_or_waits(guilty)} for {whom}"
         else:
             ends = "ends" if len(guilty) == 1 else "end"
             reason = f"{devices(guilty)} never {ends}, and nothing more can happen"
@@ -162,9 +172,11 @@ class Judge:
         if self._is_silent:
             reason += ": no message was sent at all"
             hint = "did you forget self.medium.send(...)?"
-        if open_parts := self.system.program.open_parts:
+        if open_parts := self.system.program.reached_todos:
             hint = f"write what is not implemented yet: {next(iter(open_parts))}"
-        hint = hidden_errors(one.inspect(0).device for one in self.system.automata) or hint
+        hint = (
+            hint_for_swallowed_error(one.inspect(0).device for one in self.system.automata) or hint
+        )
         about = () if name == "deadlock" else tuple(map(subjects.device, guilty))
         violation = Violation(name, QUIESCENT_CHECKS[name], reason, (), hint, about=about)
         return violation, [*(ways | guilty).values()]
@@ -186,7 +198,7 @@ class _FinalRun:
         waiting = (device for device in alive if device.requests and not serves(device.device))
         self.standing = {device.index: device.source_line for device in waiting}
         self.deadlocked = any(
-            automaton.states[states[automaton.index]].is_waiting and not automaton.serves
+            automaton.states[states[automaton.index]].is_waiting and not automaton.is_server
             for automaton in system.automata
         )
         self.standstill = False
@@ -209,16 +221,16 @@ _PROGRESS = frozenset({"enter", "leave", "end", "respond", "refuse", "cut", CALL
 """Kinds of events that are progress of a device."""
 
 
-StateGraph = dict[State, list[Edge]]
+StateGraph = dict[GlobalState, list[Edge]]
 
 
 def find_livelock(
-    judge: Judge, look: Callable[[int], object]
+    judge: StateChecker, look: Callable[[int], object]
 ) -> tuple[list[Transition], Violation] | None:
     """Return a path to a livelock and once around it, with its description; or None."""
     system = judge.system
     graph: StateGraph = {}
-    todo = list(system.constructions)
+    todo = list(system.construction_paths)
     for state in todo:
         if state not in graph:
             graph[state] = system.edges(state)
@@ -229,17 +241,17 @@ def find_livelock(
             device
             for device, states in enumerate(zip(*map(judge.device_states, cycle), strict=True))
             if all(one.busy if judge.has_workers else not one.is_over for one in states)
-            and not system.automata[device].serves
+            and not system.automata[device].is_server
         ]
         if waiting:
             start = next(state for state in graph if state in cycle)
             around = _way_around(cycle, start)
             reason = (
-                f"{devices(waiting)} {wait(waiting)} forever, while "
+                f"{devices(waiting)} {wait_or_waits(waiting)} forever, while "
                 f"{devices({one.device for one in around})} may repeat the last {len(around)} "
                 "moves of this run indefinitely"
             )
-            path = next(way for at, way in _paths(graph, system.constructions) if at == start)
+            path = next(way for at, way in _paths(graph, system.construction_paths) if at == start)
             about = tuple(map(subjects.device, waiting))
             return path + around, Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason, about=about)
     return None
@@ -248,7 +260,7 @@ def find_livelock(
 def _fair_cycles(graph: StateGraph) -> Iterator[StateGraph]:
     """Return the strongly connected parts without progress in which a fair schedule can remain."""
 
-    def edges_in(part: Collection[State], state: State) -> list[Edge]:
+    def edges_in(part: Collection[GlobalState], state: GlobalState) -> list[Edge]:
         return [
             (one, after)
             for one, after in graph[state]
@@ -264,7 +276,7 @@ def _fair_cycles(graph: StateGraph) -> Iterator[StateGraph]:
     while todo:
         part = todo.pop()
         successors = {state: [after for _, after in edges_in(part, state)] for state in part}
-        for found in map(set[State], strong_components(sorted(part), successors.__getitem__)):
+        for found in map(set[GlobalState], strong_components(sorted(part), successors.__getitem__)):
             cycle = {state: edges_in(found, state) for state in found}
             if inside := served(edge for edges in cycle.values() for edge in edges):
                 fair = {state for state in found if served(graph[state]) <= inside}
@@ -274,9 +286,9 @@ def _fair_cycles(graph: StateGraph) -> Iterator[StateGraph]:
                     todo.append(fair)
 
 
-def _way_around(cycle: StateGraph, start: State) -> list[Transition]:
+def _way_around(cycle: StateGraph, start: GlobalState) -> list[Transition]:
     """Return a way from a state of a cycle back to it, on which all devices of the cycle act."""
-    reached: dict[State, list[Transition]] = {start: []}
+    reached: dict[GlobalState, list[Transition]] = {start: []}
     for device in sorted({one.device for edges in cycle.values() for one, _ in edges}):
         reached = next(
             {after: [*way, one]}
@@ -288,8 +300,8 @@ def _way_around(cycle: StateGraph, start: State) -> list[Transition]:
 
 
 def _paths(
-    graph: StateGraph, starts: dict[State, list[Transition]]
-) -> Iterator[tuple[State, list[Transition]]]:
+    graph: StateGraph, starts: dict[GlobalState, list[Transition]]
+) -> Iterator[tuple[GlobalState, list[Transition]]]:
     """Return each state that is reachable from `starts` with a path to it, breadth first."""
     seen, todo = set(starts), deque(starts.items())
     while todo:
@@ -304,17 +316,17 @@ def _paths(
 # -- bounds of a search
 
 
-def incomparable_devices(system: TransitionSystem) -> Iterator[str]:
+def describe_opaque_devices(system: TransitionSystem) -> Iterator[str]:
     """Return in words which devices have states that cannot be compared, and why."""
-    found = [one.index for one in system.automata if one.not_comparable]
+    found = [one.index for one in system.automata if one.opaque_reason]
     if found:
         yield (
-            f"{devices(found)} cannot be inspected ({system.automata[found[0]].not_comparable}): "
+            f"{devices(found)} cannot be inspected ({system.automata[found[0]].opaque_reason}): "
             "different histories count as different states"
         )
 
 
-def bounds_of_devices(system: TransitionSystem) -> Iterator[str]:
+def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
     """Return in words which behaviour of the devices was left out of the search."""
     most = system.program.bounds.most
     states = (state for one in system.automata for state in one.states.values())
@@ -326,15 +338,15 @@ def bounds_of_devices(system: TransitionSystem) -> Iterator[str]:
     if system.program.abstraction.reads_clock and not system.program.synchronous:
         yield "a device's clock shows the sum of its waits, at 0.1 s each"
     for index, local in enumerate(system.local_states):
-        reason = system.automata[index].not_comparable
-        if local.cut_off and reason:
+        reason = system.automata[index].opaque_reason
+        if local.truncated_states and reason:
             yield f"device {index} has a hidden part ({reason}), so the search is not complete"
-        elif local.cut_off:
+        elif local.truncated_states:
             yield (
-                f"device {index} counts further than a search can follow; only {FEW_INTERNAL} "
+                f"device {index} counts further than a search can follow; only {MAX_COUNTING_STATES} "
                 "internal steps in a row were explored in every order"
             )
-        if local.crowded:
+        if local.has_skipped_batches:
             yield (
                 f"device {index} receives many messages at once, and not all of their orders were "
                 "tried"

@@ -15,26 +15,26 @@ from typing import Any, TypeVar
 
 from emulators.explore.device.isolated_device import (
     BEGIN,
-    FIRST,
+    ENDED,
     LISTEN,
-    LISTEN_FOR_A_TIME,
     LISTEN_FROM,
-    NEXT,
-    OVER,
+    LISTEN_WITH_TIMEOUT,
     RECEIVE,
     RECEIVE_ALL,
+    RECEIVE_FIRST,
     RECEIVE_FROM,
+    RECEIVE_NEXT,
     WAIT,
 )
-from emulators.explore.device.next_life import STORED
-from emulators.explore.device.process_automaton import ABSENT, DeviceState, ProcessAutomaton
+from emulators.explore.device.next_life import RESTART_POINT
+from emulators.explore.device.process_automaton import ABSENT, AutomatonState, ProcessAutomaton
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.property_monitors import OBSERVE, UNOBSERVED
 from emulators.explore.transition import (
-    SENDS,
+    SEND_OUTPUT_KINDS,
+    DeviceOutput,
     Numbering,
-    Output,
-    Step,
+    ScheduleStep,
     Transition,
     Unsupported,
 )
@@ -42,14 +42,14 @@ from emulators.simulation.timing.untimed import RESTART_AFTER
 
 Inbox = tuple[Any, ...]
 """The numbers of the messages in transit to a device."""
-Unfinished = tuple[Transition, Inbox]
+PartialTransition = tuple[Transition, Inbox]
 """A transition of the automaton, and the messages that it leaves in the inbox."""
 
-MOST_INTERNAL, FEW_INTERNAL = 1_000, 16
+MAX_INTERNAL_STATES, MAX_COUNTING_STATES = 1_000, 16
 """Local states that a device may reach by internal steps. One that reaches more counts something,
 and is followed only to the second number of them, so that there is time for the other devices.
 """
-COUNTED, _ALWAYS_COUNTED = 20_000, 300
+MAX_COUNTING_STEPS, _ALWAYS_COUNTED = 20_000, 300
 """New steps of a device for following all its counts to their ends, and for each further count."""
 _LONGEST_TURN = 2000
 """Steps in one round; with more, the device is taken never to wait for the next round."""
@@ -59,7 +59,7 @@ _MOST_BATCHES = 4000
 """Orders in which several messages are received at once; with more than about six, some are left
 out.
 """
-_CRASH, _GONE = Output("crash"), Output(OBSERVE, UNOBSERVED)
+_CRASH, _GONE = DeviceOutput("crash"), DeviceOutput(OBSERVE, UNOBSERVED)
 
 
 class LocalStates:
@@ -68,35 +68,35 @@ class LocalStates:
     def __init__(self, automaton: ProcessAutomaton) -> None:
         self.automaton, self.program, self.index = automaton, automaton.program, automaton.index
         self.message_table = automaton.message_table
-        self.fifo_senders = self.program.ordered[self.index]
+        self.fifo_senders = self.program.fifo_senders[self.index]
         self._numbers: Numbering[tuple[int, Inbox]] = Numbering()
-        self.contents = self._numbers.at
+        self.contents = self._numbers.by_number
         """For each local state, the state of the device and its inbox."""
-        self.add = cache(self._add)
-        self.direct = cache(self._direct)
+        self.with_message = cache(self._add)
+        self.unreduced_transitions = cache(self._direct)
         self.transitions = cache(self._transitions)
-        self.timeouts = cache(self._timeouts)
-        self.restarts = cache(self._restarts)
-        self.to_quiescence = cache(self._to_quiescence)
-        self.cut_off: set[int] = set()
+        self.timeout_transitions = cache(self._timeouts)
+        self.restart_transitions = cache(self._restarts)
+        self.paths_to_quiescence = cache(self._to_quiescence)
+        self.truncated_states: set[int] = set()
         """Local states from which not all internal steps were followed."""
-        self.crowded = False
+        self.has_skipped_batches = False
         self._counted = 0
 
-    def number(self, state: int, inbox: Inbox) -> int:
+    def number_of(self, state: int, inbox: Inbox) -> int:
         """Return the number of a local state; a device that has ended or crashed has no inbox."""
-        return self._numbers[state, () if self.automaton.states[state].is_over else inbox]
+        return self._numbers[state, () if self.automaton.states[state].has_ended else inbox]
 
-    def device_state(self, local: int) -> DeviceState:
+    def device_state(self, local: int) -> AutomatonState:
         """Return the state of the device in a local state."""
         return self.automaton.states[self.contents[local][0]]
 
     def _add(self, local: int, message: int) -> int:
         """Return the local state with one more message in transit."""
         state, inbox = self.contents[local]
-        return self.number(state, self.insert(inbox, message))
+        return self.number_of(state, self.inbox_with(inbox, message))
 
-    def insert(self, inbox: Inbox, message: int) -> Inbox:
+    def inbox_with(self, inbox: Inbox, message: int) -> Inbox:
         """Return a copy of an inbox with one more message.
 
         The messages of a FIFO channel are in the order of sending, and all others sorted, since
@@ -130,10 +130,10 @@ class LocalStates:
         others = []
         for sent in one.messages:
             if sent[0] == self.index:
-                inbox = self.insert(inbox, sent[1])
+                inbox = self.inbox_with(inbox, sent[1])
             else:
                 others.append(sent)
-        return Transition(self.number(one.state, inbox), tuple(others), *one[2:])
+        return Transition(self.number_of(one.device_state, inbox), tuple(others), *one[2:])
 
     # -- transitions without reduction
 
@@ -141,72 +141,82 @@ class LocalStates:
         """Return the next transitions of a device, internal ones too."""
         return self._caused_by(self._steps(local), local, shared)
 
-    def _steps(self, local: int) -> list[tuple[Step, Inbox]]:
+    def _steps(self, local: int) -> list[tuple[ScheduleStep, Inbox]]:
         """Return the steps that a device may take at once, each with the rest of its inbox."""
         state, inbox = self.contents[local]
-        late = self.automaton.timeouts(state) if self.program.timeouts else []
-        steps = [(step, inbox) for step in (*self.automaton.responses(state), *late)]
-        return [*steps, *self.receives(state, inbox)]
+        late = self.automaton.timeout_steps(state) if self.program.early_timeouts else []
+        steps = [(step, inbox) for step in (*self.automaton.spontaneous_steps(state), *late)]
+        return [*steps, *self.receive_steps(state, inbox)]
 
-    def _late_steps(self, local: int, shared: int) -> list[tuple[Step, Inbox]]:
+    def _late_steps(self, local: int, shared: int) -> list[tuple[ScheduleStep, Inbox]]:
         """Return the ends of timers and timeouts, unless the device can receive a message."""
         state, inbox = self.contents[local]
-        steps = [(step, inbox) for step in self.automaton.timeouts(state)]
-        if steps and any(self._unread(one) < len(inbox) for one in self.direct(local, shared)):
+        steps = [(step, inbox) for step in self.automaton.timeout_steps(state)]
+        if steps and any(
+            self._unread(one) < len(inbox) for one in self.unreduced_transitions(local, shared)
+        ):
             return []
         return steps
 
-    def receives(self, state: int, inbox: Inbox) -> Iterator[tuple[Step, Inbox]]:
+    def receive_steps(self, state: int, inbox: Inbox) -> Iterator[tuple[ScheduleStep, Inbox]]:
         """Return the possible receive steps of a device, each with the rest of its inbox."""
         senders, index = self.message_table.senders, self.index
         for task, request in enumerate(self.automaton.states[state].requests):
             selects = request[0] in (RECEIVE_FROM, LISTEN_FROM)
-            looks = request in (RECEIVE, FIRST, NEXT) or request[0] == RECEIVE_FROM
+            looks = request in (RECEIVE, RECEIVE_FIRST, RECEIVE_NEXT) or request[0] == RECEIVE_FROM
             if looks and not (inbox and self.program.synchronous):
-                yield Step("nothing", index, task), inbox
-            if looks or selects or request in (LISTEN, LISTEN_FOR_A_TIME):
+                yield ScheduleStep("nothing", index, task), inbox
+            if looks or selects or request in (LISTEN, LISTEN_WITH_TIMEOUT):
                 for message, rest in self.receivable(inbox):
                     if not selects or senders[message] in request[1:]:
-                        yield Step("message", index, task, message), rest
+                        yield ScheduleStep("message", index, task, message), rest
             elif request == RECEIVE_ALL:
                 for messages, rest in self._batches(inbox):
-                    yield Step("batch", index, task, messages), rest
+                    yield ScheduleStep("batch", index, task, messages), rest
 
     def _batches(self, inbox: Inbox) -> list[tuple[Inbox, Inbox]]:
         """Return all message sequences that one receive may return, and the rest of the inbox."""
         found: list[tuple[Inbox, Inbox]] = [((), inbox)]
         for taken, left in found:
             if len(found) > _MOST_BATCHES:
-                self.crowded = True
+                self.has_skipped_batches = True
                 break
             found += [((*taken, message), rest) for message, rest in self.receivable(left)]
         return found
 
     def _caused_by(
-        self, steps: Iterable[tuple[Step, Inbox]], local: int, shared: int
+        self, steps: Iterable[tuple[ScheduleStep, Inbox]], local: int, shared: int
     ) -> list[Transition]:
         """Return the distinct transitions that begin with one of `steps` and have an effect."""
         found: dict[Any, Transition] = {}
         for step, inbox in steps:
-            for first in self.automaton.joined(self.contents[local][0], step, shared):
+            for first in self.automaton.joined_transitions(self.contents[local][0], step, shared):
                 ways = [(first, inbox)]
-                for way in ways if self.is_complete(first, inbox) else self.completed(ways):
+                for way in (
+                    ways if self.is_complete(first, inbox) else self.complete_transitions(ways)
+                ):
                     one = self.with_inbox(*way)
                     found.setdefault(one[:4], one)
-        return [one for one in found.values() if one.changes(local, shared)]
+        return [one for one in found.values() if one.has_effect(local, shared)]
 
-    def completed(self, todo: list[Unfinished]) -> Iterator[Unfinished]:
+    def complete_transitions(self, todo: list[PartialTransition]) -> Iterator[PartialTransition]:
         """Return all complete transitions that extend the unfinished ones in `todo`.
 
         Of ways that differ only in the order of sending, one is enough, unless a channel keeps it.
         """
-        order = itemgetter(0) if any(self.program.ordered) else itemgetter(0, 1)
+        order = itemgetter(0) if any(self.program.fifo_senders) else itemgetter(0, 1)
         seen = set()
         for one, inbox in todo:
-            key = (one.state, inbox, one.shared, one.observed, *sorted(one.messages, key=order))
+            key = (
+                one.device_state,
+                inbox,
+                one.shared_state,
+                one.observed,
+                *sorted(one.messages, key=order),
+            )
             if key not in seen:
                 seen.add(key)
-                self.automaton.check_time()
+                self.automaton.check_deadline()
                 if self.is_complete(one, inbox):
                     yield one, inbox
                 else:
@@ -214,12 +224,12 @@ class LocalStates:
 
     def is_complete(self, one: Transition, inbox: Inbox) -> bool:
         """Return whether another device may act now: not inside a loop over all messages."""
-        return self.automaton.states[one.state].requests != (NEXT,)
+        return self.automaton.states[one.device_state].requests != (RECEIVE_NEXT,)
 
-    def continuations(self, one: Transition, inbox: Inbox) -> Iterator[Unfinished]:
+    def continuations(self, one: Transition, inbox: Inbox) -> Iterator[PartialTransition]:
         """Return an incomplete transition with each possible next step."""
-        for step, rest in self.receives(one.state, inbox):
-            for more in self.automaton.joined(one.state, step, one.shared):
+        for step, rest in self.receive_steps(one.device_state, inbox):
+            for more in self.automaton.joined_transitions(one.device_state, step, one.shared_state):
                 yield one.then(more), rest
 
     def _timeouts(self, local: int, shared: int) -> list[Transition]:
@@ -231,7 +241,7 @@ class LocalStates:
         for place, before in self._unnoticed(local).items():
             for one in self._caused_by(self._late_steps(place, shared), place, shared):
                 found.setdefault(one[:4], before.then(one))
-        follows = local in self.cut_off and self.program.abstraction.follows_counts
+        follows = local in self.truncated_states and self.program.abstraction.follows_counting_loops
         return [*found.values(), *(self._to_end_of_count(local) if follows else ())]
 
     def _unnoticed(self, local: int) -> dict[int, Transition]:
@@ -244,17 +254,17 @@ class LocalStates:
     def _to_end_of_count(self, local: int) -> list[Transition]:
         """Return transitions that skip a long count: internal steps up to output or their end."""
         path, seen = Transition(local), {local}
-        while self._counted < COUNTED or len(path.steps) < _ALWAYS_COUNTED:
-            self.automaton.check_time()
-            executed = self.automaton.executed
-            onward = self.direct(path.target, 0)
-            self._counted += self.automaton.executed - executed
+        while self._counted < MAX_COUNTING_STEPS or len(path.steps) < _ALWAYS_COUNTED:
+            self.automaton.check_deadline()
+            executed = self.automaton.executed_steps
+            onward = self.unreduced_transitions(path.target, 0)
+            self._counted += self.automaton.executed_steps - executed
             if visible := [one for one in onward if one.messages or one.observed]:
                 return [path.then(one) for one in visible]
             onward = [one for one in onward if one.target not in seen]
             if not onward:
                 self._internal_closure(path.target)
-                return [] if path.target in self.cut_off else [path]
+                return [] if path.target in self.truncated_states else [path]
             path = path.then(min(onward, key=self._unread))
             seen.add(path.target)
         return []
@@ -270,12 +280,12 @@ class LocalStates:
         any visible transition, going there is a transition, too.
         """
         if not self.program.reduced:
-            return self.direct(local, shared)
+            return self.unreduced_transitions(local, shared)
         found: dict[Any, Transition] = {}
         internal = self._internal_closure(local)
         lively = set()
         for place, before in internal.items():
-            for one in self.direct(place, 0):
+            for one in self.unreduced_transitions(place, 0):
                 if one.messages or one.observed:
                     lively.add(place)
                     if one[:4] not in found:
@@ -283,7 +293,7 @@ class LocalStates:
         ends = []
         if found and len(lively) < len(internal):
             graph = self._graph(internal)
-            dead = not_reaching(lively, graph, graph.__getitem__)
+            dead = nodes_not_reaching(lively, graph, graph.__getitem__)
             ends = [internal[cycle[0]] for cycle in _bottom_components(dead, graph)]
         return [*self._without_dominated(found.values()), *ends]
 
@@ -294,7 +304,7 @@ class LocalStates:
         it waits has one state for all numbers, as long as it does the same at each. But what can
         never happen any more is lost, so with `keep_all` nothing is left out.
         """
-        if self.program.keep_all:
+        if self.program.keeps_all_states:
             return [*transitions]
         alike: dict[Any, list[Transition]] = {}
         for one in transitions:
@@ -318,25 +328,27 @@ class LocalStates:
     def _internal_closure(self, local: int) -> dict[int, Transition]:
         """Return all states that a device reaches by internal steps, with a path to each."""
         abstraction = self.program.abstraction
-        most = FEW_INTERNAL if abstraction.counts else MOST_INTERNAL
+        most = MAX_COUNTING_STATES if abstraction.has_counting_loops else MAX_INTERNAL_STATES
         found, todo = {local: Transition(local)}, [local]
         for place in todo:
-            for one in self.direct(place, 0):
+            for one in self.unreduced_transitions(place, 0):
                 if not one.messages and not one.observed and one.target not in found:
                     found[one.target] = found[place].then(one)
                     todo.append(one.target)
-            if len(found) > (_MOST_NOT_COMPARABLE if self.automaton.not_comparable else most):
-                if not self.automaton.not_comparable:
-                    abstraction.require(counts=True)
-                self.cut_off.add(local)
+            if len(found) > (_MOST_NOT_COMPARABLE if self.automaton.opaque_reason else most):
+                if not self.automaton.opaque_reason:
+                    abstraction.require(has_counting_loops=True)
+                self.truncated_states.add(local)
                 break
-            self.automaton.check_time()
+            self.automaton.check_deadline()
         return found
 
     def _graph(self, places: Collection[int]) -> dict[int, list[int]]:
         """Return for each of some local states its successors among them."""
         return {
-            place: [one.target for one in self.direct(place, 0) if one.target in places]
+            place: [
+                one.target for one in self.unreduced_transitions(place, 0) if one.target in places
+            ]
             for place in places
         }
 
@@ -353,29 +365,31 @@ class LocalStates:
 
     # -- faults
 
-    def faults(
+    def fault_transitions(
         self, local: int, left: Faults, shared: int, own: Iterable[Transition]
     ) -> Iterator[Transition]:
         """Return a device's transitions for faults: lost or duplicated messages, and crashes.
 
         The device may also crash between two sends of one of its `own` transitions.
         """
-        where, senders, index = self.program.where, self.message_table.senders, self.index
+        where, senders, index = self.program.fault_scope, self.message_table.senders, self.index
         state, inbox = self.contents[local]
 
         def fault(kind: str, message: int | None, state: int, inbox: Inbox) -> Transition:
-            steps = [Step(kind, index, 0, message)]
-            outputs = [_CRASH, _GONE] if kind == "crash" else [Output(kind, message)]
-            return self.with_inbox(self.automaton.transition(state, shared, steps, outputs), inbox)
+            steps = [ScheduleStep(kind, index, 0, message)]
+            outputs = [_CRASH, _GONE] if kind == "crash" else [DeviceOutput(kind, message)]
+            return self.with_inbox(
+                self.automaton.build_transition(state, shared, steps, outputs), inbox
+            )
 
-        if self.device_state(local).is_over:
+        if self.device_state(local).has_ended:
             return
         for message in dict.fromkeys(inbox):
-            if left.losses and where.may("lose", senders[message], index):
+            if left.losses and where.allows_on_channel("lose", senders[message], index):
                 place = inbox.index(message)
                 yield fault("lose", message, state, inbox[:place] + inbox[place + 1 :])
-            if left.duplicates and where.may("duplicate", senders[message], index):
-                yield fault("duplicate", message, state, self.insert(inbox, message))
+            if left.duplicates and where.allows_on_channel("duplicate", senders[message], index):
+                yield fault("duplicate", message, state, self.inbox_with(inbox, message))
         if left.crashes and where.may_crash(index):
             yield fault("crash", None, ABSENT, ())
             first = self.program.snapshots is None  # what it did before its first send is unseen
@@ -386,14 +400,14 @@ class LocalStates:
 
     def _stopped(self, one: Transition, place: int, stop: str, shared: int) -> Transition:
         """Return a transition up to the send at a `place` of its outputs, followed by a crash."""
-        sends, last = sum(output.kind in SENDS for output in one.outputs[:place]), 0
+        sends, last = sum(output.kind in SEND_OUTPUT_KINDS for output in one.outputs[:place]), 0
         while sends >= one.steps[last].sends:
             sends -= one.steps[last].sends
             last += 1
-        steps = (*one.steps[:last], one.steps[last]._replace(sends=sends, stops=stop))
+        steps = (*one.steps[:last], one.steps[last]._replace(sends=sends, stop_kind=stop))
         done = one.outputs[: place + (stop == RESTART_AFTER)]
         outputs = (*done, _CRASH, _GONE) if stop == "crash" else (*done, _CRASH)
-        return self.automaton.transition(ABSENT, shared, steps, outputs)
+        return self.automaton.build_transition(ABSENT, shared, steps, outputs)
 
     def _restarts(self, local: int, late: bool) -> list[Transition]:
         """Return the transitions that end with a restart; if it is `late`, after a timeout too.
@@ -403,7 +417,7 @@ class LocalStates:
         found: dict[Any, Transition] = {}
         for place, before in self._unnoticed(local).items():
             for crash, life, inbox in self._crashes(place, late):
-                for begun in self.automaton.constructions(0, life):
+                for begun in self.automaton.construction_transitions(0, life):
                     restart = self.with_inbox(crash.then(begun), inbox)
                     found.setdefault(restart[:4], before.then(restart))
         return [*found.values()]
@@ -414,13 +428,17 @@ class LocalStates:
         Each comes with the number of the next life, and the messages that wait for it.
         """
         automaton, (state, inbox) = self.automaton, self.contents[local]
-        if not (life := automaton.states[state].life):
+        if not (life := automaton.states[state].next_incarnation):
             return
-        yield automaton.transition(ABSENT, 0, [Step("restart", self.index)], [_CRASH]), life, inbox
+        yield (
+            automaton.build_transition(ABSENT, 0, [ScheduleStep("restart", self.index)], [_CRASH]),
+            life,
+            inbox,
+        )
         for step, rest in (*self._steps(local), *(self._late_steps(local, 0) if late else ())):
-            for transition in automaton.joined(state, step, 0):
+            for transition in automaton.joined_transitions(state, step, 0):
                 for place, (kind, subject) in enumerate(transition.outputs):
-                    if kind == STORED:
+                    if kind == RESTART_POINT:
                         life = subject
                     for stop in ("restart", RESTART_AFTER) if kind == "send" else ():
                         yield self._stopped(transition, place, stop, 0), life, rest
@@ -436,20 +454,20 @@ class RoundLocalStates(LocalStates):
         super().__init__(automaton)
         self.next_round, self.has_turn = cache(self._next_round), cache(self._has_turn)
 
-    def number(self, state: int, inbox: Inbox) -> int:
+    def number_of(self, state: int, inbox: Inbox) -> int:
         """Return the number of a local state."""
-        return super().number(state, inbox if any(inbox) else ())
+        return super().number_of(state, inbox if any(inbox) else ())
 
-    def insert(self, inbox: Inbox, message: int) -> Inbox:
+    def inbox_with(self, inbox: Inbox, message: int) -> Inbox:
         """Return a copy of an inbox with one more message, which arrives with the next round."""
         arrived, later = inbox or ((), ())
-        return arrived, super().insert(later, message)
+        return arrived, super().inbox_with(later, message)
 
     def _next_round(self, local: int) -> int:
         """Return the local state when the next round begins, and sent messages arrive."""
         state, inbox = self.contents[local]
         arrived, later = inbox or ((), ())
-        return self.number(state, (reduce(super().insert, later, arrived), ()))
+        return self.number_of(state, (reduce(super().inbox_with, later, arrived), ()))
 
     def _has_turn(self, local: int, listening: bool) -> bool:
         """Return whether the device waits for the round; if `listening`, for an arrived message."""
@@ -461,26 +479,30 @@ class RoundLocalStates(LocalStates):
         """Return one transition for each possible outcome of the device's turn."""
         state, inbox = self.contents[local]
         arrived, later = inbox or ((), ())
-        begun = self.continuations(Transition(local, shared=shared, state=state), arrived)
-        turns = [self.with_inbox(one, (rest, later)) for one, rest in self.completed([*begun])]
+        begun = self.continuations(
+            Transition(local, shared_state=shared, device_state=state), arrived
+        )
+        turns = [
+            self.with_inbox(one, (rest, later)) for one, rest in self.complete_transitions([*begun])
+        ]
         if not turns:
             raise self._endless()
         return turns
 
     def is_complete(self, one: Transition, inbox: Inbox) -> bool:
         """Return whether the turn is over: the device can do nothing before the next round."""
-        request = self.automaton.states[one.state].requests[0]
+        request = self.automaton.states[one.device_state].requests[0]
         if request == LISTEN and self.program.abstraction.reads_clock:
             raise Unsupported(f"device {self.index} looks at the clock and waits for messages")
-        return request in (WAIT, OVER) or (request == LISTEN and not inbox)
+        return request in (WAIT, ENDED) or (request == LISTEN and not inbox)
 
-    def continuations(self, one: Transition, inbox: Inbox) -> Iterator[Unfinished]:
+    def continuations(self, one: Transition, inbox: Inbox) -> Iterator[PartialTransition]:
         """Return an incomplete turn with each possible next step."""
         if len(one.steps) > _LONGEST_TURN:
             raise self._endless()
-        steps = [(step, inbox) for step in self.automaton.responses(one.state)]
-        for step, rest in steps or self.receives(one.state, inbox):
-            yield one.then(self.automaton.after(one.state, step, one.shared)), rest
+        steps = [(step, inbox) for step in self.automaton.spontaneous_steps(one.device_state)]
+        for step, rest in steps or self.receive_steps(one.device_state, inbox):
+            yield one.then(self.automaton.take_step(one.device_state, step, one.shared_state)), rest
 
     def _endless(self) -> Unsupported:
         return Unsupported(f"device {self.index} runs forever without waiting for a round")
@@ -538,7 +560,7 @@ def _bottom_components(nodes: Iterable[int], graph: dict[int, list[int]]) -> Ite
             yield component
 
 
-def not_reaching(
+def nodes_not_reaching(
     goals: Iterable[Node], nodes: Collection[Node], successors: Callable[[Node], Iterable[Node]]
 ) -> list[Node]:
     """Return the nodes of a graph from which no path leads to one of the goals."""

@@ -23,37 +23,37 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from emulators.explore.search.strategies import Search
+from emulators.explore.search.strategies import SearchStrategy
 from emulators.explore.search.transition_cache import (
+    FIELD_MASK,
     INBOX,
-    MASK,
-    Entry,
-    Layout,
+    StateLayout,
+    TableKey,
+    TableValue,
     TransitionTable,
-    Value,
-    pack,
+    pack_state,
 )
 from emulators.explore.transition import SearchStopped
-from emulators.start.bootstrap import calling_main
+from emulators.start.bootstrap import child_main_code
 
 _HOME = Path(__file__).resolve().parents[3]
-_START = calling_main("emulators.explore.search.parallel")
+_START = child_main_code("emulators.explore.search.parallel")
 
 EXPAND, EXCHANGE, ACCEPT, PARENT = range(4)
-CHUNK = 20_000
+CHUNK_STATES = 20_000
 """States that a worker visits before it replies: a number and no time, so that nothing depends on
 speed.
 """
-PART = (1 << 10) - 1
+PARTITION_MASK = (1 << 10) - 1
 """Bits of a state that decide which worker has it: a part of the first field. So most transitions
 stay within a worker, those of other devices that send nothing to the first one: Lerda and Sisto,
 "Distributed-memory model checking with SPIN", 1999.
 """
 
 
-def owners(workers: int) -> list[int]:
+def assign_partitions(workers: int) -> list[int]:
     """Return the worker that each state belongs to, in an array by the hash of the state."""
-    return [part * 40_503 % 65_536 * workers // 65_536 for part in range(PART + 1)]
+    return [part * 40_503 % 65_536 * workers // 65_536 for part in range(PARTITION_MASK + 1)]
 
 
 # -- the main process
@@ -89,7 +89,7 @@ def _stop_if_gone() -> Iterator[None]:
 
 
 @contextmanager
-def _started(index: int, workers: int, layout: Layout) -> Iterator[_WorkerProcess]:
+def _started(index: int, workers: int, layout: StateLayout) -> Iterator[_WorkerProcess]:
     """Context manager: start a worker process, and end it."""
     process = subprocess.Popen(
         [sys.executable, "-c", _START, str(_HOME)],
@@ -109,12 +109,12 @@ def _started(index: int, workers: int, layout: Layout) -> Iterator[_WorkerProces
                 worker.orders.close()
 
 
-class ParallelSearch(Search):
+class ParallelSearch(SearchStrategy):
     """Breadth-first search in which several processes share the states."""
 
     def search(self) -> None:
         """Visit all states, up to the first that violates a property."""
-        self.jobs, self.owners = self.options.jobs, owners(self.options.jobs)
+        self.jobs, self.owners = self.options.jobs, assign_partitions(self.options.jobs)
         self.workers: list[_WorkerProcess] = []
         with ExitStack() as stack:
             for index in range(self.jobs):
@@ -130,9 +130,9 @@ class ParallelSearch(Search):
         """Send the initial states to their workers; return the first that violates a property."""
         parcels: list[tuple[list[int], list[int]]] = [([], []) for _ in self.workers]
         found = None
-        for state in self.system.initial():
-            number = pack(state)
-            states, parents = parcels[self.owners[number & PART]]
+        for state in self.system.initial_states():
+            number = pack_state(state)
+            states, parents = parcels[self.owners[number & PARTITION_MASK]]
             states.append(number)
             parents.append(-1)
             if self.violates(state, False):
@@ -161,14 +161,14 @@ class ParallelSearch(Search):
 
         Only this process runs devices, so it computes the transitions that the workers ask for.
         """
-        entries: list[tuple[Entry, Value]] = []
+        entries: list[tuple[TableKey, TableValue]] = []
         while True:
             order = (EXPAND, entries, sorted(self.system.monitors.violations))
             missing, left, transitions, states = zip(*self._all([order] * self.jobs), strict=True)
             self.result.transitions, self.result.states = sum(transitions), sum(states)
             self.check_limits(self.result.states, sum(left), at_once=True)
             wanted = dict.fromkeys(tuple(entry) for part in missing for entry in part)
-            entries = [(entry, self.system.compute(entry)) for entry in wanted]
+            entries = [(entry, self.system.compute_entry(entry)) for entry in wanted]
             if not entries and not any(left):
                 return
 
@@ -195,7 +195,7 @@ class ParallelSearch(Search):
         """Write the path to a state into the result of the search."""
         while number >= 0:
             self.result.path.append(self.system.unpack(number))
-            worker = self.workers[self.owners[number & PART]]
+            worker = self.workers[self.owners[number & PARTITION_MASK]]
             worker.send((PARENT, number))
             number = worker.reply()
         self.result.path.reverse()
@@ -207,33 +207,33 @@ class ParallelSearch(Search):
 class _IncompleteTable(TransitionTable):
     """Transition table of a worker: collects missing entries, and treats them as empty."""
 
-    def __init__(self, layout: Layout) -> None:
+    def __init__(self, layout: StateLayout) -> None:
         super().__init__(layout, lambda entry: 0)
-        self.missing: dict[Entry, None] = {}
+        self.missing: dict[TableKey, None] = {}
         self.is_missing = False
 
-    def learn(self, entry: Entry) -> Any:
+    def fill_entry(self, entry: TableKey) -> Any:
         """Note that an entry is missing, so that the main process computes it."""
         self.missing[entry] = None
         self.is_missing = True
         return 0 if entry[0] >= INBOX else ((), (), ())
 
 
-class Worker:
+class SearchWorker:
     """Part of the search in one worker process: its states, and from where each was reached."""
 
-    def __init__(self, index: int, workers: int, layout: Layout) -> None:
-        self.index, self.workers, self.owners = index, workers, owners(workers)
+    def __init__(self, index: int, workers: int, layout: StateLayout) -> None:
+        self.index, self.worker_count, self.owners = index, workers, assign_partitions(workers)
         self.table = _IncompleteTable(layout)
         self.parents: dict[int, int] = {}
         self.frontier: list[int] = []
-        self.following: list[int] = []
-        self.foreign: list[dict[int, int]] = [{} for _ in range(workers)]
+        self.next_frontier: list[int] = []
+        self.outgoing_states: list[dict[int, int]] = [{} for _ in range(workers)]
         self.violating: set[int] = set()
         self.quiescent: list[int] = []
         self.transitions = 0
 
-    def expand(self, entries: list[tuple[Entry, Value]], violating: list[int]) -> Any:
+    def expand(self, entries: list[tuple[TableKey, TableValue]], violating: list[int]) -> Any:
         """Cache the transitions in `entries`, then expand the next chunk of the frontier.
 
         Returns the missing entries, and how many states are left, with those that need the entries.
@@ -242,14 +242,14 @@ class Worker:
             self.table.add(entry, value)
         self.violating.update(violating)
         self.table.missing = {}
-        chunk, left = self.frontier[:CHUNK], self.frontier[CHUNK:]
+        chunk, left = self.frontier[:CHUNK_STATES], self.frontier[CHUNK_STATES:]
         self.frontier = self._visit(chunk) + left
         return list(self.table.missing), len(self.frontier), self.transitions, len(self.parents)
 
     def _visit(self, chunk: list[int]) -> list[int]:
         """Compute the successors of states; return the states whose transitions are not cached."""
-        table, parents, index, foreign = self.table, self.parents, self.index, self.foreign
-        owners, following = self.owners, self.following
+        table, parents, index, foreign = self.table, self.parents, self.index, self.outgoing_states
+        owners, following = self.owners, self.next_frontier
         incomplete: list[int] = []
         for state in chunk:
             table.is_missing = False
@@ -257,12 +257,12 @@ class Worker:
             if table.is_missing:
                 incomplete.append(state)
                 continue
-            if table.quiescent:
+            if table.was_quiescent:
                 self.quiescent.append(state)
             self.transitions += len(successors)
             for new in successors:
                 if new not in parents:
-                    owner = owners[new & PART]
+                    owner = owners[new & PARTITION_MASK]
                     if owner == index:
                         parents[new] = state
                         following.append(new)
@@ -273,7 +273,7 @@ class Worker:
     def exchange(self) -> Any:
         """Return the quiescent states, and the new states for each worker with their parents."""
         quiescent, self.quiescent = self.quiescent, []
-        foreign, self.foreign = self.foreign, [{} for _ in range(self.workers)]
+        foreign, self.outgoing_states = self.outgoing_states, [{} for _ in range(self.worker_count)]
         return quiescent, [marshal.dumps((list(one), list(one.values()))) for one in foreign]
 
     def accept(self, parcels: list[bytes]) -> Any:
@@ -286,15 +286,17 @@ class Worker:
             for new, parent in zip(*marshal.loads(parcel), strict=True):
                 if new not in parents:
                     parents[new] = parent
-                    self.following.append(new)
-        self.frontier, self.following = self.following, []
+                    self.next_frontier.append(new)
+        self.frontier, self.next_frontier = self.next_frontier, []
         shift, violating = self.table.monitor_shift, self.violating
         found = (
-            [one for one in self.frontier if one >> shift & MASK in violating] if violating else []
+            [one for one in self.frontier if one >> shift & FIELD_MASK in violating]
+            if violating
+            else []
         )
         return len(self.frontier), len(parents), found
 
-    def obey(self, order: int, *content: Any) -> Any:
+    def handle_command(self, order: int, *content: Any) -> Any:
         """Carry out one order of the main process, and return the reply."""
         if order == EXPAND:
             return self.expand(*content)
@@ -308,8 +310,8 @@ def main() -> None:
     orders, replies = sys.stdin.buffer, sys.stdout.buffer
     with suppress(EOFError, BrokenPipeError):
         index, workers, layout = marshal.load(orders)
-        worker = Worker(index, workers, Layout(*layout))
+        worker = SearchWorker(index, workers, StateLayout(*layout))
         while True:
-            marshal.dump(worker.obey(*marshal.load(orders)), replies)
+            marshal.dump(worker.handle_command(*marshal.load(orders)), replies)
             replies.flush()
     os._exit(0)  # without a word about what nobody has read

@@ -17,29 +17,29 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from emulators.explore import budget
-from emulators.explore.search.liveness import Judge
+from emulators.explore.search.liveness import StateChecker
 from emulators.explore.search.symmetry import SymmetryReduction
-from emulators.explore.search.transition_cache import MASK, pack
+from emulators.explore.search.transition_cache import FIELD_MASK, pack_state
 from emulators.explore.search_options import CAN_FINISH, SearchOptions
-from emulators.explore.transition import SearchStopped, State
-from emulators.simulation.memory import memory_is_short
+from emulators.explore.transition import GlobalState, SearchStopped
+from emulators.simulation.memory import is_memory_low
 
-Progress = Callable[[int, int, int], object]
+ProgressCallback = Callable[[int, int, int], object]
 """Receives now and then the number of states, the depth and the size of the frontier."""
 
 
 @dataclass
 class SearchResult:
-    """Result of a search. `path` leads from an initial state to one that violates `violated`.
+    """Result of a search. `path` leads from an initial state to one that violates `violated_property`.
 
-    `ended` says why the search stopped before it had visited all states. `depth` is the longest
+    `stop_reason` says why the search stopped before it had visited all states. `depth` is the longest
     shortest path (bfs), the deepest stack (dfs) or the longest walk. `stage` is the last one that
     was reached.
     """
 
-    violated: str = ""
-    path: list[State] = field(default_factory=list)
-    ended: str = ""
+    violated_property: str = ""
+    path: list[GlobalState] = field(default_factory=list)
+    stop_reason: str = ""
     states: int = 0
     transitions: int = 0
     depth: int = 0
@@ -49,22 +49,24 @@ class SearchResult:
 
 _STATES_BETWEEN, _CALLS_BETWEEN, _SECONDS_BETWEEN = 4096, 16, 0.2
 """States or seconds between two checks of limits, and calls between two readings of the clock."""
-MOST_HISTORIES = 100_000
+MAX_OPAQUE_STATES = 100_000
 """Device states that cannot be compared, of which there may be new ones without end. Of all global
 states there may be ten times as many.
 """
 
 
-class Search:
+class SearchStrategy:
     """Base class of all search strategies: checks limits and collects the result."""
 
     symmetry: SymmetryReduction | None = None
 
-    def __init__(self, judge: Judge, options: SearchOptions, progress: Progress) -> None:
-        self.system, self.judge, self.options = judge.system, judge, options
+    def __init__(
+        self, judge: StateChecker, options: SearchOptions, progress: ProgressCallback
+    ) -> None:
+        self.system, self.checker, self.options = judge.system, judge, options
         self.result = SearchResult()
         self._progress = progress
-        self._end = budget.end(options.seconds)
+        self._end = budget.deadline(options.seconds)
         self._next_states = self._states_of_next_check(0)
         self._next_time = time.monotonic() + _SECONDS_BETWEEN
         self._calls = 0
@@ -76,11 +78,11 @@ class Search:
         try:
             self.search()
         except SearchStopped as stopped:
-            self.result.ended = str(stopped)
+            self.result.stop_reason = str(stopped)
         except KeyboardInterrupt:
-            self.result.ended = "interrupted"
+            self.result.stop_reason = "interrupted"
         except MemoryError:
-            self.result.ended = "memory"
+            self.result.stop_reason = "memory"
         for one in self.system.automata:  # a counterexample is shortened afterwards
             one.deadline = float("inf")
         return self.result
@@ -89,10 +91,10 @@ class Search:
         """Visit the states in the order of this strategy, up to the first violation."""
         raise NotImplementedError
 
-    def violates(self, state: State, quiescent: bool) -> bool:
+    def violates(self, state: GlobalState, quiescent: bool) -> bool:
         """Return whether a state violates a property, and write its name into the result."""
-        self.result.violated = self.judge(state, quiescent)
-        return bool(self.result.violated)
+        self.result.violated_property = self.checker(state, quiescent)
+        return bool(self.result.violated_property)
 
     def _states_of_next_check(self, states: int) -> int:
         """Return the number of states at which `check_limits` has to look at the limits again."""
@@ -113,15 +115,15 @@ class Search:
             raise SearchStopped("time")
         if limits.states is not None and states >= limits.states:
             raise SearchStopped("states")
-        histories = sum(one.history_dependent for one in self.system.automata)
-        is_opaque = any(one.not_comparable for one in self.system.automata)
-        if histories > MOST_HISTORIES or (is_opaque and states > 10 * MOST_HISTORIES):
+        histories = sum(one.opaque_state_count for one in self.system.automata)
+        is_opaque = any(one.opaque_reason for one in self.system.automata)
+        if histories > MAX_OPAQUE_STATES or (is_opaque and states > 10 * MAX_OPAQUE_STATES):
             raise SearchStopped("history")
-        if memory_is_short():
+        if is_memory_low():
             raise SearchStopped("memory")
 
 
-class BreadthFirst(Search):
+class BreadthFirst(SearchStrategy):
     """Breadth-first search, on states as integers.
 
     With symmetric devices, one state is visited for all that differ only in their order.
@@ -133,8 +135,8 @@ class BreadthFirst(Search):
             self.symmetry = SymmetryReduction(self.system, self.options.symmetric)
         self.parents: dict[int, int] = {}
         frontier: list[int] = []
-        for state in self.system.initial():
-            number = pack(state)
+        for state in self.system.initial_states():
+            number = pack_state(state)
             self.parents[number] = -1
             frontier.append(number)
             if self.violates(state, False):
@@ -149,9 +151,9 @@ class BreadthFirst(Search):
             self.result.depth += bool(frontier)
             frontier = self._without_pruned(frontier)
         if CAN_FINISH in self.options.checks:
-            stuck = self.judge.first_incompletable(self.parents)
+            stuck = self.checker.first_state_unable_to_finish(self.parents)
             if stuck is not None:
-                self.result.violated = CAN_FINISH
+                self.result.violated_property = CAN_FINISH
                 self._keep_path(stuck)
         return None
 
@@ -159,10 +161,10 @@ class BreadthFirst(Search):
         """Return the frontier without pruned states and without those behind a new stage."""
         shift, monitors = self.system.table.monitor_shift, self.system.monitors
         if monitors.pruned:
-            frontier = [one for one in frontier if one >> shift & MASK not in monitors.pruned]
+            frontier = [one for one in frontier if one >> shift & FIELD_MASK not in monitors.pruned]
         if not any(monitors.stages):
             return frontier
-        reached = [monitors.stages[one >> shift & MASK] for one in frontier]
+        reached = [monitors.stages[one >> shift & FIELD_MASK] for one in frontier]
         highest = max(reached, default=self.result.stage)
         if highest > self.result.stage:
             self.result.stage = highest
@@ -177,7 +179,7 @@ class BreadthFirst(Search):
         following: list[int] = []
         for state in frontier:
             successors = table.successors(state)
-            if table.quiescent and self.violates(self.system.unpack(state), True):
+            if table.was_quiescent and self.violates(self.system.unpack(state), True):
                 return state, following
             result.transitions += len(successors)
             for new in successors:
@@ -186,7 +188,7 @@ class BreadthFirst(Search):
                         continue
                     parents[new] = state
                     following.append(new)
-                    if violating and new >> shift & MASK in violating:
+                    if violating and new >> shift & FIELD_MASK in violating:
                         self.violates(self.system.unpack(new), False)
                         return new, following
             result.states = len(parents)
@@ -196,39 +198,39 @@ class BreadthFirst(Search):
     def _keep_path(self, number: int) -> None:
         """Write the path to a state into the result of the search."""
         self.result.states = len(self.parents)
-        path: list[State] = []
+        path: list[GlobalState] = []
         while number >= 0:
             path.append(self.system.unpack(number))
             number = self.parents[number]
         path.reverse()
-        self.result.path = self.symmetry.real_path(path) if self.symmetry else path
+        self.result.path = self.symmetry.concrete_path(path) if self.symmetry else path
 
 
-class DepthFirst(Search):
+class DepthFirst(SearchStrategy):
     """Depth-first search.
 
-    `best` has the least depth of each state: within a limit of depth, a state has to be visited
+    `min_depths` has the least depth of each state: within a limit of depth, a state has to be visited
     again when it is reached on a shorter path.
     """
 
     def search(self) -> None:
         """Visit all states, following one path as far as it goes before the next."""
-        self.best: dict[State, int] = {}
-        for state in self.system.initial():
+        self.min_depths: dict[GlobalState, int] = {}
+        for state in self.system.initial_states():
             if self._is_new(state, 0) and self._search_from(state):
                 return
 
-    def _is_new(self, state: State, depth: int) -> bool:
-        known = self.best.get(state)
+    def _is_new(self, state: GlobalState, depth: int) -> bool:
+        known = self.min_depths.get(state)
         new = known is None or (self.options.depth is not None and depth < known)
         if new:
-            self.best[state] = depth
-            self.result.states = len(self.best)
+            self.min_depths[state] = depth
+            self.result.states = len(self.min_depths)
         return new
 
-    def _search_from(self, initial: State) -> bool:
+    def _search_from(self, initial: GlobalState) -> bool:
         """Search depth-first from an initial state; return whether a property is violated."""
-        stack: list[tuple[State, Iterator[State]]] = []
+        stack: list[tuple[GlobalState, Iterator[GlobalState]]] = []
         if self._push(stack, initial):
             return True
         while stack:
@@ -242,12 +244,14 @@ class DepthFirst(Search):
                 if self._push(stack, new):
                     return True
                 if self.options.depth is not None and len(stack) > self.options.depth:
-                    self.result.ended = "depth"
+                    self.result.stop_reason = "depth"
                     stack.pop()
-                self.check_limits(len(self.best), len(stack))
+                self.check_limits(len(self.min_depths), len(stack))
         return False
 
-    def _push(self, stack: list[tuple[State, Iterator[State]]], state: State) -> bool:
+    def _push(
+        self, stack: list[tuple[GlobalState, Iterator[GlobalState]]], state: GlobalState
+    ) -> bool:
         """Push a state on the stack of the search; return whether it violates a property."""
         successors, quiescent = self.system.expand(state)
         stack.append((state, iter(successors)))
@@ -262,22 +266,22 @@ _MOST_COUNTED = 2_000_000
 """Different states of random walks that are counted."""
 
 
-class RandomWalks(Search):
+class RandomWalks(SearchStrategy):
     """Random walks from the initial states; each transition is equally likely."""
 
     def search(self) -> None:
         """Repeat random walks until a property is violated or a limit is reached."""
-        self.random = random.Random(self.options.config.seed or 0)
-        self._seen: set[State] = set()
+        self.rng = random.Random(self.options.config.seed or 0)
+        self._seen: set[GlobalState] = set()
         self._steps = 0
-        initial = list(self.system.initial())
+        initial = list(self.system.initial_states())
         while True:
             self.result.walks += 1
             self.begin_walk()
-            if self._walk(self.random.choice(initial)):
+            if self._walk(self.rng.choice(initial)):
                 return
 
-    def _walk(self, state: State) -> bool:
+    def _walk(self, state: GlobalState) -> bool:
         """Follow one random path from a state; return whether it violates a property."""
         path = [state]
         while True:
@@ -293,16 +297,18 @@ class RandomWalks(Search):
             self.check_limits(self._steps, self.result.walks)
             if not successors or len(path) > (self.options.depth or _LONGEST_WALK):
                 return False
-            state = self.choose(state, successors, len(path))
+            state = self.choose_successor(state, successors, len(path))
             self.result.transitions += 1
             path.append(state)
 
     def begin_walk(self) -> None:
         """Prepare the next walk; subclasses draw their priorities here."""
 
-    def choose(self, state: State, successors: list[State], step: int) -> State:
+    def choose_successor(
+        self, state: GlobalState, successors: list[GlobalState], step: int
+    ) -> GlobalState:
         """Choose one of the successors at random, and return it."""
-        return successors[int(self.random.random() * len(successors))]
+        return successors[int(self.rng.random() * len(successors))]
 
 
 class PriorityWalks(RandomWalks):
@@ -311,25 +317,29 @@ class PriorityWalks(RandomWalks):
     At a few random steps of a walk, the device with the highest priority gets the lowest one.
     """
 
-    changes = 2
-    longest = 20
+    priority_changes = 2
+    longest_walk = 20
 
     def begin_walk(self) -> None:
         """Draw random priorities for the devices, and the steps at which they change."""
-        self.order = list(range(self.system.devices))
-        self.random.shuffle(self.order)
-        self.drops = {self.random.randrange(self.longest) for _ in range(self.changes)}
+        self.priority_order = list(range(self.system.devices))
+        self.rng.shuffle(self.priority_order)
+        self.change_points = {
+            self.rng.randrange(self.longest_walk) for _ in range(self.priority_changes)
+        }
 
-    def choose(self, state: State, successors: list[State], step: int) -> State:
+    def choose_successor(
+        self, state: GlobalState, successors: list[GlobalState], step: int
+    ) -> GlobalState:
         """Return the successor that the device with the highest priority causes."""
-        by_device: dict[int, list[State]] = {}
+        by_device: dict[int, list[GlobalState]] = {}
         for one, after in self.system.edges(state):
             by_device.setdefault(one.device, []).append(after)
-        if step in self.drops:
-            first = next(device for device in self.order if device in by_device)
-            self.order.remove(first)
-            self.order.append(first)
-        self.longest = max(self.longest, step)
-        return self.random.choice(
-            by_device[next(device for device in self.order if device in by_device)]
+        if step in self.change_points:
+            first = next(device for device in self.priority_order if device in by_device)
+            self.priority_order.remove(first)
+            self.priority_order.append(first)
+        self.longest_walk = max(self.longest_walk, step)
+        return self.rng.choice(
+            by_device[next(device for device in self.priority_order if device in by_device)]
         )

@@ -13,20 +13,20 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
-FIELD = 26
+FIELD_BITS = 26
 """Bits of a field. Fields that are spread evenly over the 61 bits of a hash seldom collide."""
-MASK = (1 << FIELD) - 1
+FIELD_MASK = (1 << FIELD_BITS) - 1
 
-OWN, LATE, FAULT, LATE_FAULT, INBOX, MONITOR = range(6)
+IMMEDIATE, TIMEOUT, FAULT, TIMEOUT_FAULT, INBOX, MONITOR = range(6)
 """Kinds of entries: transitions of a device; those that only time brings about; faults beside the
 first or the second kind; a local state with more messages; the monitors after some events.
 """
 
-Entry = tuple[int, int, int, int]
+TableKey = tuple[int, int, int, int]
 """Key of an entry: kind, field, its value, and the context, or the number of messages or events."""
 PackedTransition = tuple[int, tuple[tuple[int, int], ...], int]
 """A difference; for other devices the numbers of the messages to them; the number of the events."""
-Value = tuple[PackedTransition, ...] | int
+TableValue = tuple[PackedTransition, ...] | int
 """Content of an entry: transitions, or a single difference."""
 
 _Differences = dict[int, int]
@@ -40,52 +40,52 @@ the first two kinds, which are faster.
 """
 
 
-class Layout(NamedTuple):
+class StateLayout(NamedTuple):
     """Layout of a state in an integer: number of devices, and which kinds of transitions exist."""
 
     devices: int
-    late: bool
-    faults: bool
+    defers_timeouts: bool
+    has_faults: bool
 
 
-def pack(fields: Iterable[int]) -> int:
+def pack_state(fields: Iterable[int]) -> int:
     """Join the fields of a state into one integer. Raises `MemoryError` for one that is too
     large.
     """
     number = 0
     for place, field in enumerate(fields):
-        if field > MASK:
+        if field > FIELD_MASK:
             raise MemoryError
-        number |= field << (place * FIELD)
+        number |= field << (place * FIELD_BITS)
     return number
 
 
-def unpack(state: int, fields: int) -> tuple[int, ...]:
+def unpack_state(state: int, fields: int) -> tuple[int, ...]:
     """Split an integer into the fields of a state."""
-    return tuple([state >> place * FIELD & MASK for place in range(fields)])
+    return tuple([state >> place * FIELD_BITS & FIELD_MASK for place in range(fields)])
 
 
 class TransitionTable:
     """Table of all known transitions; `compute` returns an entry that is missing."""
 
-    def __init__(self, layout: Layout, compute: Callable[[Entry], Value]) -> None:
+    def __init__(self, layout: StateLayout, compute: Callable[[TableKey], TableValue]) -> None:
         self.layout, self._compute = layout, compute
         devices = layout.devices
-        self._places = tuple(place * FIELD for place in range(devices))
-        self.monitor_shift, self._context_shift = devices * FIELD, (devices + 1) * FIELD
+        self._places = tuple(place * FIELD_BITS for place in range(devices))
+        self.monitor_shift, self._context_shift = devices * FIELD_BITS, (devices + 1) * FIELD_BITS
         self._rows: list[dict[int, list[dict[int, _Row]]]] = [
             defaultdict(lambda: [{} for _ in range(devices)]) for _ in range(INBOX)
         ]
         self._receiving: dict[tuple[int, int], _Differences] = defaultdict(dict)
         self._monitoring: dict[int, _Differences] = defaultdict(dict)
-        self.quiescent = False
+        self.was_quiescent = False
         self._stays = False
 
-    def learn(self, entry: Entry) -> Any:
+    def fill_entry(self, entry: TableKey) -> Any:
         """Compute a missing entry, add it to the table and return it."""
         return self.add(entry, self._compute(entry))
 
-    def add(self, entry: Entry, value: Value) -> Any:
+    def add(self, entry: TableKey, value: TableValue) -> Any:
         """Store a computed value in the cache, in the form that the search uses; return it."""
         kind, field, content, more = entry
         if isinstance(value, int):
@@ -111,18 +111,18 @@ class TransitionTable:
     def successors(self, state: int) -> list[int]:
         """Return the successors of a state; one may occur several times.
 
-        Afterwards `quiescent` says whether nothing can happen there but faults.
+        Afterwards `was_quiescent` says whether nothing can happen there but faults.
         """
-        fields = [state >> place & MASK for place in self._places]
+        fields = [state >> place & FIELD_MASK for place in self._places]
         context = state >> self._context_shift
-        found = self._along(OWN, state, fields, context)
-        late = not found and not self._stays and self.layout.late
+        found = self._along(IMMEDIATE, state, fields, context)
+        late = not found and not self._stays and self.layout.defers_timeouts
         if late:
-            found = self._along(LATE, state, fields, context)
+            found = self._along(TIMEOUT, state, fields, context)
         self._stays = False
-        self.quiescent = not found
-        if self.layout.faults:
-            found += self._along(LATE_FAULT if late else FAULT, state, fields, context)
+        self.was_quiescent = not found
+        if self.layout.has_faults:
+            found += self._along(TIMEOUT_FAULT if late else FAULT, state, fields, context)
         return found
 
     def _along(self, kind: int, state: int, fields: list[int], context: int) -> list[int]:
@@ -132,7 +132,7 @@ class TransitionTable:
             content = fields[field]
             row = rows.get(content)
             if row is None:
-                row = self.learn((kind, field, content, context))
+                row = self.fill_entry((kind, field, content, context))
             plain, with_message, general = row
             for difference in plain:
                 found.append(state + difference)  # noqa: PERF401 (faster for so few)
@@ -140,17 +140,19 @@ class TransitionTable:
                 try:
                     found.append(state + difference + receiving[fields[to]])
                 except KeyError:
-                    more = self.learn((INBOX, to, fields[to], number))
+                    more = self.fill_entry((INBOX, to, fields[to], number))
                     found.append(state + difference + more)
             for difference, sent, events, monitoring in general:
                 new = state + difference
                 for to, number, receiving in sent:
                     more = receiving.get(fields[to])
-                    new += self.learn((INBOX, to, fields[to], number)) if more is None else more
+                    new += (
+                        self.fill_entry((INBOX, to, fields[to], number)) if more is None else more
+                    )
                 if events:
-                    before = state >> self.monitor_shift & MASK
+                    before = state >> self.monitor_shift & FIELD_MASK
                     more = monitoring.get(before)
-                    new += self.learn((MONITOR, 0, before, events)) if more is None else more
+                    new += self.fill_entry((MONITOR, 0, before, events)) if more is None else more
                 if new != state:
                     found.append(new)
                 else:

@@ -25,10 +25,10 @@ from types import CodeType, FrameType
 from typing import Any, NoReturn
 
 from emulators.course.catalog import current_course
-from emulators.course.given_files import RECORD
+from emulators.course.given_files import MANIFEST_NAME
 from emulators.grading.batch.system_walls import HIDDEN, package_folders
-from emulators.start.course_folders import DECLARATIONS, SUITES
-from emulators.start.file_locations import ORIGINALS, PACKAGE
+from emulators.start.course_folders import LECTURES_FOLDER, SUITES_FOLDER
+from emulators.start.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.stdlib.threads import Thread
 
 _NOWHERE = os.path.realpath(os.devnull)
@@ -98,7 +98,7 @@ class Confinement:
     def __post_init__(self) -> None:
         self._theirs = (_real(self.student), _real(self.scratch))
         python = [sysconfig.get_paths()[name] for name in ("stdlib", "platstdlib", "purelib")]
-        framework = Path(ORIGINALS).resolve()
+        framework = Path(PROVIDED_COURSE_DIR).resolve()
         holding = (*self._theirs, framework)  # a folder with these in it is more than packages
         python += [
             folder
@@ -106,19 +106,19 @@ class Confinement:
             if not any(Path(held).is_relative_to(folder) for held in holding)
         ]
         course = current_course()
-        homes = [Path(home) for home in course.homes]
+        homes = [Path(home) for home in course.roots]
         data = [
             home / _top(files)
             for home in homes
-            for known in course.usable()
+            for known in course.valid_lectures()
             for files in known.data
         ]
-        ours = [Path(PACKAGE), *(home / DECLARATIONS for home in homes), *data]
+        ours = [Path(PACKAGE_DIR), *(home / LECTURES_FOLDER for home in homes), *data]
         solutions = [
-            path for known in course.usable() for path in course.solutions_beside(known.number)
+            path for known in course.valid_lectures() for path in course.spoiler_paths(known.number)
         ]
         trusted = _folders([*python, sys.prefix, sys.base_prefix, *ours])
-        self._judges = _folders(home / SUITES for home in homes)
+        self._judges = _folders(home / SUITES_FOLDER for home in homes)
         self._ours = ("<frozen ", *trusted, *self._judges)
         self._secret = (*self._judges, *_folders([*solutions, *HIDDEN]))
         self._data_of_judges = tuple(
@@ -131,7 +131,7 @@ class Confinement:
             *_folders([*python, sys.base_prefix, *ours, *templates, *self._theirs]),
             *_folders(["/usr/lib", "/usr/share/zoneinfo"]),  # on macOS a link
             *(
-                os.path.realpath(home / RECORD) for home in homes
+                os.path.realpath(home / MANIFEST_NAME) for home in homes
             ),  # the templates as they were given
             *map(_real, [*_OF_THE_SYSTEM, *mimetypes.knownfiles]),
         )

@@ -12,7 +12,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import active
+from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
 from emulators.runs.program import UnloadableFile, load
 from emulators.stdlib.output_capture import capture_output
@@ -46,7 +46,7 @@ def _load(submission: Submission) -> None:
     submission.algorithms()  # names a syntax error in the same words as the cases do
     config = RunConfig(submission.lecture, submission.algorithm, exercises=submission.folder)
     try:
-        with capture_output(), active(config.scheduler(Seeded(0))):
+        with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
             load(config)
     except UnloadableFile as error:
         raise CouldNotRun(str(error)) from None

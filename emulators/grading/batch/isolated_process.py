@@ -21,8 +21,8 @@ from pathlib import Path
 
 from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
-from emulators.course.catalog import LECTURES, Course, current_course
-from emulators.course.mistakes import mistake_in_course
+from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
+from emulators.course.mistakes import describe_course_error
 from emulators.grading.batch import suite_time_file, worker
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import (
@@ -38,16 +38,16 @@ from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker_answer import read_answer, recordings_of
 from emulators.grading.outcome import Outcome
 from emulators.grading.provided_changes import edits_of_solution
-from emulators.start.bootstrap import calling_main
-from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
-from emulators.workers.pool import Purpose, ThreadPool
+from emulators.start.bootstrap import child_main_code
+from emulators.start.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PROVIDED_COURSE_DIR
+from emulators.workers.pool import ClusterErrorText, ThreadPool
 
-_START = f"import sys; sys.path += sys.argv[1:-1]; {calling_main(worker.__name__)}"
+_START = f"import sys; sys.path += sys.argv[1:-1]; {child_main_code(worker.__name__)}"
 _ERRORS = (str(Outcome.SUITE_ERROR), str(Outcome.FRAMEWORK_ERROR))
 _ROOM = 2**20
 """Bytes that have to be free when a submission was judged."""
-_PURPOSE = Purpose(
-    "grade", comfort="the results so far are kept, and the same command resumes from there"
+_PURPOSE = ClusterErrorText(
+    "grade", recovery_hint="the results so far are kept, and the same command resumes from there"
 )
 
 
@@ -67,7 +67,7 @@ class Job:
     hidden: tuple[str, ...] = ()
     wall: str = ""
     names: tuple[tuple[str, str], ...] = ()
-    course: str = field(default_factory=lambda: "".join(current_course().homes[:-1]))
+    course: str = field(default_factory=lambda: "".join(current_course().roots[:-1]))
     rests_on: str = ""
     full: bool = False
     watch: Watch | None = None
@@ -97,9 +97,9 @@ def _judged_with_care(job: Job) -> Record:
 def _sound_cases(job: Job, suspects: list[str]) -> tuple[str, ...]:
     """Return the cases that are known to work. The process of a submission sees no solution."""
     course = _course_of(job)
-    solution = course.solution(job.lecture)
+    solution = course.solution_path(job.lecture)
     if not solution.is_file():
-        return tuple(suspects) if course.has_given_suite(job.lecture) else ()
+        return tuple(suspects) if course.has_provided_suite(job.lecture) else ()
     files = tuple((file.name, file.read_bytes()) for file in sorted(solution.parent.glob("*.py")))
     entry = Entry(solution.name, files, file=solution.name)
     return _passed(replace(job, entry=entry, names=(), rests_on="", full=True, watch=None))
@@ -148,9 +148,9 @@ def _course_of(job: Job) -> Course:
     """Return the course of a job. Raises `UsageError` on a machine that does not have it."""
     if job.course and not os.path.isdir(job.course):
         raise UsageError(f"the grading machine has no course in {job.course}")
-    if job.course == "".join(current_course().homes[:-1]):
+    if job.course == "".join(current_course().roots[:-1]):
         return current_course()
-    return Course(job.course, ORIGINALS) if job.course else LECTURES
+    return Course(job.course, PROVIDED_COURSE_DIR) if job.course else BUILTIN_COURSE
 
 
 def _write_files(own: Path, job: Job, course: Course) -> None:
@@ -159,7 +159,9 @@ def _write_files(own: Path, job: Job, course: Course) -> None:
         (own / name).mkdir()
     job.entry.write(own / "submission")
     lecture = course.lecture(job.lecture)
-    for name, file in course.data(job.lecture).items():  # copies: a program may write beside them
+    for name, file in course.data_files(
+        job.lecture
+    ).items():  # copies: a program may write beside them
         (own / "work" / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(file, own / "work" / name)
     try:
@@ -168,15 +170,15 @@ def _write_files(own: Path, job: Job, course: Course) -> None:
     except (OSError, UsageError):
         raise
     except Exception as error:
-        raise UsageError(mistake_in_course(error) or describe(error)) from None
+        raise UsageError(describe_course_error(error) or describe(error)) from None
 
 
 def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> Ending:
     """Run the grading process until it has ended or is too slow."""
-    folders = [os.path.dirname(PACKAGE), *package_folders(), ORIGINALS]
+    folders = [os.path.dirname(PACKAGE_DIR), *package_folders(), PROVIDED_COURSE_DIR]
     python = [sys.executable, "-s", "-B", "-c", _START, *folders]
     solutions = [
-        path for known in course.usable() for path in course.solutions_beside(known.number)
+        path for known in course.valid_lectures() for path in course.spoiler_paths(known.number)
     ]
     hidden = [*map(Path, job.hidden), *solutions]
     command = behind(wall, python, own, hidden, Path(course.folder))
@@ -234,5 +236,5 @@ def judged(jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Reco
     from emulators.workers.cluster import ClusterPool
 
     with ClusterPool(cluster, _PURPOSE) if cluster else ThreadPool(count, end_all) as pool:
-        for _, future in pool.completed(judge, jobs):
+        for _, future in pool.run_unordered(judge, jobs):
             yield future.result()

@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from emulators.base.errors import legible
+from emulators.base.errors import replace_unprintable
 from emulators.why.answer import MOST_LINES, Why
 
 _MOST_TEXT = 500
@@ -28,5 +28,5 @@ def _bounded(value: Any) -> Any:
     if isinstance(value, list):
         return [*map(_bounded, value[:MOST_LINES])]
     if isinstance(value, str):
-        return legible(value[:_MOST_TEXT].replace("\n", " "))
+        return replace_unprintable(value[:_MOST_TEXT].replace("\n", " "))
     return value

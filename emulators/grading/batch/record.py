@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import SourceLocation
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.grading.batch.received_why import received_why
 from emulators.grading.error_verdicts import REPORT
 from emulators.grading.grader import Report
@@ -66,7 +66,7 @@ class Record:
         path.parent.mkdir(parents=True, exist_ok=True)
         kept = {name: value for name, value in asdict(self).items() if name != "recordings"}
         text = json.dumps({"version": VERSION, "key": key, **kept}, indent=1, ensure_ascii=False)
-        write_whole(path, f"{text}\n".encode())
+        write_atomically(path, f"{text}\n".encode())
 
     def report(self, cases: list[Case], recordings: Path | None = None) -> Report:
         """Convert the result to a report, with cases and points of the suite."""

@@ -9,7 +9,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 
 MOST_BYTES = 50_000_000
 MOST_FILES = 2_000
@@ -85,7 +85,7 @@ class Entry:
             target = folder / path
             try:
                 target.parent.mkdir(parents=True, exist_ok=True)
-                write_whole(target, data)
+                write_atomically(target, data)
             except OSError as error:
                 if error.errno not in _OF_NAMES:
                     raise

@@ -28,7 +28,7 @@ def open_in(folder: Path) -> FileIO:
 def write(file: FileIO) -> None:
     """Store the time that suites have used in this process."""
     file.seek(0)
-    file.write(_FORMAT.pack(*suite_time.totals))
+    file.write(_FORMAT.pack(*suite_time.suite_totals))
 
 
 def read(file: FileIO) -> tuple[float, float]:

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from io import FileIO
 from pathlib import Path
 
-from emulators.base.errors import legible
+from emulators.base.errors import replace_unprintable
 from emulators.grading.batch import suite_time_file, worker
 from emulators.grading.batch.sandbox import Limits
 from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
@@ -116,7 +116,7 @@ class _Guard:
             usage = tree.usage()
             if self._suite_time is not None:
                 self.suite_cpu, self.suite_wall = suite_time_file.read(self._suite_time)
-            cpu = usage.seconds - self.suite_cpu
+            cpu = usage.cpu_seconds - self.suite_cpu
             wall = time.monotonic() - began - self.suite_wall
             if wall < limits.wall / 2:
                 cpu_at_half_time = cpu
@@ -157,7 +157,7 @@ def _limited_output(process: subprocess.Popen[bytes], watch: Watch | None) -> by
     size = 0
     while part := process.stdout.readline(_LONGEST_READ):
         if watch and (testing := _TESTING.fullmatch(part)):
-            watch(int(testing[1]), legible(testing[2].decode("utf-8", "replace")))
+            watch(int(testing[1]), replace_unprintable(testing[2].decode("utf-8", "replace")))
         parts.append(part)
         size += len(part)
         if size > _MOST_ANSWER:

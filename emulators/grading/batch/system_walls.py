@@ -12,8 +12,8 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from pathlib import Path
 
-from emulators.start.file_locations import ORIGINALS
-from emulators.start.required_packages import PACKAGES, find
+from emulators.start.file_locations import PROVIDED_COURSE_DIR
+from emulators.start.required_packages import AUTO_INSTALLED_PACKAGES, find_installed_spec
 
 
 def package_folders() -> list[str]:
@@ -21,7 +21,7 @@ def package_folders() -> list[str]:
 
     ``pip install --user`` puts them there, for one; a grading process would not look.
     """
-    specs = filter(None, map(find, PACKAGES))
+    specs = filter(None, map(find_installed_spec, AUTO_INSTALLED_PACKAGES))
     folders = [Path(spec.origin).parent.parent for spec in specs if spec.submodule_search_locations]
     own = (sys.prefix, sys.base_prefix)
     outside = (one.resolve() for one in folders if not any(map(one.is_relative_to, own)))
@@ -45,7 +45,7 @@ the command. Whoever starts it gives it a session without a terminal."""
 _WEAK = "a submission is confined only by limits and rules, see docs/reference/sandbox.md"
 _SWITCH = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns")
 """Has a 1 where AppArmor permits namespaces only to programs with a profile: Ubuntu 23.10."""
-_FRAMEWORK = Path(ORIGINALS).resolve()
+_FRAMEWORK = Path(PROVIDED_COURSE_DIR).resolve()
 _SOLVED = ("tests/solutions", "tests/mutants")
 HIDDEN = tuple(_FRAMEWORK / name for name in _SOLVED)
 

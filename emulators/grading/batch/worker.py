@@ -31,9 +31,9 @@ from emulators.base.usage_error import UsageError
 from emulators.course.catalog import Course, current_course
 from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.course.property_registry import properties_of
-from emulators.course.used_files import UsedFiles
-from emulators.course.workloads import workload_of
+from emulators.course.property_registry import available_properties
+from emulators.course.used_files import FileUseTracker
+from emulators.course.workloads import load_workload
 from emulators.grading.batch import diagnosis, suite_time_file
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits, close
@@ -49,7 +49,7 @@ from emulators.inspection.imported_files import import_statements
 from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
 from emulators.start.course_folders import declaration_folders
-from emulators.stdlib.given_programs import give_stand_ins
+from emulators.stdlib.given_programs import install_stand_ins
 from emulators.why.answer import Why
 
 _JUDGING_PACKAGES = (
@@ -84,7 +84,7 @@ def main() -> int:
         answer.flush()
 
     folder = Path(job["folder"])
-    used = UsedFiles([str(folder.parent), *declaration_folders()], job["folder"])
+    used = FileUseTracker([str(folder.parent), *declaration_folders()], job["folder"])
     try:
         cases = suite(job["lecture"])
     except UsageError as error:
@@ -97,7 +97,7 @@ def main() -> int:
     confinement = Confinement(folder, Path(job["scratch"]))
     limits = Limits(**job["limits"])
     limits.begin()
-    watchdog.reduce_patience(limits.patience)
+    watchdog.scale_timeouts(limits.patience)
     watchdog.on_unresponsive = lambda place: print(f"{STUCK}{place}", file=sys.__stderr__)
     watchdog.on_suite_time = partial(
         suite_time_file.write, suite_time_file.open_in(Path(job["out"]))
@@ -154,14 +154,14 @@ def main() -> int:
     os._exit(0)  # what the submission has registered for the end is not asked
 
 
-def _within_the_course(used: UsedFiles) -> dict[str, str]:
+def _within_the_course(used: FileUseTracker) -> dict[str, str]:
     """Return the files that were used, by paths that stay right when the course is moved.
 
     The templates are left out: the key of every result has them.
     """
     course = current_course()
     inside = os.path.join(course.folder, "")
-    templates = [os.path.join(home, "exercises") for home in course.homes]
+    templates = [os.path.join(home, "exercises") for home in course.roots]
     return {
         path.removeprefix(inside).replace(os.sep, "/"): then
         for path, then in used.uses()
@@ -192,18 +192,18 @@ def _load_all() -> None:
         import_module(name)
     is_stack_readable()
     course = current_course()
-    for lecture in course.usable():
+    for lecture in course.valid_lectures():
         for name in _modules_of(course, lecture):
             with contextlib.suppress(Exception):  # said if a case needs it
                 import_module(name)
         for algorithm in ("", *lecture.algorithms):
             with contextlib.suppress(UsageError):  # gives names to those without one
-                properties_of(lecture.number, algorithm, template=ORIGINAL)
+                available_properties(lecture.number, algorithm, template=ORIGINAL)
         for declared in (lecture.algorithm([name]) for name in ("", *lecture.algorithms)):
             with contextlib.suppress(UsageError):  # gives its functions the stand-ins
-                workload_of(declared)
-        for name in _given_modules(course.template(lecture.number)):
-            give_stand_ins(sys.modules.get(name))
+                load_workload(declared)
+        for name in _given_modules(course.template_path(lecture.number)):
+            install_stand_ins(sys.modules.get(name))
     complete_message_classes()
 
 
@@ -222,12 +222,13 @@ def _given_modules(template: Path) -> list[str]:
 
 def _modules_of(course: Course, lecture: Lecture) -> list[str]:
     """Return the modules beside the declaration of a lecture, without commands and solutions."""
-    folder = course.declaration(lecture.number)
+    folder = course.declaration_path(lecture.number)
     commands = {command.home.partition(":")[0] for command in lecture.commands.values()}
-    solutions = {path.stem for path in course.solutions_beside(lecture.number)}
+    solutions = {path.stem for path in course.spoiler_paths(lecture.number)}
     names = {module.name for module in iter_modules([str(folder)])} if folder else set()
     return [
-        f"{course.package(lecture.number)}.{name}" for name in sorted(names - commands - solutions)
+        f"{course.package_name(lecture.number)}.{name}"
+        for name in sorted(names - commands - solutions)
     ]
 
 

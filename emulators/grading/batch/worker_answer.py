@@ -13,7 +13,7 @@ from functools import lru_cache
 from pathlib import Path, PurePath
 from typing import Any
 
-from emulators.base.errors import legible
+from emulators.base.errors import replace_unprintable
 from emulators.grading.batch.received_why import received_why
 from emulators.grading.batch.record import Record
 from emulators.grading.outcome import Outcome
@@ -120,7 +120,7 @@ def _hindered(record: Record, value: str) -> None:
 
 
 def _remark(record: Record, value: str) -> None:
-    record.remark = "; ".join(filter(None, [record.remark, legible(value)]))
+    record.remark = "; ".join(filter(None, [record.remark, replace_unprintable(value)]))
 
 
 def _template(record: Record, value: str) -> None:
@@ -128,12 +128,12 @@ def _template(record: Record, value: str) -> None:
 
 
 def _note(record: Record, value: str) -> None:
-    record.note = legible(value)
+    record.note = replace_unprintable(value)
 
 
 def _classes(record: Record, value: list[list[str]]) -> None:
     ungraded, missing = value
-    record.ungraded_classes = list(map(legible, ungraded))
+    record.ungraded_classes = list(map(replace_unprintable, ungraded))
     record.missing_classes = missing
 
 

@@ -12,15 +12,15 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
-from emulators.course.given_templates import given_text
+from emulators.course.given_templates import provided_template_text
 from emulators.grading.classes.alike import are_alike
 from emulators.grading.runs import Runs
 from emulators.grading.stress_case import Stress
 from emulators.grading.submission import Submission
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import active
+from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
-from emulators.runs.run_network import network_of
+from emulators.runs.run_network import build_network
 from emulators.simulation.watchdog import Watchdog
 from emulators.stdlib.loader import Loader
 from emulators.stdlib.output_capture import capture_output
@@ -43,18 +43,18 @@ def unchanged_classes(submission: Submission, names: Iterable[str]) -> list[str]
     Both files are loaded, and what they hold is compared. In doubt a class counts as changed.
     """
     config = RunConfig(submission.lecture, "", exercises=submission.folder)
-    template = current_course().template(submission.lecture)
+    template = current_course().template_path(submission.lecture)
     loading = SimpleNamespace(progress=lambda: len(sys.modules))
-    scheduler = config.scheduler(Seeded(0))
+    scheduler = config.create_scheduler(Seeded(0))
     with suppress(Exception, SystemExit, Unresponsive):  # the cases say what is wrong with the file
         file = submission.file
-        with capture_output(), active(scheduler), Watchdog(loading):
+        with capture_output(), activate_scheduler(scheduler), Watchdog(loading):
             ours = Loader(template.parent, _GivenProgram(submission.lecture, file.parent))
             given, given_setting = ours.load(template.stem), _setting(config, ours)
             before = _shared()
             theirs = Loader(file.parent)
             own, own_setting = theirs.load(file.stem), _setting(config, theirs)
-            if scheduler.inputs or scheduler.tasks or scheduler.timers or _is_patched(before):
+            if scheduler.input_count or scheduler.tasks or scheduler.timers or _is_patched(before):
                 return []  # the next run may load something else, or run beside something else
             return [
                 name
@@ -72,23 +72,23 @@ def _setting(config: RunConfig, loader: Loader) -> list[object]:
     namespaces = [vars(module) for module in loader.modules()]
     read = (
         next((namespace[name] for namespace in namespaces if name in namespace), None)
-        for name in config.declaration.reads
+        for name in config.declared_lecture.reads
     )
-    return [network_of(config, loader), *read]
+    return [build_network(config, loader), *read]
 
 
 class _GivenProgram(dict[Path, CodeType]):
     """The code of a course's exercise files as they were given to whoever works in `folder`."""
 
     def __init__(self, lecture: int, folder: Path) -> None:
-        self._homes, self._folder = current_course().homes_of(lecture), folder
+        self._homes, self._folder = current_course().roots_of(lecture), folder
 
     def __contains__(self, path: Any) -> bool:
-        folders = (Path(home, "exercises").resolve() for home in current_course().homes)
+        folders = (Path(home, "exercises").resolve() for home in current_course().roots)
         for folder in filter(path.is_relative_to, folders):
             name = path.relative_to(folder).as_posix()
             own = self._folder / name
-            text = given_text(name, own if own.exists() else self._folder, self._homes)
+            text = provided_template_text(name, own if own.exists() else self._folder, self._homes)
             if text is None:  # the student's file may be all that is left of it
                 raise NeedsFullTest
             self[path] = compile(text, path, "exec", dont_inherit=True)

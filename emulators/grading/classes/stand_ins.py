@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from emulators.grading.current_case import CurrentCase
-from emulators.inspection.class_source import can_run, used_classes
+from emulators.inspection.class_source import is_runnable_class, used_classes
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -57,7 +57,7 @@ def with_stand_ins(submission: _Classes, cases: Sequence[CurrentCase], trial: Tr
         return submission
     file = submission.file
     own = [name for name in submission.own_classes() if name not in published]
-    runnable = [name for name in own if can_run(file, name)][:_MOST_CLASSES]
+    runnable = [name for name in own if is_runnable_class(file, name)][:_MOST_CLASSES]
     shares = {name: {kind: trial(name, kind) for kind in runnable} for name in missing}
     found = _best_places(missing, shares, frozenset())[1]
     used = {part for name in submission.algorithms() for part in used_classes(file, name)}

@@ -13,12 +13,19 @@ from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.contents import Contents
 from emulators.grading.downloads.file_names import REPEATED, earlier_names
 from emulators.grading.downloads.programs import Program
-from emulators.start.required_packages import PACKAGES
+from emulators.start.required_packages import AUTO_INSTALLED_PACKAGES
 
 _FOR_PEOPLE = re.compile(r"(?i)\.(mp[34]|m4[av]|mov|avi|mkv|webm|wav|gif|pdf|docx?|pptx?|od[tp])")
 """Endings of files that no program of a lecture reads."""
 _INSTALLED = frozenset(
-    {*sys.stdlib_module_names, *PACKAGES, "emulators", "exercises", "lectures", "numpy"}
+    {
+        *sys.stdlib_module_names,
+        *AUTO_INSTALLED_PACKAGES,
+        "emulators",
+        "exercises",
+        "lectures",
+        "numpy",
+    }
 )
 _RENAMED_IMPORTS = (
     (r"from[ \t]+(?:exercises)?\.?{old}(?=[ \t]+import\b)", "from {new}"),

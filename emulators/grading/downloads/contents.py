@@ -11,7 +11,7 @@ from pathlib import PurePosixPath
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.archives import File, Folder, Item, is_archive, unpacked
 from emulators.grading.downloads.programs import NUMBERED
-from emulators.start.file_locations import SCRIPT
+from emulators.start.file_locations import RUNNER_SCRIPT
 
 MOST_LISTED = 20_000
 MOST_ARCHIVES = 20
@@ -126,7 +126,7 @@ def _own(items: list[Item]) -> list[Item]:
     if names & _OF_ENVIRONMENTS:  # somebody may have made one in the folder of the work
         added = _OF_ENVIRONMENTS | _IN_ENVIRONMENTS
         items = [item for item in items if item.name.lower() not in added]
-    is_project = SCRIPT in names or {"emulators", "exercises"} <= names
+    is_project = RUNNER_SCRIPT in names or {"emulators", "exercises"} <= names
     others = _NOT_THEIRS | _OF_PROJECT if is_project else _NOT_THEIRS
     items = [item for item in items if not item.name.startswith(".")]
     return [item for item in items if isinstance(item, File) or item.name not in others]

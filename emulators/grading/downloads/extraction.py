@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
-from emulators.base.input_limits import TEXT_BYTES
+from emulators.base.input_limits import MAX_TEXT_BYTES
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads import notebooks, sources
 from emulators.grading.downloads.contents import Contents
@@ -93,7 +93,7 @@ def _program_of(contents: Contents, path: PurePosixPath, template: Template) -> 
 
 
 def _source(contents: Contents, path: PurePosixPath) -> bytes:
-    most = _MOST_WITH_PICTURES if _is_notebook(path) else TEXT_BYTES
+    most = _MOST_WITH_PICTURES if _is_notebook(path) else MAX_TEXT_BYTES
     if contents.files[path].size > most:
         raise Unreadable(f"is larger than {most // 1000000} MB")
     return _text(path, contents.read(path))

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from emulators.base.input_limits import TEXT_BYTES
+from emulators.base.input_limits import MAX_TEXT_BYTES
 from emulators.base.usage_error import decode_text
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.archives import File, Folder, Item
@@ -66,7 +66,7 @@ def items_of(item: Item) -> list[Item]:
 def text_of(item: Item) -> str:
     """Return the text of a small file that a system has added, or else an empty text."""
     try:
-        is_small = isinstance(item, File) and item.size <= TEXT_BYTES
+        is_small = isinstance(item, File) and item.size <= MAX_TEXT_BYTES
         content = item.read() if isinstance(item, File) and is_small else b""
         return decode_text(content)
     except UnicodeError:

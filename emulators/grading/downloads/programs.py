@@ -12,8 +12,8 @@ from pathlib import Path, PurePosixPath
 from emulators.course.catalog import current_course
 from emulators.grading.downloads import sources
 from emulators.inspection.device_classes import find_algorithms, find_bases
-from emulators.inspection.fingerprints import fingerprint
-from emulators.inspection.source import decoded
+from emulators.inspection.fingerprints import loose_fingerprint
+from emulators.inspection.source import decode_source_leniently
 
 _CLASS = re.compile(r"^[ \t]*class[ \t]+(\w+)[ \t]*(?:\(([^()]{0,300})\))?", re.MULTILINE)
 _IMPORT = re.compile(r"^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+)?import[ \t]+([\w., ]*)", re.MULTILINE)
@@ -52,7 +52,7 @@ class Program:
     @cached_property
     def text(self) -> str:
         """Its source as a text, to look for lines in: it may not parse."""
-        return decoded(self.source)
+        return decode_source_leniently(self.source)
 
     @cached_property
     def classes(self) -> frozenset[str]:
@@ -78,7 +78,7 @@ class Program:
 def _shape(source: bytes) -> str | bytes:
     tree = sources.parsed(source)
     try:
-        return source if tree is None else fingerprint(tree)
+        return source if tree is None else loose_fingerprint(tree)
     except RecursionError:
         return source
 
@@ -134,7 +134,7 @@ def template_named(file: str) -> Template:
 
 
 def _given(name: str) -> Template | None:
-    for home in current_course().homes:
+    for home in current_course().roots:
         with contextlib.suppress(OSError, ValueError, SyntaxError):
             path = Path(home, "exercises", name)
             if path.is_file():  # on Windows, aux.py is a device, and reading it never ends

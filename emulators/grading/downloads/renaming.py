@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 
 from emulators.grading.downloads.file_names import portable
 from emulators.grading.downloads.sources import parsed
-from emulators.inspection.source import decoded
+from emulators.inspection.source import decode_source_leniently
 
 
 def with_portable_names(files: Mapping[str, bytes]) -> tuple[dict[str, bytes], dict[str, str]]:
@@ -36,7 +36,7 @@ def _changed(source: bytes, names: Mapping[str, str]) -> bytes:
     changes = [*_changes(tree, names)] if tree else []
     if not changes:
         return source
-    lines = [line.encode() for line in decoded(source).split("\n")]
+    lines = [line.encode() for line in decode_source_leniently(source).split("\n")]
     for node, text in sorted(changes, key=lambda pair: (-pair[0].lineno, -pair[0].col_offset)):
         first, last = node.lineno - 1, (node.end_lineno or node.lineno) - 1
         line = lines[first][: node.col_offset] + text.encode() + lines[last][node.end_col_offset :]

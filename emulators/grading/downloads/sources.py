@@ -11,7 +11,7 @@ import zipfile
 from html.parser import HTMLParser
 
 from emulators.grading.batch.submitted_files import Unreadable
-from emulators.inspection.source import parse, undecodable_line
+from emulators.inspection.source import first_undecodable_line, parse_source
 
 _MOST_PARSED = 500_000
 """Bytes; a syntax tree takes a hundred times as much memory."""
@@ -25,7 +25,9 @@ def in_utf8(content: bytes) -> bytes:
             return re.sub(r"\A(#.*\n)?#.*coding[:=].*", r"\1#", content.decode(encoding)).encode()
     if b"\0" in content:
         raise Unreadable("is not text")
-    return content.decode("cp1252", "replace").encode() if undecodable_line(content) else content
+    return (
+        content.decode("cp1252", "replace").encode() if first_undecodable_line(content) else content
+    )
 
 
 def _wide_encoding(content: bytes) -> str:
@@ -39,7 +41,7 @@ def _wide_encoding(content: bytes) -> str:
 def parsed(source: bytes | str) -> ast.Module | None:
     """Return the syntax tree of a source; None if it has a mistake, or is huge."""
     try:
-        return parse(source) if len(source) <= _MOST_PARSED else None
+        return parse_source(source) if len(source) <= _MOST_PARSED else None
     except SyntaxError:
         return None
 

@@ -17,10 +17,10 @@ from importlib.machinery import PathFinder
 from pathlib import Path
 
 from emulators.base.errors import UsageError
-from emulators.base.files import write_whole
+from emulators.base.files import write_atomically
 from emulators.base.usage_error import write_text
 from emulators.course.catalog import current_course
-from emulators.course.used_files import changed, fingerprint
+from emulators.course.used_files import changed_paths, path_fingerprint
 from emulators.grading.batch.isolated_process import Job, judged
 from emulators.grading.batch.record import FILES, Record, loaded
 from emulators.grading.batch.sandbox import Limits
@@ -30,8 +30,8 @@ from emulators.grading.downloads.work import work_of
 from emulators.grading.grader import Report
 from emulators.grading.reports import html_page as page
 from emulators.grading.suites import Case, check_imports, files_beside_suites, suite
-from emulators.start.course_folders import DECLARATIONS
-from emulators.start.file_locations import PACKAGE
+from emulators.start.course_folders import LECTURES_FOLDER
+from emulators.start.file_locations import PACKAGE_DIR
 
 
 @dataclass(frozen=True)
@@ -51,12 +51,12 @@ class Class:
     private: tuple[Path, ...] = ()
 
     def __post_init__(self) -> None:
-        if self.lecture in current_course() and current_course().suite(self.lecture).is_file():
+        if self.lecture in current_course() and current_course().suite_path(self.lecture).is_file():
             check_imports(self.lecture)
 
     def job(self, hand_in: HandIn) -> Job:
         """Find the work of a student, and return the order to grade it."""
-        file = current_course().template(self.lecture).name
+        file = current_course().template_path(self.lecture).name
         entry = work_of(hand_in, file, self.chosen.get(hand_in.student.submission, ""))
         hidden = tuple(
             str(path.resolve()) for path in (self.submissions, self.results, *self.private)
@@ -90,14 +90,14 @@ class Class:
         Any other file that grading a submission has used is listed in its result.
         """
         course = current_course()
-        homes = [Path(home) for home in course.homes]
+        homes = [Path(home) for home in course.roots]
         files = {
-            *Path(PACKAGE).rglob("*.py"),
-            *(file for home in homes for file in (home / DECLARATIONS).rglob("*.*")),
+            *Path(PACKAGE_DIR).rglob("*.py"),
+            *(file for home in homes for file in (home / LECTURES_FOLDER).rglob("*.*")),
             *(file for home in homes for file in (home / "exercises").glob("*.py")),
             *files_beside_suites(),
-            *(course.suite(self.lecture), course.template(self.lecture)),
-            *course.data(self.lecture).values(),
+            *(course.suite_path(self.lecture), course.template_path(self.lecture)),
+            *course.data_files(self.lecture).values(),
         }
         digest = hashlib.sha256(str(self.lecture).encode())
         for file in sorted(files):
@@ -119,12 +119,12 @@ class Class:
         record = loaded(self.kept(job), self.key(job))
         if record is None or record.name in self._graded_now:
             return record
-        return None if changed(record.uses.items(), self._fingerprint) else record
+        return None if changed_paths(record.uses.items(), self._fingerprint) else record
 
     @cached_property
     def _fingerprint(self) -> Callable[[str], str]:
         """Like the key, this sees each file as it was at first: a class is graded in one go."""
-        return cache(lambda path: fingerprint(Path(current_course().folder, path)))
+        return cache(lambda path: path_fingerprint(Path(current_course().folder, path)))
 
     @cached_property
     def _graded_now(self) -> set[str]:
@@ -173,7 +173,7 @@ class Class:
         with self._writing():
             for name, text in record.recordings.items():
                 folder.mkdir(parents=True, exist_ok=True)
-                write_whole(folder / name, text.encode())
+                write_atomically(folder / name, text.encode())
             if record.recordings:
                 job.entry.version(record.file).write(folder / FILES)
             record.save(self.kept(job), self.key(job))

@@ -14,7 +14,7 @@ from emulators.base.errors import UsageError
 from emulators.grading.gradebook.table import BEFORE_CASES, read_gradebook
 from emulators.grading.gradebook.written_files import renamed
 from emulators.grading.suites import Case
-from emulators.start.file_locations import command_line
+from emulators.start.file_locations import format_command_line
 
 
 @dataclass(frozen=True)
@@ -46,7 +46,7 @@ def places(
         own = renamed(usual, f"lecture{lecture}")
         path = asked or (own if own.exists() or other(usual) else usual)
         if whose := other(path):
-            advice = command_line([option, renamed(path, f"lecture{lecture}")])
+            advice = format_command_line([option, renamed(path, f"lecture{lecture}")])
             raise UsageError(
                 f"{path} has the grades of {whose}: choose a different name, as in {advice}"
             )

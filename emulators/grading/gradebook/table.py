@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 from emulators.base.errors import UsageError
-from emulators.base.spreadsheet_cells import harmless
+from emulators.base.spreadsheet_cells import escape_formula
 from emulators.base.usage_error import write_text
 from emulators.grading.batch.record import Record
 from emulators.grading.gradebook.rows import grade_of
@@ -93,7 +93,7 @@ def _harmless(cell: Cell) -> str:
     """Return the text of a cell, changed if a spreadsheet could take it for a formula."""
     if not isinstance(cell, str):
         return "" if cell is None else f"{cell:g}"
-    return harmless(cell)
+    return escape_formula(cell)
 
 
 def read_gradebook(path: Path) -> list[dict[str, str]]:

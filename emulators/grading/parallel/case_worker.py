@@ -23,9 +23,9 @@ from emulators.base.errors import is_engine_file, is_library_file
 from emulators.grading.grader import Judging
 from emulators.grading.outcome import Outcome
 from emulators.grading.suites import Case, suite
-from emulators.start.required_packages import PACKAGES, is_installed
+from emulators.start.required_packages import AUTO_INSTALLED_PACKAGES, is_installed
 from emulators.stdlib.output_capture import capture_output
-from emulators.workers.worker import this_worker
+from emulators.workers.worker import current_worker
 
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 _OUTWARD = frozenset(
@@ -82,7 +82,7 @@ def verdict_in_worker(name: str, needed: bytes) -> bytes:
 
 
 def _give_back(*call: object) -> NoReturn:
-    this_worker().leave(_GivenBack())
+    current_worker().exit_with_error(_GivenBack())
 
 
 def pickled(value: object) -> bytes:
@@ -142,7 +142,7 @@ def _keep_inside() -> None:
 
     class Packages:
         def find_spec(self, name: str, *where: object) -> None:
-            if name in PACKAGES and not is_installed(name):
+            if name in AUTO_INSTALLED_PACKAGES and not is_installed(name):
                 _give_back()
 
     sys.stdout = sys.stderr = Output()

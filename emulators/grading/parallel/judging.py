@@ -18,8 +18,8 @@ from emulators.grading.parallel.case_worker import (
 )
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
-from emulators.processes.child_process import cores
-from emulators.runs.stuck_code import ENDLESS
+from emulators.processes.child_process import available_cores
+from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.workers.local import ElasticPool
 from emulators.workers.pool import Pool, WorkerLost
 
@@ -49,7 +49,7 @@ class ParallelJudging:
         names = {case.name for case in self._asked}
         with ElasticPool(self._jobs, ALONE, Initializer(self._judging)) as pool:
             while not names <= self._judging.known.keys():
-                while len(self._pending) < pool.room() and (case := self._next()):
+                while len(self._pending) < pool.capacity() and (case := self._next()):
                     self._submit(pool, case)
                 verdicts = self._of_workers(pool) if self._pending else self._of_this_process()
                 yield from (verdict for verdict in verdicts if verdict.case.name in names)
@@ -90,10 +90,10 @@ def _jobs(number: int, wanted: int | None) -> int:
     if any(part and part.shares_files for part in assumed):
         return 1
     is_debugged = sys.gettrace() is not None or not {"pdb", "debugpy"}.isdisjoint(sys.modules)
-    return min(wanted or (1 if is_debugged else cores()), cores())
+    return min(wanted or (1 if is_debugged else available_cores()), available_cores())
 
 
 def _verdict_of_loss(case: Case, loss: WorkerLost) -> Verdict:
-    if loss.place is not None:
-        return Verdict(case, Outcome.FAILED, str(loss), case.sentence, ENDLESS)
+    if loss.location is not None:
+        return Verdict(case, Outcome.FAILED, str(loss), case.sentence, ENDLESS_LOOP_HINT)
     return Verdict(case, Outcome.COULD_NOT_RUN, str(loss))

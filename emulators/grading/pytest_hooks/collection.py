@@ -13,7 +13,7 @@ from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, using_course
 from emulators.grading.pytest_hooks.options import option
 from emulators.grading.suites import Case, cases_of, known_suites, lecture_of, lectures, suite
-from emulators.start.course_folders import brings_lectures
+from emulators.start.course_folders import defines_lectures
 
 _named_elsewhere = pytest.StashKey[set[Path]]()
 
@@ -21,7 +21,7 @@ _named_elsewhere = pytest.StashKey[set[Path]]()
 def in_course_of(file: Path) -> AbstractContextManager[object]:
     """Return a context manager for the course in which a suite lies."""
     folder = file.resolve().parent.parent.parent
-    is_known = any(folder.samefile(home) for home in current_course().homes)
+    is_known = any(folder.samefile(home) for home in current_course().roots)
     return (
         using_course(folder) if not is_known and (folder / "exercises").is_dir() else nullcontext()
     )
@@ -40,7 +40,9 @@ def _named_folders(config: pytest.Config) -> set[Path]:
 def _is_whole_course(config: pytest.Config) -> bool:
     """Return whether pytest was started in or for the course's folder, or that of its exercises."""
     course = current_course()
-    return not _named_folders(config).isdisjoint([Path(course.folder).resolve(), course.exercises])
+    return not _named_folders(config).isdisjoint(
+        [Path(course.folder).resolve(), course.exercises_folder]
+    )
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
@@ -60,12 +62,15 @@ def _suites_elsewhere(session: pytest.Session) -> Iterator[pytest.Module]:
     A course of one's own is graded by one of ours only if it has the exercise file.
     """
     config, course = session.config, current_course()
-    wanted, folder = option(config, "--lecture"), option(config, "--exercises") or course.exercises
-    for lecture in course.usable():
-        number, file = lecture.number, course.suite(lecture.number)
+    wanted, folder = (
+        option(config, "--lecture"),
+        option(config, "--exercises") or course.exercises_folder,
+    )
+    for lecture in course.valid_lectures():
+        number, file = lecture.number, course.suite_path(lecture.number)
         if wanted not in (None, number) or not file.is_file():
             continue
-        is_taught = course.is_own(number) or not brings_lectures(course.folder)
+        is_taught = course.is_user_defined(number) or not defines_lectures(course.folder)
         is_asked = is_taught or wanted == number or Path(folder, f"{lecture.file}.py").is_file()
         if is_asked and file.resolve().parents[2] not in _named_folders(config):
             yield _suite_node(session, file)
@@ -87,7 +92,7 @@ def pytest_collection(session: pytest.Session) -> None:
         lecture = lecture_of(path)
         if lecture is None or path.exists() or not path.match("tests/lectures/*"):
             continue
-        file = current_course().suite(lecture)
+        file = current_course().suite_path(lecture)
         if file.is_file():
             config.args[position] = f"{file}{separator}{case}"
             suites.add(file)

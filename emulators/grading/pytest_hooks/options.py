@@ -12,7 +12,7 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, using_course
-from emulators.course.earlier_templates import TEMPLATES
+from emulators.course.earlier_templates import TEMPLATE_KINDS
 from emulators.start.hashing import fix_hashes
 
 _AS_FOR_GRADE = "the same as for `exercise_runner.py grade`"
@@ -31,7 +31,7 @@ OPTIONS: dict[str, dict[str, Any]] = {
         "help": "fail if a required task is not yet implemented (bonus tasks do not count)",
     },
     "--algorithm": {"action": "append", "metavar": "NAME", "help": _AS_FOR_GRADE},
-    "--template": {"choices": TEMPLATES, "help": _AS_FOR_GRADE},
+    "--template": {"choices": TEMPLATE_KINDS, "help": _AS_FOR_GRADE},
     "--grading-seeds": {"metavar": "N", "type": int, "help": "the number of runs per test case"},
     "--grading-out": {
         "metavar": "DIR",
@@ -95,6 +95,6 @@ def pytest_report_header(config: pytest.Config) -> str | None:
     lecture, folder = option(config, "--lecture"), option(config, "--exercises")
     if folder is None and lecture is None:
         return None
-    titles = {known.number: known.title for known in current_course().usable()}
+    titles = {known.number: known.title for known in current_course().valid_lectures()}
     title = f", lecture {lecture}: {titles[lecture]}" if lecture in titles else ""
-    return f"submission: {folder or current_course().exercises}{title}"
+    return f"submission: {folder or current_course().exercises_folder}{title}"

@@ -21,7 +21,7 @@ from emulators.grading.reports.text_and_json import text_of
 from emulators.grading.submission import Submission
 from emulators.grading.suites import lecture_of, names_for, suite
 from emulators.grading.verdict import Verdict
-from emulators.runs.stuck_code import OutputOfOneThread, last_words, say
+from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code, print_stuck_code
 
 
 class Grade(TypedDict):
@@ -63,7 +63,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         notes=[],
         only_rule=False,
     )
-    with in_course_of(pyfuncitem.path), last_words(partial(_say_past_capture, config)):
+    with in_course_of(pyfuncitem.path), on_stuck_code(partial(_say_past_capture, config)):
         try:
             judging = _judging(config, pyfuncitem.path)
         except (UsageError, CouldNotRun) as error:
@@ -74,7 +74,9 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         case = judging.cases.get(collected.name, collected)
         if not judging.is_asked_for(case):
             is_named = bool(judging.submission.names)
-            pytest.skip("--algorithm asks for another one" if is_named else "given, and unchanged")
+            pytest.skip(
+                "--algorithm asks for another one" if is_named else "given, and unchanged"
+            )
         verdict = judging.verdict(case)
         grade["outcome"], grade["happened"] = str(verdict.outcome), verdict.happened
         grade["only_rule"] = verdict.only_rule
@@ -109,8 +111,8 @@ def _reason(verdict: Verdict) -> str:
 def _say_past_capture(config: pytest.Config, place: SourceLocation) -> None:
     if capture := config.pluginmanager.getplugin("capturemanager"):
         capture.suspend_global_capture()
-        sys.stdout = OutputOfOneThread(sys.stdout)
-    say(place)
+        sys.stdout = SingleThreadOutput(sys.stdout)
+    print_stuck_code(place)
 
 
 @pytest.hookimpl(wrapper=True)
@@ -139,7 +141,7 @@ def _judging(config: pytest.Config, file: Path) -> Judging:
 def _new_judging(config: pytest.Config, lecture: int) -> Judging:
     submission = Submission(
         lecture,
-        Path(option(config, "--exercises") or current_course().exercises),
+        Path(option(config, "--exercises") or current_course().exercises_folder),
         seeds=option(config, "--grading-seeds"),
         out=Path(option(config, "--grading-out") or "grading"),
         rests_on=option(config, "--template") or "",

@@ -87,7 +87,7 @@ class Score:
             for case in cases
             if (grade := grades.get(case.name)) and grade["outcome"]
         )
-        folder = Path(option(self._config, "--exercises") or current_course().exercises)
+        folder = Path(option(self._config, "--exercises") or current_course().exercises_folder)
         return Report(Submission(lecture, folder), verdicts), len(cases) - len(grades)
 
     def _summary(self, report: Report, lacking: int) -> Iterator[str]:

@@ -15,9 +15,9 @@ from collections.abc import Iterator
 from typing import Generic, NamedTuple, TypeVar
 
 from emulators.course.catalog import current_course
-from emulators.course.template_choice import added_statements
-from emulators.inspection.fingerprints import does_nothing
-from emulators.inspection.source import decoded, parse
+from emulators.course.template_choice import count_added_statements
+from emulators.inspection.fingerprints import is_noop_or_print
+from emulators.inspection.source import decode_source_leniently, parse_source
 from emulators.Medium import Medium
 
 LEAST_ADDED = 4
@@ -39,7 +39,7 @@ class EqualFiles(Generic[Author]):
     def __init__(self, lecture: int) -> None:
         self.not_compared = 0
         self._lecture = lecture
-        template = _parsed(current_course().template(lecture).read_bytes())
+        template = _parsed(current_course().template_path(lecture).read_bytes())
         self._given = {piece.form for piece in _pieces(template)}
         self._authors: defaultdict[str, list[tuple[Author, str]]] = defaultdict(list)
 
@@ -47,7 +47,7 @@ class EqualFiles(Generic[Author]):
         """Take note of a program in UTF-8. The members of one `team` may have the same."""
         try:
             tree = _parsed(program)
-            if added_statements(self._lecture, tree) >= LEAST_ADDED:
+            if count_added_statements(self._lecture, tree) >= LEAST_ADDED:
                 self._authors[_essence(list(_pieces(tree)), self._given)].append((author, team))
         except (SyntaxError, ValueError, RecursionError, MemoryError):
             self.not_compared += 1
@@ -70,7 +70,7 @@ class EqualFiles(Generic[Author]):
 def _parsed(program: bytes) -> ast.Module:
     if len(program) > _MOST_BYTES:
         raise ValueError("the program is too large")
-    return parse(decoded(program))
+    return parse_source(decode_source_leniently(program))
 
 
 class _Piece(NamedTuple):
@@ -131,7 +131,7 @@ def _is_left_out(node: object) -> bool:
     """Return whether a node is an import, a docstring, a type hint alone, or only prints."""
     if isinstance(node, ast.AnnAssign):
         return node.value is None
-    is_idle = isinstance(node, (ast.Expr, ast.Pass)) and does_nothing(node)
+    is_idle = isinstance(node, (ast.Expr, ast.Pass)) and is_noop_or_print(node)
     return is_idle or isinstance(node, (ast.Import, ast.ImportFrom))
 
 

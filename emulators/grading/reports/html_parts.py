@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from html import escape
 from pathlib import Path
 
-from emulators.base.errors import legible
+from emulators.base.errors import replace_unprintable
 from emulators.course.catalog import current_course
 from emulators.grading.outcome import Evidence, Outcome
 
@@ -57,7 +57,7 @@ def page(lecture: int, about: str, header: Iterable[str], body: Iterable[str]) -
 
 def escaped(text: str) -> str:
     """Return anybody's text as HTML."""
-    return escape(legible(text))
+    return escape(replace_unprintable(text))
 
 
 def counted(number: float, noun: str) -> str:

@@ -16,9 +16,9 @@ from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence
 from emulators.grading.verdict import Verdict
 from emulators.picture.packing import reworded
-from emulators.start.file_locations import ORIGINALS, PACKAGE, SCRIPT
+from emulators.start.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR, RUNNER_SCRIPT
 
-_PROGRAM = f"python3 {SCRIPT}"
+_PROGRAM = f"python3 {RUNNER_SCRIPT}"
 _SEPARATOR = r"[\\/]+"
 _NAME = r"[^\s\\/'\",;:()]+"
 _GRADERS_OPTIONS = re.compile(r""" --course (?:'[^']*'|"[^"]*"|\S+)| --exercises submission\b""")
@@ -59,7 +59,7 @@ class OwnProject:
 
     @cached_property
     def _template(self) -> str:
-        return current_course().template(self.lecture).name
+        return current_course().template_path(self.lecture).name
 
     @cached_property
     def _name(self) -> str:
@@ -117,7 +117,9 @@ class OwnProject:
 
     @cached_property
     def _replacements(self) -> list[tuple[re.Pattern[str], str]]:
-        projects = _any_of([ORIGINALS, os.path.dirname(PACKAGE), *current_course().homes])
+        projects = _any_of(
+            [PROVIDED_COURSE_DIR, os.path.dirname(PACKAGE_DIR), *current_course().roots]
+        )
         pythons = [sys.prefix, sys.base_prefix, *filter(os.path.isabs, sys.path)]
         others = _any_of([*pythons, tempfile.gettempdir(), os.getcwd(), os.path.expanduser("~")])
         patterns = {

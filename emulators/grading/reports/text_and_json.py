@@ -10,14 +10,14 @@ from collections.abc import Iterable, Iterator
 from typing import Any, TextIO
 
 from emulators.course.catalog import current_course
-from emulators.course.earlier_templates import ORIGINAL, OURS
+from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.reports.causes import Cause, causes
 from emulators.grading.suites import left_out_of
 from emulators.grading.verdict import Verdict
-from emulators.runs.replay_hint import step_through
-from emulators.trace.console_and_log_files import colored
+from emulators.runs.replay_hint import format_stepping_hint
+from emulators.trace.console_and_log_files import colorize
 from emulators.why.reporting import has_chain, indented
 
 _WIDTH = 96
@@ -29,7 +29,7 @@ def details(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
     word = str(verdict.outcome).upper()
     result = f"{word} {points_of(verdict)}  "
     first, *others = wrapped(verdict.case.sentence, result, " " * len(result)) or [result]
-    shown = colored(word, _COLORS[verdict.outcome], stream) if stream else word
+    shown = colorize(word, _COLORS[verdict.outcome], stream) if stream else word
     yield from (first.replace(word, shown, 1), *others)
     yield from _explanation(verdict)
 
@@ -53,7 +53,7 @@ def _explanation(verdict: Verdict) -> Iterator[str]:
     for name, words in parts.items():
         yield from wrapped(words, f"  {name}:".ljust(len(_INDENT)), _INDENT)
     if evidence and evidence.replay:
-        yield f"  {step_through(evidence.replay)}"
+        yield f"  {format_stepping_hint(evidence.replay)}"
     yield from (f"    {text}" for part in verdict.details for text in part.splitlines())
 
 
@@ -91,7 +91,7 @@ def summary(report: Report) -> str:
 
 
 _TEMPLATES = {
-    OURS: "Graded as a file based on this course's template",
+    CURRENT_TEMPLATE: "Graded as a file based on this course's template",
     ORIGINAL: "Graded as a file based on the original course's template, by that course's tasks",
 }
 
@@ -157,7 +157,7 @@ def line(verdict: Verdict, stream: TextIO, in_full: bool = False) -> str:
     elif has_passed and verdict.looked_at:
         lines += wrapped(f"({verdict.looked_at})", _SENTENCE, _SENTENCE)
     points = f" {points_of(verdict)}".rjust(_RESULT - len(word))
-    return f"  {colored(word, color, stream)}{points}  " + "\n".join(lines).lstrip()
+    return f"  {colorize(word, color, stream)}{points}  " + "\n".join(lines).lstrip()
 
 
 def _in_one_line(sentence: str, stream: TextIO) -> str:
@@ -187,7 +187,7 @@ def rest(report: Report, stream: TextIO, in_full: bool = False) -> Iterator[str]
         yield ""
         yield from note_lines(report)
     yield ""
-    yield colored(summary(report), "bold", stream)
+    yield colorize(summary(report), "bold", stream)
     if undone := sum(v.fails(report.require_all) > v.fails() for v in report.verdicts):
         cases = "1 required case is" if undone == 1 else f"{undone} required cases are"
         yield f"Failed, because of --require-all: {cases} not yet implemented"
@@ -208,7 +208,7 @@ def _sections(
     for outcome, heading in headings.items():
         if found := [verdict for verdict in verdicts if verdict.outcome is outcome]:
             yield ""
-            yield colored(f"{str(outcome).capitalize()}{heading}", "bold", stream)
+            yield colorize(f"{str(outcome).capitalize()}{heading}", "bold", stream)
             is_ours = outcome is Outcome.FRAMEWORK_ERROR
             yield from _one_by_one(found, stream) if is_ours else by_cause(found)
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from emulators.base.errors import UsageError
-from emulators.base.input_limits import at_most
+from emulators.base.input_limits import check_limit
 from emulators.grading.sheets.table import MOST_CELLS, Cells, number_text
 
 _SEPARATORS = ",;\t|"
@@ -68,7 +68,7 @@ class Delimited:
                     "the sheet again"
                 )
             count += len(texts)
-            at_most(count, MOST_CELLS, f"cells in {path}")
+            check_limit(count, MOST_CELLS, f"cells in {path}")
             self._starts[len(self.rows)] = start
             self.rows.append(texts)
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from emulators.base.errors import UsageError
-from emulators.start.file_locations import command_line
+from emulators.start.file_locations import format_command_line
 
 
 def has_ending(path: Path, endings: Sequence[str]) -> bool:
@@ -17,5 +17,5 @@ def has_ending(path: Path, endings: Sequence[str]) -> bool:
 def check_ending(path: Path, endings: Sequence[str], option: str, reason: str) -> None:
     """Raise `UsageError` for a path whose ending stands for another format. The first is usual."""
     if not has_ending(path, endings):
-        advice = command_line([option, path.with_suffix(endings[0])])
+        advice = format_command_line([option, path.with_suffix(endings[0])])
         raise UsageError(f"{path} cannot be written, since {reason}: try {advice}")

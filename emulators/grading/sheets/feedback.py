@@ -7,7 +7,7 @@ import zipfile
 from collections.abc import Iterable
 from pathlib import Path, PurePosixPath
 
-from emulators.base.errors import UsageError, legible
+from emulators.base.errors import UsageError, replace_unprintable
 from emulators.grading.grades import Student, System
 from emulators.grading.sheets.endings import check_ending
 from emulators.grading.sheets.table import replaced
@@ -65,12 +65,14 @@ def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[st
             "ILIAS expects the name of the archive that it provides for feedback "
             "(multi_feedback_….zip), so it is best to pass that file to --feedback."
         )
-    return [legible(line) for line in lines]
+    return [replace_unprintable(line) for line in lines]
 
 
 def _moodle_folder(student: Student) -> str:
     """Return a folder that Moodle splits at underscores, and does not take for a hidden one."""
-    name = re.sub(r"[\s_/\\]+", " ", legible(student.name)).strip(" .~") or "Participant"
+    name = (
+        re.sub(r"[\s_/\\]+", " ", replace_unprintable(student.name)).strip(" .~") or "Participant"
+    )
     return f"{name}_{student.number}{_MOODLE_FOLDER}/" if student.number.isdigit() else ""
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.base.errors import UsageError, legible, listed
+from emulators.base.errors import UsageError, listed, replace_unprintable
 from emulators.grading.grades import Grade, Student, System
 from emulators.grading.sheets.endings import check_ending, has_ending
 from emulators.grading.sheets.joining import Join, joined
@@ -293,7 +293,7 @@ def _with_total(grade: Grade) -> str:
 
 def _as_text(comment: str, is_html: bool, encoding: str) -> str:
     """Return a comment so that neither a spreadsheet nor a web page takes it for more than text."""
-    text = legible("\n".join(comment.strip().splitlines()))
+    text = replace_unprintable("\n".join(comment.strip().splitlines()))
     is_like_formula = text.startswith(FORMULA_SIGNS)
     if not is_html:
         return "'" * is_like_formula + text.encode(encoding, "replace").decode(encoding)

@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 
 from emulators.base.errors import UsageError
-from emulators.base.input_limits import at_most, read_bytes
+from emulators.base.input_limits import check_limit, read_bytes
 from emulators.grading.grades import Student, System
 from emulators.grading.sheets.delimited import Delimited
 from emulators.grading.sheets.filling import Sheet
@@ -30,7 +30,7 @@ from emulators.grading.sheets.table import (
     one_line,
 )
 from emulators.grading.sheets.workbook import Workbook
-from emulators.start.file_locations import command_line
+from emulators.start.file_locations import format_command_line
 
 _FOR_SHELLS = re.compile(r'["$`!\\]')
 """Characters that have a meaning between double quotes."""
@@ -96,7 +96,7 @@ def _columns(where: str, rows: Sequence[Sequence[str]]) -> list[Column]:
     if not below or len(used[top]) < 2:
         raise UsageError(f"{where} is not a table with a header and a row for each student")
     header = used[top]
-    at_most(len(header) * len(below), MOST_CELLS, f"cells in {where}")
+    check_limit(len(header) * len(below), MOST_CELLS, f"cells in {where}")
     for place, row in below.items():
         if any(row[len(header) :]):
             raise UsageError(
@@ -210,4 +210,6 @@ class _Choice:
 def _quoted(columns: Iterable[Column]) -> str:
     """Return headers as a shell takes them."""
     headers = (" ".join(column.header.split()) for column in columns)
-    return ", ".join(command_line([h]) if _FOR_SHELLS.search(h) else f'"{h}"' for h in headers)
+    return ", ".join(
+        format_command_line([h]) if _FOR_SHELLS.search(h) else f'"{h}"' for h in headers
+    )

@@ -8,8 +8,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import BinaryIO, Protocol
 
-from emulators.base.errors import UsageError, legible
-from emulators.base.files import Replacement
+from emulators.base.errors import UsageError, replace_unprintable
+from emulators.base.files import AtomicWriter
 from emulators.base.input_limits import MB
 
 SHEET_BYTES = 16 * MB
@@ -63,7 +63,7 @@ def number_text(number: float, decimal_sign: str = ".") -> str:
 
 def one_line(text: str) -> str:
     """Return a message, with cells in it, as one line that a terminal only shows."""
-    return legible(" ".join(text.split()))
+    return replace_unprintable(" ".join(text.split()))
 
 
 @contextlib.contextmanager
@@ -71,8 +71,8 @@ def replaced(path: Path) -> Iterator[BinaryIO]:
     """Context manager: write a file whole or not at all, with its folders. Raises `UsageError`."""
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        with Replacement(path) as replacement:
+        with AtomicWriter(path) as replacement:
             yield replacement.file
-            replacement.finish()
+            replacement.commit()
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None

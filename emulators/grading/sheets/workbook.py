@@ -13,8 +13,8 @@ from itertools import chain, islice, zip_longest
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import UsageError, legible
-from emulators.base.input_limits import at_most, read_bytes, too_large
+from emulators.base.errors import UsageError, replace_unprintable
+from emulators.base.input_limits import check_limit, read_bytes, too_large_error
 from emulators.grading.sheets.formulas import Place, stale_formulas
 from emulators.grading.sheets.table import FORMULA_SIGNS, MOST_CELLS, SHEET_BYTES, Cells, replaced
 from emulators.grading.sheets.workbook_cells import (
@@ -47,7 +47,7 @@ class Workbook:
         self._path, self._content = path, content
         with _as_workbook(path), zipfile.ZipFile(io.BytesIO(content)) as archive:
             if sum(entry.file_size for entry in archive.infolist()) > _UNPACKED_BYTES:
-                raise too_large(path, "an unpacked workbook", _UNPACKED_BYTES)
+                raise too_large_error(path, "an unpacked workbook", _UNPACKED_BYTES)
             types = archive.read("[Content_Types].xml").decode()
             self.endings: Sequence[str] = [next(end for word, end in _KINDS if word in types)]
             self._short = _shortened(path, archive)
@@ -55,7 +55,7 @@ class Workbook:
             sheet = book.active or book.worksheets[0]
             self._title: str = sheet.title
             self._parts: dict[str, str] = {tab.title: tab._worksheet_path for tab in book}
-            shown = f' (its sheet "{legible(sheet.title)}", which was shown when it was saved)'
+            shown = f' (its sheet "{replace_unprintable(sheet.title)}", which was shown when it was saved)'
             self.where = f"{path}{shown if len(book.sheetnames) > 1 else ''}"
             self.rows = [[_text(value) for value in values] for values in self._values(sheet)]
 
@@ -70,7 +70,7 @@ class Workbook:
         count = 0
         for values in sheet.iter_rows(values_only=not as_cells):
             count += len(values) or 1
-            at_most(count, MOST_CELLS, f"cells in {self._path}")
+            check_limit(count, MOST_CELLS, f"cells in {self._path}")
             yield values
 
     def _part(self, title: str) -> str:
@@ -142,7 +142,7 @@ def _shortened(path: Path, archive: zipfile.ZipFile) -> bytes:
             part = archive.read(name)
             if "worksheets/" in name and name.endswith(".xml"):
                 part = without_empty_end(part.decode()).encode()
-                at_most(part.count(b"<c "), MOST_CELLS, f"cells in {path}")
+                check_limit(part.count(b"<c "), MOST_CELLS, f"cells in {path}")
             short.writestr(name, part)
     return content.getvalue()
 
@@ -177,7 +177,7 @@ def _text(value: object) -> str:
 def _put(cell: Cell, value: str | float | None) -> Cell:
     """Give a cell its value. A text stays one, also when somebody edits the cell."""
     if isinstance(value, str) and value:
-        cell.value = legible(value.replace("\r\n", "\n"))
+        cell.value = replace_unprintable(value.replace("\r\n", "\n"))
         cell.data_type = "s"
         if value.startswith(FORMULA_SIGNS):
             cell.quotePrefix = True
@@ -190,7 +190,7 @@ def read_workbook(path: Path) -> list[list[str]]:
     """Return the cells of a workbook as texts, in rows of equal length. Raises `UsageError`."""
     rows = Workbook(path, read_bytes(path, "workbook", SHEET_BYTES)).rows
     width = max(map(len, rows), default=0)
-    at_most(width * len(rows), MOST_CELLS, f"cells in {path}")
+    check_limit(width * len(rows), MOST_CELLS, f"cells in {path}")
     return [row + [""] * (width - len(row)) for row in rows]
 
 

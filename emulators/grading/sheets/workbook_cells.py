@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Collection, Mapping
 from xml.sax.saxutils import escape
 
-from emulators.base.errors import legible
+from emulators.base.errors import replace_unprintable
 from emulators.grading.sheets.table import Cells, number_text
 
 _ROW, _CELL = (
@@ -72,7 +72,9 @@ def _changed_row(found: re.Match[str], row: int, values: Mapping[int, str | floa
         if value is None:
             cells[column] = attributes, _STORED.sub("", inner)
         elif isinstance(value, str):
-            text = f'<{prefix}t xml:space="preserve">{escape(legible(value))}</{prefix}t>'
+            text = (
+                f'<{prefix}t xml:space="preserve">{escape(replace_unprintable(value))}</{prefix}t>'
+            )
             cells[column] = f'{style} t="inlineStr"', f"<{prefix}is>{text}</{prefix}is>"
         else:
             cells[column] = style, f"<{prefix}v>{number_text(value)}</{prefix}v>"

@@ -12,12 +12,12 @@ from typing import Any, NoReturn, TypeVar
 from emulators.base.errors import listed
 from emulators.check.subjects import Subject, Subjects, as_subjects, ignored
 from emulators.check.violation import Violation
-from emulators.check.what_was_read import subjects_read
+from emulators.check.what_was_read import subjects_read_by
 from emulators.Device import Device
 from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.kernel.time_units import seconds as in_seconds
 from emulators.simulation.faults.adversary import duration_in_ticks
-from emulators.simulation.faults.cues import in_words
+from emulators.simulation.faults.cues import describe_cue
 from emulators.trace.events import Event
 
 Devices = list[Any]
@@ -231,7 +231,7 @@ class Stage:
         to `Device`. The arguments may be numbers, strings, booleans, None, or tuples of these. List
         the method in the lecture's `reads`.
         """
-        self.tell(f"{self.name(device)} {in_words(method, arguments)}")
+        self.tell(f"{self.name(device)} {describe_cue(method, arguments)}")
         return self._runner.ask(_index(device), method, arguments)
 
     def crash(self, *devices: Who) -> None:
@@ -393,7 +393,7 @@ def _index(device: Who) -> int:
 
 def _read_by(condition: object) -> About:
     """Return what a failure is about if its story does not say: what the condition reads."""
-    return partial(subjects_read, condition) if callable(condition) else ()
+    return partial(subjects_read_by, condition) if callable(condition) else ()
 
 
 def _is_found(value: object) -> bool:

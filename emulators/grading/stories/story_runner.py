@@ -11,15 +11,20 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any, NoReturn
 
-from emulators.check.mistakes import RAISED, codes_of, mistake_in, mistake_of
+from emulators.check.mistakes import (
+    PROPERTY_ERRORS,
+    mistake_at_definition,
+    mistake_from_error,
+    user_code_objects,
+)
 from emulators.check.subjects import message
 from emulators.check.violation import Violation
 from emulators.Device import Device
 from emulators.kernel.coroutines import GreenletBackend, Killed
-from emulators.kernel.this_thread import in_this_thread
+from emulators.kernel.this_thread import thread_state
 from emulators.kernel.time_units import seconds
 from emulators.simulation.faults.adversary import Adversary
-from emulators.trace.events import Event, RawEvent, named
+from emulators.trace.events import Event, RawEvent, as_event
 
 STORY = "story"
 """What a story is called among the judgements of its run."""
@@ -61,8 +66,8 @@ class StoryRunner(Adversary):
 
     def begin(self) -> None:
         """Let the story run up to its first step."""
-        self._injector.stay_open()
-        self._judges = [guard.judge for guard in self.run.properties if guard.judge.final]
+        self._injector.keep_run_open()
+        self._judges = [guard.checker for guard in self.run.properties if guard.checker.final]
         self._carrier = GreenletBackend()
         self._coroutine = self._carrier.spawn(self._tell)
         self.run.scheduler.after_step.append(self._look)
@@ -72,7 +77,7 @@ class StoryRunner(Adversary):
 
     def on_send(self, event: RawEvent) -> None:
         """Keep a message, and let the rules of the story decide on its fate."""
-        self.sent.append(named(event))
+        self.sent.append(as_event(event))
         if self.rules and not self._is_over:
             with self._apart():
                 for rule in self.rules:
@@ -81,7 +86,7 @@ class StoryRunner(Adversary):
     def _look(self, item: object) -> None:
         """Let the story go on if its moment has come, and nothing else is due at that time."""
         scheduler = self.run.scheduler
-        if self._is_over or scheduler.peek() == scheduler.now:
+        if self._is_over or scheduler.next_due_time() == scheduler.now:
             return
         if self._has_failed() or any(judge.violation for judge in self._judges):
             self._end()
@@ -96,14 +101,14 @@ class StoryRunner(Adversary):
     @contextmanager
     def _apart(self) -> Iterator[None]:
         """Context manager for code of the story: it has no run, and its mistakes end the story."""
-        before, in_this_thread.active = in_this_thread.active, (None, None, {})
+        before, thread_state.active = thread_state.active, (None, None, {})
         try:
             yield
-        except RAISED as error:
+        except PROPERTY_ERRORS as error:
             self._mistake = self._mistake or error
             self._end()
         finally:
-            in_this_thread.active = before
+            thread_state.active = before
 
     def _tell(self) -> None:
         try:
@@ -129,7 +134,7 @@ class StoryRunner(Adversary):
     @property
     def devices(self) -> list[Device]:
         """The devices that are not down."""
-        return [port.device for port in self.run.ports.values() if port.main is not None]
+        return [port.device for port in self.run.ports.values() if port.main_task is not None]
 
     def block(self, until: int, condition: Callable[[], object] | None = None) -> None:
         """Suspend the story up to a time, or until a condition is true."""
@@ -167,7 +172,9 @@ class StoryRunner(Adversary):
         if isinstance(self._mistake, Exception):
             raise self._mistake
         if self._mistake is not None:
-            raise mistake_of(self._mistake, {code.co_filename for code in codes_of(story)}, story)
+            raise mistake_from_error(
+                self._mistake, {code.co_filename for code in user_code_objects(story)}, story
+            )
         limit = self.run.stopped_by
         if self.is_complete or self.violation or self.idle:
             return
@@ -181,7 +188,9 @@ class StoryRunner(Adversary):
                 about=tuple(map(message, self.sent[-1:])),
             )
         elif limit in ("time", "rounds"):
-            raise mistake_in("the story is not over when its run reaches the time limit", story)
+            raise mistake_at_definition(
+                "the story is not over when its run reaches the time limit", story
+            )
 
     def illustrated(self, violation: Violation) -> Violation:
         """Return a violation with what the story shows of the devices, unless it has a table."""

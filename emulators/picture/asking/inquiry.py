@@ -26,8 +26,8 @@ from emulators.picture.marks import marks_of, merged, value_in_words
 from emulators.picture.telling.student_calls import beside_run, only_reading
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.stepper import Stepper
-from emulators.stdlib.loader import Program
-from emulators.stdlib.output_capture import without_output
+from emulators.stdlib.loader import ProgramCode
+from emulators.stdlib.output_capture import suppress_output
 from emulators.why import questions
 from emulators.why.answer import Why
 
@@ -90,7 +90,7 @@ class Inquiry:
 
 
 def answer_about(
-    config: RunConfig, subject: Subject, step: int | None, program: Program | None = None
+    config: RunConfig, subject: Subject, step: int | None, program: ProgramCode | None = None
 ) -> Why:
     """Return why a subject is as it is at a step of a run. A mark is watched as a value is.
 
@@ -102,7 +102,7 @@ def answer_about(
         return questions.ask(config, subject, step, program=program)
     name = subject.path[1]
     shown = Subject(subjects.VALUE, subject.device, (f"“{name}”",))
-    read = partial(_text_of_mark, config.declaration.picture, name)
+    read = partial(_text_of_mark, config.declared_lecture.picture, name)
     return questions.ask(config, shown, step, program=program, read=read)
 
 
@@ -132,6 +132,6 @@ def ask_why(config: RunConfig, stepper: Stepper, question: str = "") -> Why:
         subject = inquiry.of_text(question)
         why = inquiry.answer(subject)
     if subject is not None and why.step is not None:
-        with without_output():
+        with suppress_output():
             stepper.go_to(why.step)
     return why

@@ -10,11 +10,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise, zip_longest
 
 from emulators.base import errors
-from emulators.base.errors import devices, listed, wait
+from emulators.base.errors import devices, listed, wait_or_waits
 from emulators.check import subjects
-from emulators.check.describe_violations import DEVICES, mentioned
-from emulators.check.properties.invariant import IS_FALSE
-from emulators.check.setbacks import Setback
+from emulators.check.describe_violations import DEVICE_LIST_PATTERN, devices_mentioned_in
+from emulators.check.properties.invariant import IS_FALSE_PREFIX
+from emulators.check.setbacks import FaultSummary
 from emulators.check.violation import Violation
 from emulators.picture.description import ERROR, Failure, Focus, Part, Sentence
 from emulators.picture.failure.answers import sources_of
@@ -25,7 +25,7 @@ from emulators.picture.telling.narrator import Narrator
 from emulators.picture.telling.rows import row_of
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import setbacks_of
-from emulators.trace.console_and_log_files import LIAR
+from emulators.trace.console_and_log_files import BYZANTINE_LABEL
 from emulators.trace.events import CALL, RawEvent
 
 DEADLOCK = "deadlock"
@@ -86,7 +86,7 @@ class Failures:
         """Return the failure of a property. The events that it names are guilty."""
         past, line = self._past(step), violation.reason.partition("\n")[0]
         text = _by_numbers(line, self._names)
-        if text.startswith(IS_FALSE) and violation.sentence:
+        if text.startswith(IS_FALSE_PREFIX) and violation.sentence:
             text = f"“{violation.sentence.removesuffix('.')}”{text.removeprefix('it')}"
         pairs = zip_longest(violation.events, violation.notes[: len(violation.events)])
         guilty = [clue for event, note in pairs if (clue := self._clue(past, event, note))]
@@ -98,11 +98,11 @@ class Failures:
                 guilty = [Clue(last, f"violates {title}")]
             elif lost := past.missed(violation.changed, sighting.rows):  # it acts on a timeout
                 guilty = [Clue(lost, _NOTES["lose"])]
-        blamed = self._among(_blamed(violation, mentioned(text)))
-        named = self._among([*blamed, *mentioned(text)])
+        blamed = self._among(_blamed(violation, devices_mentioned_in(text)))
+        named = self._among([*blamed, *devices_mentioned_in(text)])
         beside = self._sources(past, guilty) if guilty else self._about(past, violation, blamed)
         if violation.at_end:
-            setbacks = setbacks_of(self._result, mentioned(line))
+            setbacks = setbacks_of(self._result, devices_mentioned_in(line))
             text = self._after(text, setbacks)
             focus = self._focus_on_end(past, setbacks, guilty, beside, named)
         else:
@@ -176,7 +176,7 @@ class Failures:
         setbacks = setbacks_of(self._result, self._run.standing)
         are_all = len(waiting) == past.devices > 2
         who = f"all {len(waiting)} devices" if are_all else devices(waiting) if waiting else "all"
-        text = f"{who} {wait(waiting)} forever"
+        text = f"{who} {wait_or_waits(waiting)} forever"
         chief = [*_hit(waits, setbacks)] if setbacks else circle_in(unanswered)
         blamed = self._among(device for device, _ in chief) or waiting
         if chief and not setbacks:
@@ -217,7 +217,7 @@ class Failures:
     def _focus_on_end(
         self,
         past: Past,
-        setbacks: Sequence[Setback],
+        setbacks: Sequence[FaultSummary],
         guilty: list[Clue],
         beside: list[Clue],
         named: Sequence[int] = (),
@@ -227,15 +227,15 @@ class Failures:
         hit = [clue for event in events if (clue := self._clue(past, event))]
         return focus_on(past, [*guilty, *hit], beside, named, is_missing=True)
 
-    def _after(self, text: str, setbacks: Sequence[Setback]) -> str:
+    def _after(self, text: str, setbacks: Sequence[FaultSummary]) -> str:
         """Return what is missing at the end, with the losses, crashes and liars of the run."""
         if setbacks:
             text += f", after {' and '.join(setback.text for setback in setbacks)}"
         return self._with_liars(text, self._run.liars)
 
     def _with_liars(self, text: str, senders: Iterable[int | None]) -> str:
-        liars = self._run.liars.intersection(senders).difference(mentioned(text))
-        return f"{text}, with {devices(liars)} {LIAR} in the run" if liars else text
+        liars = self._run.liars.intersection(senders).difference(devices_mentioned_in(text))
+        return f"{text}, with {devices(liars)} {BYZANTINE_LABEL} in the run" if liars else text
 
     def _sentence(self, text: str) -> Sentence:
         return _with_all_devices(shown(text), self._names)
@@ -248,7 +248,7 @@ def _blamed(violation: Violation, named: Iterable[int]) -> set[int | None]:
     return (said if violation.at_end else said & acting) or said or acting
 
 
-def _hit(waits: Iterable[Wait], setbacks: Iterable[Setback]) -> Iterator[Wait]:
+def _hit(waits: Iterable[Wait], setbacks: Iterable[FaultSummary]) -> Iterator[Wait]:
     """Return who waits for a device that has crashed, or over a channel that has lost a message."""
     events = [event for setback in setbacks for event in setback.events]
     crashed = {event[2] for event in events if event[0] == "crash"}
@@ -292,7 +292,9 @@ def _together(indices: Sequence[int], names: Names) -> str:
 
 def _by_numbers(text: str, names: Names) -> str:
     """Return a text in which a device with a name such as ``client 1`` is called by its index."""
-    indices = {name.removesuffix(f" {LIAR}").lower(): index for index, name in names.items()}
+    indices = {
+        name.removesuffix(f" {BYZANTINE_LABEL}").lower(): index for index, name in names.items()
+    }
     return _NUMBERED.sub(
         lambda found: f"device {indices[found[0]]}" if found[0] in indices else found[0], text
     )
@@ -302,15 +304,15 @@ def _with_all_devices(text: str, names: Names) -> Sentence:
     """Return a text as a sentence in which lists of devices have names and colors, too."""
 
     def one_by_one(found: re.Match[str]) -> str:
-        indices = mentioned(found[0])
+        indices = devices_mentioned_in(found[0])
         if names.keys().isdisjoint(indices) or len(indices) > _MOST_BY_NAME:
             return found[0]
         return listed(f"device {index}" for index in indices)
 
     parts: list[Part] = []
-    for part in with_devices(DEVICES.sub(one_by_one, text), names):
+    for part in with_devices(DEVICE_LIST_PATTERN.sub(one_by_one, text), names):
         start = 0
-        for found in DEVICES.finditer(part.text) if part.device < 0 else ():
+        for found in DEVICE_LIST_PATTERN.finditer(part.text) if part.device < 0 else ():
             for number in re.finditer(r"\d+\b(?! more)", found[0]):
                 at = found.start() + number.start()
                 parts += [Part(part.text[start:at]), Part(number[0], int(number[0]))]

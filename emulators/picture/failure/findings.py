@@ -15,9 +15,9 @@ from emulators.check.judgement import (
     GOOD,
     HOLDS,
     NOT_JUDGED,
-    NOT_OVER,
-    Judgement,
-    exempt_in_words,
+    RUN_NOT_OVER,
+    PropertyVerdict,
+    describe_exemptions,
     worst,
 )
 from emulators.check.violation import Violation
@@ -27,10 +27,10 @@ from emulators.picture.sentences import names_of, sentence_of, shown
 from emulators.picture.telling.narrator import Narrator
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import (
-    BY_HAND,
-    Verdict,
-    beyond_by_hand,
-    is_stuck,
+    CLIENTS_OFF_REASON,
+    RunVerdict,
+    describe_actions_beyond_model,
+    is_deadlock,
     judgements_of,
     verdict_of,
 )
@@ -50,12 +50,12 @@ class Findings(NamedTuple):
     lights: tuple[Light, ...] = ()
     rules: tuple[Light, ...] = ()
     failure: Failure | None = None
-    verdict: Verdict | None = None
+    verdict: RunVerdict | None = None
     deed: EventRow | None = None
     violation: Violation | None = None
 
 
-def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = None) -> Findings:
+def findings_of(result: Result, narrator: Narrator, verdict: RunVerdict | None = None) -> Findings:
     """Return what the properties say of a run; at its end, with its `verdict` or that of it."""
     if result.ended:
         verdict = verdict or verdict_of(result)
@@ -79,20 +79,22 @@ def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = No
     failure = told.get(key) or first.describe()
     if first.step < narrator.count:  # no later event belongs to that step
         told[key] = failure
-    failure = replace(failure, beyond=shown(beyond_by_hand(result, judgements, failure.step)))
+    failure = replace(
+        failure, beyond=shown(describe_actions_beyond_model(result, judgements, failure.step))
+    )
     guilty = [narrator.rows[row] for row in failure.focus.guilty[-1:]] if failure.focus else []
     deeds = (row for row in guilty if row.step == failure.step and not row.message)
     return Findings(lights, rules, failure, verdict, next(deeds, None), first.violation)
 
 
-def _unjudged_from(judgement: Judgement, rows: Sequence[EventRow], broken: int) -> int:
+def _unjudged_from(judgement: PropertyVerdict, rows: Sequence[EventRow], broken: int) -> int:
     """Return the step from which it is clear that a property is not judged, or -1.
 
     None is from the step at which the program is `broken`: it fails, or lacks a part.
     """
-    if judgement.detail == BY_HAND:
+    if judgement.detail == CLIENTS_OFF_REASON:
         return _first_step(rows, "live")
-    return -1 if judgement.is_judged else broken
+    return -1 if judgement.is_conclusive else broken
 
 
 def _first_step(rows: Sequence[EventRow], *kinds: str) -> int:
@@ -118,14 +120,14 @@ _IN_THE_RUN, _ERROR, _STUCK, _FOLLOWS = range(4)
 def _ways(
     result: Result,
     failures: Failures,
-    judgements: Sequence[Judgement],
+    judgements: Sequence[PropertyVerdict],
     steps: Sequence[int],
-    verdict: Verdict | None,
+    verdict: RunVerdict | None,
 ) -> list[_Way]:
     """Return the violations of a run, its first error, and its deadlock."""
     ways = []
-    deadlock = Violation(DEADLOCK, "", errors.DEADLOCK)
-    is_deadlocked = is_stuck(result) or any(map(_is_deadlock, result.failures))
+    deadlock = Violation(DEADLOCK, "", errors.DEADLOCK_PROBLEM)
+    is_deadlocked = is_deadlock(result) or any(map(_is_deadlock, result.failures))
     for judgement, step in zip(judgements, steps, strict=True):
         if judgement.violation is not None and judgement.name == DEADLOCK:
             is_deadlocked, deadlock = True, judgement.violation
@@ -144,7 +146,7 @@ def _ways(
 
 
 def _is_deadlock(error: errors.Failure) -> bool:
-    return error.problem == errors.DEADLOCK
+    return error.problem == errors.DEADLOCK_PROBLEM
 
 
 def judged(step: Step, findings: Findings) -> Step:
@@ -165,12 +167,12 @@ def judged(step: Step, findings: Findings) -> Step:
     return replace(step, lights=rules)
 
 
-def _with_verdict(end: Step, verdict: Verdict) -> Step:
+def _with_verdict(end: Step, verdict: RunVerdict) -> Step:
     """Return the end of a run with a headline that leaves the failure to its own sentence."""
-    headline, failure = verdict.ending or verdict.headline, end.failure
+    headline, failure = verdict.outcome_text or verdict.headline, end.failure
     notes = _beyond_lights(verdict, failure)
-    if failure and verdict.ending and failure.title != DEADLOCK:
-        notes = [verdict.ending] * (verdict.ending != _FINISHED) + notes
+    if failure and verdict.outcome_text and failure.title != DEADLOCK:
+        notes = [verdict.outcome_text] * (verdict.outcome_text != _FINISHED) + notes
         headline = "The run did not end as it should"
         if failure.step < end.number:
             headline = f"The run went wrong at step {failure.step:,}"
@@ -185,11 +187,11 @@ def _with_verdict(end: Step, verdict: Verdict) -> Step:
     return replace(end, above=(), is_rule=False) if verdict.tone == BAD else end
 
 
-def _beyond_lights(verdict: Verdict, failure: Failure | None) -> list[str]:
+def _beyond_lights(verdict: RunVerdict, failure: Failure | None) -> list[str]:
     """Return the notes of a verdict without what the lights and the failure say."""
-    said = {*map(str, verdict.judgements), *(verdict.setbacks if failure else ())}
+    said = {*map(str, verdict.judgements), *(verdict.setback_notes if failure else ())}
     notes = [note for note in verdict.notes if note not in said and not note.startswith(_VIOLATED)]
-    unjudged = [f"“{title_of(found.name)}”" for found in verdict.judgements if not found.is_judged]
+    unjudged = [f"“{title_of(found.name)}”" for found in verdict.judgements if not found.is_conclusive]
     if verdict.tone == BAD or not verdict.judgements:
         return notes
     if unjudged:
@@ -203,16 +205,16 @@ def _kept(name: str) -> str:
     return "no deadlock" if name == DEADLOCK else name
 
 
-def _light(judgement: Judgement, step: int) -> Light:
+def _light(judgement: PropertyVerdict, step: int) -> Light:
     name, title = judgement.name, title_of(judgement.name)
     name = name if ".py" in name else title
     if judgement.violation is not None:
         return Light(name, title, False, shown(judgement.detail.partition("\n")[0]), step)
     if judgement.outcome == HOLDS:
-        of_what = "; ".join(filter(None, [judgement.detail, exempt_in_words(judgement)]))
+        of_what = "; ".join(filter(None, [judgement.detail, describe_exemptions(judgement)]))
         text = judgement.sentence + (f" ({of_what})" if of_what else "")
         return Light(name, _kept(title), True, shown(text))
-    is_open = judgement.detail == NOT_OVER
+    is_open = judgement.detail == RUN_NOT_OVER
     text = judgement.sentence if is_open else f"{judgement.outcome}: {judgement.detail}"
     outcome = BLOCKED if judgement.outcome == BLOCKED else NOT_JUDGED * (step >= 0 or not is_open)
     return Light(name, _kept(title), None, shown(text), step, outcome)

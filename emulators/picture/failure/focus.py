@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from emulators.kernel.time_units import ROUND
 from emulators.picture.description import EventRow, Focus
-from emulators.trace.events import FAULTS_OF_CHANNELS
+from emulators.trace.events import CHANNEL_FAULT_KINDS
 
 MOST_ROWS, MOST_LANES = 24, 8
 _DEPTH = 3
@@ -47,7 +47,7 @@ class Past:
         for row in self.rows:
             if row.kind in _OF_ARROW:
                 self._arrows[row.message].append(row)
-            if row.kind not in FAULTS_OF_CHANNELS:
+            if row.kind not in CHANNEL_FAULT_KINDS:
                 self.lanes[row.device].append(row)
 
     def has(self, device: int) -> bool:
@@ -195,7 +195,7 @@ def focus_on(
     if chosen[0].kind != "respond":
         # a guilty message without a note speaks for itself
         noted = {row.row for row, note in guilty or beside if note or not (guilty and row.message)}
-        deeds = [event for event in chosen if event.kind not in FAULTS_OF_CHANNELS]
+        deeds = [event for event in chosen if event.kind not in CHANNEL_FAULT_KINDS]
         unseen = [lane for lane in named if lane not in {event.device for event in chosen}]
         choice.add_faults(("lose",), {event.device for event in chosen})
         if is_missing:

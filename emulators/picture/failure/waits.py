@@ -40,7 +40,7 @@ def waits_of(run: Simulation, events: Iterable[EventRow]) -> dict[int, list[int]
             if event.source in asked.get(device, ()) and event.message not in requests:
                 asked[device].remove(event.source)
                 answered[device].add(event.source)
-    waiting = run.critical_section.requests.waiting if run.critical_section.requests else ()
+    waiting = run.critical_section.requests.waiting_devices if run.critical_section.requests else ()
 
     def owes(other: int, device: int) -> bool:
         has_its_answer = other in waiting and device in answered.get(other, ())

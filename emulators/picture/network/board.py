@@ -13,7 +13,7 @@ from functools import lru_cache
 from msgspec import Struct
 from msgspec.structs import replace
 
-from emulators.course.layout import MOST_DEVICES, Places
+from emulators.course.layout import MAX_DETAILED_DEVICES, Positions
 from emulators.network.topology import circle
 from emulators.picture.block_tree import trees_of
 from emulators.picture.description import DeviceView, EventRow, Mark, Network, Step
@@ -39,7 +39,7 @@ class Stage(Struct, frozen=True):
     it gives the devices of a table another `order`.
     """
 
-    places: Places
+    places: Positions
     radius: float
     channels: tuple[Link, ...]
     room: tuple[float, ...] = ()
@@ -124,7 +124,7 @@ class Boards:
             )
         labels = tuple([view.label for view in views])
         stage, line = _stage(network, labels, lanes)
-        few = views if len(views) <= MOST_DEVICES else ()
+        few = views if len(views) <= MAX_DETAILED_DEVICES else ()
         pointers = tuple(tuple(m for m in view.marks if m.kind == "points") for view in few)
         arrows = () if line else tuple(link for _, link in links.arrows_of(pointers))
         routes, folded = tuple[tuple[Link, ...], ...](), ""
@@ -164,7 +164,7 @@ class Boards:
         has_arrows: bool,
     ) -> tuple[tuple[Face, ...], tuple[Card, ...]]:
         """Return what the devices show, and their cards."""
-        kinds = Counter(map(_kind, views[:MOST_DEVICES]))
+        kinds = Counter(map(_kind, views[:MAX_DETAILED_DEVICES]))
         usual = next((kind for kind in kinds if 2 * kinds[kind] > kinds.total()), "")
         setting = company, stage.radius, stage.ring, has_arrows, usual
         if setting != self._setting:
@@ -242,11 +242,11 @@ def _stage(network: Network, labels: tuple[str, ...], lanes: tuple[int, ...]) ->
     return stage, line if count <= SOME else ""
 
 
-def _is_circle(places: Places) -> bool:
+def _is_circle(places: Positions) -> bool:
     return all(math.dist(*pair) < 0.001 for pair in zip(places, circle(len(places)), strict=True))
 
 
-def _in_groups(partition: Partition, order: Sequence[int]) -> Places:
+def _in_groups(partition: Partition, order: Sequence[int]) -> Positions:
     """Return places on a circle with a gap after each group, and the first group at the top."""
     sides, last = partition.sides, len(partition.groups)
     slots = {device: at + _GAP * sides.get(device, last) for at, device in enumerate(order)}
@@ -257,7 +257,7 @@ def _in_groups(partition: Partition, order: Sequence[int]) -> Places:
     )
 
 
-def _centered(places: Places) -> Places:
+def _centered(places: Positions) -> Positions:
     """Return places around the origin, stretched to reach from -0.5 to 0.5."""
     axes = []
     for values in zip(*places, strict=True):

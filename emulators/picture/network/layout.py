@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from emulators.network.topology import Graph, circle
+from emulators.network.topology import TopologyGraph, circle
 from emulators.picture.description import RunningTimer
 from emulators.picture.drawing import Shape
 from emulators.picture.network.board import Board
@@ -65,7 +65,7 @@ _ZERO = Tile(2.2, 1.2, (Shape("text", (1.1, 0.6), "muted", "", "id 0", anchor="m
 
 def positions(count: int, layout: str = "circle") -> tuple[tuple[float, float], ...]:
     """Return positions of `count` devices in a unit square: a circle, line, star or grid."""
-    return Graph(count, layout, ()).places[:count] or tuple(circle(count))
+    return TopologyGraph(count, layout, ()).layout[:count] or tuple(circle(count))
 
 
 def em_of(width: float, height: float, least: float) -> float:

@@ -10,7 +10,7 @@ from itertools import islice
 from types import FrameType
 from typing import Any
 
-from emulators.course.layout import Layout
+from emulators.course.layout import LectureLayout
 from emulators.Medium import Medium
 from emulators.picture.description import EventRow, Step
 from emulators.picture.telling.batch import Batch, Sight
@@ -35,7 +35,7 @@ class Batches:
         run: Simulation,
         scene: Scene,
         rows: EventRows,
-        layout: Layout,
+        layout: LectureLayout,
         untraced: Callable[[], AbstractContextManager[None]],
     ) -> None:
         self.present: Batch | None = None

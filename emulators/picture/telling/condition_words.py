@@ -10,7 +10,7 @@ from types import FrameType
 from typing import Any
 
 from emulators.Device import WorkerDevice
-from emulators.inspection.expressions import UnknownValue, is_true, value_of
+from emulators.inspection.expressions import UnknownValue, evaluate_in_frame, is_true_in_frame
 from emulators.runs.stepping.value_text import format_value
 
 _LONGEST = 70
@@ -41,13 +41,13 @@ def _facts(test: ast.expr, holds: bool, frame: FrameType) -> Iterator[str]:
     elif isinstance(test, ast.BoolOp):
         parts = test.values
         if isinstance(test.op, ast.And) != holds:  # one of them has decided
-            parts = [next(part for part in parts if is_true(part, frame) == holds)]
+            parts = [next(part for part in parts if is_true_in_frame(part, frame) == holds)]
         for part in parts:
             yield from _facts(part, holds, frame)
     elif isinstance(test, ast.Compare) and len(test.ops) == 1:
         yield _comparison(test, holds, frame)
     elif isinstance(test, ast.Name | ast.Attribute | ast.Call):
-        value = value_of(test, frame)
+        value = evaluate_in_frame(test, frame)
         if not (holds and isinstance(value, list)):  # that there is somebody in it is seen
             yield _property(value, _name(test), holds)
     else:
@@ -74,7 +74,11 @@ def _property(value: Any, name: str, holds: bool) -> str:
 def _comparison(test: ast.Compare, holds: bool, frame: FrameType) -> str:
     """Return a comparison in words, with its values."""
     [sign], [right] = test.ops, test.comparators
-    one, other, name = value_of(test.left, frame), value_of(right, frame), _name(test.left)
+    one, other, name = (
+        evaluate_in_frame(test.left, frame),
+        evaluate_in_frame(right, frame),
+        _name(test.left),
+    )
     if isinstance(sign, (ast.Is, ast.IsNot, ast.Eq, ast.NotEq)) and _is_fixed(right):
         return _fixed(name, one, frame)
     if type(sign) not in _SIGNS:
@@ -82,7 +86,7 @@ def _comparison(test: ast.Compare, holds: bool, frame: FrameType) -> str:
     if isinstance(one, tuple) and isinstance(other, tuple):
         return _order(one, other, frame)
     shown = _SIGNS[type(sign)] if holds else _OPPOSITE[_SIGNS[type(sign)]]
-    if is_true(ast.Compare(test.left, [ast.NotEq()], [right]), frame):
+    if is_true_in_frame(ast.Compare(test.left, [ast.NotEq()], [right]), frame):
         shown = shown.translate({ord("≥"): ">", ord("≤"): "<"})
     counted = re.sub(r"^its (len\()?(yes )?|\)$", "", name)
     if type(one) is type(other) is int and counted.endswith("s") and shown in "≠<≤":

@@ -9,12 +9,12 @@ from functools import cached_property
 from inspect import isfunction
 
 from emulators.base.errors import Unresponsive
-from emulators.network.workload import is_among
+from emulators.network.workload import matches_selector
 from emulators.picture.description import RequestView, RunningTimer
 from emulators.picture.telling.scene import MOST_INSPECTED
 from emulators.picture.telling.student_calls import beside_run
-from emulators.simulation.live.requests import requests_of, suggested, template_of
-from emulators.simulation.live.timeouts import Timeout, running_timeouts
+from emulators.simulation.live.requests import accepted_requests, request_template, suggest_values
+from emulators.simulation.live.timeouts import RunningTimeout, running_timeouts
 from emulators.simulation.simulation import Simulation
 
 
@@ -45,21 +45,21 @@ class Controls:
     def clients(self) -> tuple[int, ...]:
         """The devices that the workload names as its clients."""
         ports, kinds = self._run.ports, self._run.workload().clients
-        return tuple(index for index, port in ports.items() if is_among(port.device, kinds))
+        return tuple(index for index, port in ports.items() if matches_selector(port.device, kinds))
 
     def _find_requests(self) -> Iterator[RequestView]:
         run = self._run
-        workload, made = run.workload(), Counter(run.requests_made)
-        may_begin = run.awaits_beginning or (workload.needs_start and not run.is_live)
+        workload, made = run.workload(), Counter(run.requested_names)
+        may_begin = run.awaits_start_request or (workload.needs_restart and not run.is_live)
         for index, port in run.ports.items():
-            for name, request in requests_of(port.device, workload).items():
-                if request.is_early and not may_begin:
+            for name, request in accepted_requests(port.device, workload).items():
+                if request.must_precede_run and not may_begin:
                     continue
                 with contextlib.suppress(Exception, Unresponsive):  # the program lacks something
-                    values = tuple(map(str, suggested(request, port.device, made[name])))
+                    values = tuple(map(str, suggest_values(request, port.device, made[name])))
                     words, of_client = (
-                        template_of(name, request),
-                        is_among(port.device, workload.clients),
+                        request_template(name, request),
+                        matches_selector(port.device, workload.clients),
                     )
                     yield RequestView(index, name, words, tuple(request.values), values, of_client)
 
@@ -88,5 +88,5 @@ class Controls:
         return self._hidden_codes[kind]
 
 
-def _by_end(timeout: Timeout) -> tuple[int, int]:
+def _by_end(timeout: RunningTimeout) -> tuple[int, int]:
     return timeout.device, timeout.due

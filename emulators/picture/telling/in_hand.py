@@ -18,8 +18,8 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
 from emulators.base.blame import calls_program
-from emulators.inspection.attributes import ENGINE, author_of, variables_of
-from emulators.inspection.syntax import all_of, called_name
+from emulators.inspection.attributes import ENGINE_AUTHOR, author_of, variables_of
+from emulators.inspection.syntax import called_name, find_nodes
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.picture.telling.program_text import Program, program_in
@@ -157,7 +157,7 @@ def is_in_expression(
 def _repeating_lines(program: Program) -> set[int]:
     """Return the lines of the expressions that can make a call several times."""
     kinds = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp, ast.Lambda)
-    calls = all_of(ast.Call, program.tree)
+    calls = find_nodes(ast.Call, program.tree)
     nodes = [node for node in ast.walk(program.tree) if isinstance(node, kinds)]
     sentinels = [call for call in calls if called_name(call) == "iter" and len(call.args) == 2]
     return {line for node in (*nodes, *sentinels) for line in _lines([node])}
@@ -220,5 +220,7 @@ def _searched_as(kind: type) -> type | None:
     """Return the base class that says where the values of a class have parts; None for tools."""
     bases = (MessageStub, list, tuple, deque, set, dict)
     base = next((one for one in bases if issubclass(kind, one)), None)
-    is_tool = kind.__module__ == "builtins" or issubclass(kind, type) or author_of(kind) == ENGINE
+    is_tool = (
+        kind.__module__ == "builtins" or issubclass(kind, type) or author_of(kind) == ENGINE_AUTHOR
+    )
     return base or (None if is_tool else object)

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from msgspec.structs import replace
 
 from emulators.base.errors import Unresponsive, safe_str
-from emulators.course.layout import Layout
+from emulators.course.layout import LectureLayout
 from emulators.picture.description import DeviceView, Mark, Place
 from emulators.picture.marks import LOOKS, compared, marks_of, merged, short
 from emulators.picture.sentences import shown
@@ -62,7 +62,7 @@ class Looks:
     Lines and local variables are seen only of a file that `is_shown`.
     """
 
-    def __init__(self, layout: Layout, student_calls: StudentCalls) -> None:
+    def __init__(self, layout: LectureLayout, student_calls: StudentCalls) -> None:
         self.files: dict[str, str] = {}
         self.main_folder = ""
         self.is_shown: Callable[[str], bool] = lambda file: True
@@ -122,7 +122,10 @@ class Looks:
             return {}, ()
 
         def read() -> _Appearance:
-            return self._layout.asked(name, lambda: _split(declared(holder) or {})) or ({}, ())
+            return self._layout.call_or_warn(name, lambda: _split(declared(holder) or {})) or (
+                {},
+                (),
+            )
 
         try:
             return self._student_calls.call(type(holder), name, read)

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.course.declaration import Picture
-from emulators.course.layout import Layout
+from emulators.course.layout import LectureLayout
 from emulators.Device import WorkerDevice
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.kernel.time_units import seconds
@@ -48,7 +48,7 @@ from emulators.picture.telling.student_calls import (
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.start.file_locations import IN_BROWSER
-from emulators.trace.events import FAULTS_OF_CHANNELS, Observer, RawEvent, is_step
+from emulators.trace.events import CHANNEL_FAULT_KINDS, Observer, RawEvent, is_step_event
 
 _MOST_HANDLED = 40
 """Steps of one device in a row up to which it is traced."""
@@ -95,7 +95,7 @@ class Narrator(Observer):
         self.count = 0
         self.main_file = ""
         self.names_attributes = True
-        self._calls, self._layout = student_calls or StudentCalls(), Layout(Picture())
+        self._calls, self._layout = student_calls or StudentCalls(), LectureLayout(Picture())
         self.looks = Looks(self._layout, self._calls)
         self._rows = EventRows(self._layout, self.looks, self._calls)
         self.rows = self._rows.rows
@@ -208,7 +208,7 @@ class Narrator(Observer):
 
     def _hear(self, run: Simulation, event: RawEvent) -> None:
         kind, _, device, _ = event
-        begins_step = is_step(event)
+        begins_step = is_step_event(event)
         if begins_step:
             self._close(
                 kind == "send" and self._open is not None and self._open.event.device == device
@@ -217,7 +217,7 @@ class Narrator(Observer):
             if not (kind in STEPS and self._is_followed() and self._batches.goes_on(event)):
                 self._end_batch()
         self._controls.note(kind)
-        if type(device) is int and kind not in FAULTS_OF_CHANNELS:
+        if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
             self.scene.note(kind, device)
         if self._skipped:
             self._skipped -= 1
@@ -225,17 +225,17 @@ class Narrator(Observer):
         if len(self.rows) >= self._most:
             self.left_out += kind != "round"
             return
-        if run.is_acting and self._open is None and self._paused and not begins_step:
+        if run.is_user_acting and self._open is None and self._paused and not begins_step:
             self._open, self._told = self._paused  # what a person does there belongs to it
         number = self.count + (not (begins_step or self._is_beginning) and self._open is None)
         frames = of_program(stack(sys._getframe())) if self.wanted(number) else []
         lines = (frame.f_lineno for frame in frames if frame.f_code.co_filename == self.main_file)
         with beside_run(run.scheduler):
-            self._rows.add(event, number, next(lines, 0), run.is_acting)
+            self._rows.add(event, number, next(lines, 0), run.is_user_acting)
             row = self.rows[-1]
             if begins_step:
                 self._open = self._opened(row, frames)
-        if row.device is not None and kind not in FAULTS_OF_CHANNELS:
+        if row.device is not None and kind not in CHANNEL_FAULT_KINDS:
             self._last[row.device] = row
         if kind == "enter":
             self._close()
@@ -386,7 +386,7 @@ class Narrator(Observer):
     def _look(self, actor: int, step: _Open | None) -> None:
         """Bring the scene up to date; the acting device stands at the line of its message."""
         assert self._run is not None
-        scene, task, seen = self.scene, self._run.scheduler.task(), {}
+        scene, task, seen = self.scene, self._run.scheduler.current_task(), {}
         running = None if task is None or task.owner is None else task.owner.index
         with beside_run(self._run.scheduler):
             if step is not None and step.look is not None and step.sends_more:

@@ -7,8 +7,12 @@ from collections.abc import Callable
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from emulators.inspection.source import lines_of, refresh, tree_or_empty
-from emulators.inspection.syntax import all_of, called_name
+from emulators.inspection.source import (
+    cached_source_lines,
+    refresh_line_cache,
+    syntax_tree_or_empty,
+)
+from emulators.inspection.syntax import called_name, find_nodes
 from emulators.picture.telling.student_calls import is_of_program
 
 
@@ -24,8 +28,8 @@ class Program:
     """A file of a program: its conditions and lists by their lines, and its functions."""
 
     def __init__(self, file: str) -> None:
-        self.tree = tree_or_empty("".join(lines_of(file)))
-        self.functions = all_of(ast.FunctionDef, self.tree)
+        self.tree = syntax_tree_or_empty("".join(cached_source_lines(file)))
+        self.functions = find_nodes(ast.FunctionDef, self.tree)
         self.tests: dict[int, Test] = {}
         self.queues: set[int] = set()
         for node in ast.walk(self.tree):
@@ -76,7 +80,7 @@ def _closure(
 
 def _called(*nodes: ast.AST) -> set[str]:
     """Return the names of the functions that are called in parts of a program."""
-    return set(map(called_name, all_of(ast.Call, *nodes)))
+    return set(map(called_name, find_nodes(ast.Call, *nodes)))
 
 
 @lru_cache(maxsize=1024)
@@ -105,6 +109,6 @@ def tests_around(file: str, line: int) -> list[tuple[ast.expr, bool]]:
 
 def forget_programs() -> None:
     """Read the files of programs anew, which may have been edited."""
-    refresh()
+    refresh_line_cache()
     for cached in (program_in, tests_around, senders_of):
         cached.cache_clear()

@@ -14,7 +14,7 @@ from types import FrameType
 from typing import Any
 
 from emulators.inspection.attributes import variables_of
-from emulators.inspection.expressions import is_true
+from emulators.inspection.expressions import is_true_in_frame
 from emulators.MessageStub import MessageStub
 from emulators.picture.telling.condition_words import in_words
 from emulators.picture.telling.program_text import Test, program_in, senders_of, tests_around
@@ -197,7 +197,7 @@ def _is_routing(test: ast.expr) -> bool:
 def _outcome(test: ast.expr, frame: FrameType) -> Outcome | None:
     """Return what a condition is about to find; None if only running it can tell."""
     try:
-        holds = is_true(test, frame)
+        holds = is_true_in_frame(test, frame)
         return holds, in_words(test, holds, frame)
     except Exception:  # also of the text of a value
         return None

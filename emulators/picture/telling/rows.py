@@ -12,21 +12,21 @@ from msgspec.structs import replace
 
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.check.describe_violations import message_label
-from emulators.course.layout import Layout
+from emulators.course.layout import LectureLayout
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.picture.description import EventRow, Mark
 from emulators.picture.sentences import MADE_UP, REFUSED, event_text, shown
 from emulators.picture.telling.looks import Looks
 from emulators.picture.telling.student_calls import StudentCalls
-from emulators.trace.console_and_log_files import refusal_text
+from emulators.trace.console_and_log_files import format_refusal
 from emulators.trace.copies import copy_message_fields
 from emulators.trace.events import (
     MESSAGE_KINDS,
-    InventedEnvelope,
+    ForgedEnvelope,
     RawEnvelope,
     RawEvent,
-    is_step,
+    is_step_event,
     open_envelope,
 )
 
@@ -37,7 +37,7 @@ class EventRows:
     `miners` says who was first to send each block of a chain.
     """
 
-    def __init__(self, layout: Layout, looks: Looks, student_calls: StudentCalls) -> None:
+    def __init__(self, layout: LectureLayout, looks: Looks, student_calls: StudentCalls) -> None:
         self.rows: list[EventRow] = []
         self.miners: dict[str, int] = {}
         self._layout, self._looks, self._student_calls = layout, looks, student_calls
@@ -65,7 +65,7 @@ class EventRows:
             text = event_text(kind, subject)
             text = text if kind in ("partition", "heal") else shown(text)  # groups are read from it
             where = len(rows), kind, time, device, step
-            rows.append(EventRow(*where, text, line, begins_step=is_step(event)))
+            rows.append(EventRow(*where, text, line, begins_step=is_step_event(event)))
         elif rows and rows[-1].kind == kind and rows[-1].step == step:
             rows[-1] = replace(rows[-1], time=time, text=f"Rounds {self._first_round} to {subject}")
         else:
@@ -85,7 +85,7 @@ class EventRows:
                 *(len(self.rows), "respond", time, device, step, REFUSED, line),
                 operation=operation,
                 is_quiet=getattr(call, "is_quiet", False),
-                wording="{device}'s " + _literal(f"{operation} {refusal_text(subject)}"),
+                wording="{device}'s " + _literal(f"{operation} {format_refusal(subject)}"),
             )
         if kind == "respond" and subject is not None:
             text = text or "''"
@@ -97,7 +97,7 @@ class EventRows:
         return EventRow(
             *(len(self.rows), kind, time, device, step, text, line),
             operation=operation if kind == "respond" else "",
-            begins_step=is_step(event),
+            begins_step=is_step_event(event),
             is_quiet=getattr(call, "is_quiet", False),
             wording=template.format(device="{device}", **texts),
         )
@@ -110,7 +110,7 @@ class EventRows:
         to = int(to) if isinstance(to, int) or (isinstance(to, float) and to.is_integer()) else None
         where = len(self.rows), kind, time, device, step
         row = EventRow(*where, text, line, serial, sender, to, cls.__name__, marks)
-        if kind == "corrupt" and isinstance(envelope, InventedEnvelope):
+        if kind == "corrupt" and isinstance(envelope, ForgedEnvelope):
             row = replace(row, wording=MADE_UP)
         if before is None:
             self._sent[serial] = row

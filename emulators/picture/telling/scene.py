@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from emulators.base.errors import Unresponsive
 from emulators.course.declaration import Score
-from emulators.course.layout import MOST_DEVICES, Layout, column
+from emulators.course.layout import MAX_DETAILED_DEVICES, LectureLayout, column
 from emulators.network.topology import circle
 from emulators.picture.block_tree import Block, blocks
 from emulators.picture.description import NOBODY, DeviceView, Network
@@ -34,7 +34,9 @@ class Scene:
     `changes_mark` tells whether the last update has changed what the picture shows of a device.
     """
 
-    def __init__(self, run: Simulation, layout: Layout, looks: Looks, calls: StudentCalls) -> None:
+    def __init__(
+        self, run: Simulation, layout: LectureLayout, looks: Looks, calls: StudentCalls
+    ) -> None:
         self.stirred = set(run.ports)
         self.flags: defaultdict[int, set[str]] = defaultdict(set)
         self.selected = NOBODY
@@ -130,7 +132,7 @@ class Scene:
         closely = is_acting or index == self.selected or len(self._run.ports) <= MOST_INSPECTED
         stacks = self._stacks(port, frames) if closely and self._reads_states else None
         if frames is None:
-            coroutine = port.main.coroutine if port.main else None
+            coroutine = port.main_task.coroutine if port.main_task else None
             frames = of_program(coroutine.frames()) if coroutine else []
         with self._run.scheduler.on_behalf_of(port):
             look = self._looks.at(port.device, frames, stacks)
@@ -142,7 +144,7 @@ class Scene:
         """Look at the devices that have not ended for the last time, before the run ends them."""
         self.read_states(True)
         with beside_run(self._run.scheduler), self._run.watchdog:
-            waiting = (port.index for port in self._run.unfinished())
+            waiting = (port.index for port in self._run.running_ports())
             self._kept = {index: self.look(index, is_acting=False) for index in waiting}
 
     def _stacks(self, port: Port, running: Sequence[FrameType] | None) -> Stacks:
@@ -209,24 +211,24 @@ class Scene:
     def _network(self) -> Network:
         run, layout = self._run, self._layout
         graph, injector = run.graph, run.fault_injector
-        places = layout.places(run.devices) if graph is None else graph.places
+        places = layout.positions(run.devices) if graph is None else graph.layout
         places = column(run.devices) if self._has_logs and graph is None else places
-        if not places and len(run.ports) > MOST_DEVICES and self.network.places:
+        if not places and len(run.ports) > MAX_DETAILED_DEVICES and self.network.places:
             places = self.network.places
         else:
             places = tuple((round(x, 4), round(y, 4)) for x, y in places or circle(len(run.ports)))
-        splits = [] if injector is None else injector.splits
+        splits = [] if injector is None else injector.partition_sides
         network = Network(
             places,
             layout.channels(run.devices) if graph is None else graph.edges,
             tuple(tuple(map(tuple, groups)) for groups in splits),
-            tuple(layout.turns(run.devices)) if graph is None else (),
+            tuple(layout.ring_fractions(run.devices)) if graph is None else (),
         )
         return self.network if network == self.network else network
 
     def _blocks(self, miners: Mapping[str, int]) -> tuple[Block, ...]:
         """Return the tree of all blocks, if the lecture's picture has chains."""
-        devices = self._run.devices[:MOST_DEVICES]
+        devices = self._run.devices[:MAX_DETAILED_DEVICES]
         if self._layout.picture.chain is not None:
             with contextlib.suppress(Exception, Unresponsive):  # of student code
                 chains = map(self._layout.chain, devices)

@@ -6,9 +6,9 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from emulators.base.errors import safe_str
-from emulators.check.guard import SafeProperty
+from emulators.check.guard import PropertyGuard
 from emulators.check.property import Property
-from emulators.check.setbacks import Setbacks
+from emulators.check.setbacks import FaultLog
 from emulators.check.violation import Violation
 from emulators.picture.description import EventRow, Failure
 from emulators.simulation.simulation import Simulation
@@ -35,16 +35,16 @@ class Sightings(Observer):
         self.told: dict[tuple[object, ...], Failure] = {}
         self.errors: dict[int | None, Sighting] = {}
         self._rows, self._step_now = rows, step_now
-        self._judges: list[Property | SafeProperty] = []
+        self._judges: list[Property | PropertyGuard] = []
         self._violations: dict[tuple[str, str], Sighting] = {}
         self._calls: list[tuple[RawEvent, Sighting]] = []
         self._last: tuple[RawEvent, Sighting] = ("", 0, None, None), Sighting(0, 0)
 
     def watch(self, run: Simulation) -> None:
         """Begin to follow a run that has all its properties."""
-        kinds = Property, SafeProperty
+        kinds = Property, PropertyGuard
         self._judges = [judge for judge in run.observers if isinstance(judge, kinds)]
-        Setbacks.of(run)
+        FaultLog.for_run(run)
         run.observe(self)
         run.scheduler.after_step.append(self._after_task)
 

@@ -25,9 +25,9 @@ from typing import Any
 
 from msgspec import Struct
 
-from emulators.base.errors import legible, safe_str
+from emulators.base.errors import replace_unprintable, safe_str
 from emulators.Device import Device
-from emulators.inspection.attributes import ENGINE, LIBRARY, author_of
+from emulators.inspection.attributes import ENGINE_AUTHOR, LIBRARY_AUTHOR, author_of
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
 from emulators.picture.description import StateLine
@@ -84,7 +84,9 @@ _LEFT_OUT = Node(HIDDEN, "", ())
 
 def unreadable(reason: str) -> Node:
     """Return what stands for a state that cannot be read."""
-    return Node(VALUE, "", (StateLine(0, "state", legible(f"cannot be shown: {reason}")),))
+    return Node(
+        VALUE, "", (StateLine(0, "state", replace_unprintable(f"cannot be shown: {reason}")),)
+    )
 
 
 def with_locals_of(state: Node, earlier: Node) -> Node:
@@ -161,8 +163,10 @@ class States:
             return _LEFT_OUT
         if form == VALUE:
             if isinstance(value, Enum):
-                return _leaf(name, legible(value.name or str(value.value)), depth, value)
-            return _leaf(name, _cut(legible(format_value(value, _LONGEST))), depth)
+                return _leaf(
+                    name, replace_unprintable(value.name or str(value.value)), depth, value
+                )
+            return _leaf(name, _cut(replace_unprintable(format_value(value, _LONGEST))), depth)
         if depth and form in (LIST, SET, DICT, OBJECT) and id(value) in self._named:
             text = f"the same as {_label(self._named[id(value)])}"
             return old if old.text == text else _leaf(name, text, depth)
@@ -193,7 +197,7 @@ class States:
         if old is not UNSEEN and size == old.size and _are_same(parts, old.parts):
             return old
         node = Node(form, "", (), parts, (), kind, size, room)
-        node.text = _cut(legible(safe_str(value)) if form == MESSAGE else _text(node))
+        node.text = _cut(replace_unprintable(safe_str(value)) if form == MESSAGE else _text(node))
         _unfold(node, name, depth)
         if all(part.constant is not _NOTHING for part in parts.values()):
             node.sources = sources
@@ -259,10 +263,11 @@ def _form_of(kind: type) -> str:
     if any((base.__module__, base.__name__) == _QUEUE for base in kind.__mro__):
         return LIST
     author = author_of(kind)
-    if author not in (ENGINE, LIBRARY) or kind is SimpleNamespace:
+    if author not in (ENGINE_AUTHOR, LIBRARY_AUTHOR) or kind is SimpleNamespace:
         return OBJECT
-    is_mute = author == ENGINE and all(
-        "__repr__" not in vars(base) or author_of(base) == ENGINE for base in kind.__mro__[:-1]
+    is_mute = author == ENGINE_AUTHOR and all(
+        "__repr__" not in vars(base) or author_of(base) == ENGINE_AUTHOR
+        for base in kind.__mro__[:-1]
     )
     return HIDDEN if is_mute or kind.__module__ in ("threading", "_thread") else VALUE
 
@@ -303,7 +308,7 @@ def _label(name: Any) -> str:
     text = str(name)
     if text[:1] == "_":
         text = text.strip("_").partition("__")[2] or text.lstrip("_") or text
-    return text if text.isprintable() else legible(text)
+    return text if text.isprintable() else replace_unprintable(text)
 
 
 def _leaf(name: Any, text: str, depth: int, constant: Any = _NOTHING) -> Node:

@@ -44,13 +44,16 @@ class StudentCalls:
 @contextmanager
 def beside_run(scheduler: Scheduler) -> Iterator[None]:
     """Context manager: code inside it reads the clock of a run, but takes no time or numbers."""
-    active, state = active_scheduler(), (scheduler.current, scheduler.choices, scheduler.inputs)
+    active, state = (
+        active_scheduler(),
+        (scheduler.current, scheduler.choices, scheduler.input_count),
+    )
     set_active_scheduler(scheduler)
     scheduler.current, scheduler.choices = None, _ANY_NUMBERS
     try:
         yield
     finally:
-        scheduler.current, scheduler.choices, scheduler.inputs = state
+        scheduler.current, scheduler.choices, scheduler.input_count = state
         set_active_scheduler(active)
 
 

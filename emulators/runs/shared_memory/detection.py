@@ -12,10 +12,10 @@ from contextlib import contextmanager
 from types import FunctionType
 
 from emulators.runs.config import RunConfig
-from emulators.runs.loaded_run import Attach, on_load
+from emulators.runs.loaded_run import AttachHook, on_load
 from emulators.runs.shared_memory.provided import TemplateVariables, template_variables
-from emulators.runs.shared_memory.values import Snapshot, captures_state
-from emulators.runs.shared_memory.variables import ProgramVariables, Variable
+from emulators.runs.shared_memory.values import MutableStateSnapshot, captures_state
+from emulators.runs.shared_memory.variables import ProgramVariable, ProgramVariables
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader
 from emulators.trace.events import Observer, RawEvent
@@ -31,7 +31,7 @@ _FIRST_MESSAGES = 100
 
 
 @contextmanager
-def changed_variables(lecture: int) -> Iterator[set[str]]:
+def watch_shared_variables(lecture: int) -> Iterator[set[str]]:
     """Context manager: collect the names of the variables that runs in the block change.
 
     The variables that the lecture's template shares are left out.
@@ -40,12 +40,12 @@ def changed_variables(lecture: int) -> Iterator[set[str]]:
     sample = _RunSample()
     templates: dict[str, list[TemplateVariables]] = {}
 
-    def is_provided(variable: Variable) -> bool:
+    def is_provided(variable: ProgramVariable) -> bool:
         if variable.file not in templates:
             templates[variable.file] = template_variables(lecture, variable.file)
         return any(variable in template for template in templates[variable.file])
 
-    def watch(loader: Loader, config: RunConfig) -> Attach | None:
+    def watch(loader: Loader, config: RunConfig) -> AttachHook | None:
         if not sample.takes(config):
             return None
         return _Watcher(ProgramVariables(loader), is_provided, changed).attach_to
@@ -58,8 +58,8 @@ def changed_variables(lecture: int) -> Iterator[set[str]]:
 
 
 @contextmanager
-def unwatched() -> Iterator[None]:
-    """Context manager: hide the runs in the block from `changed_variables`."""
+def suspend_variable_watch() -> Iterator[None]:
+    """Context manager: hide the runs in the block from `watch_shared_variables`."""
     token = on_load.set(None)
     try:
         yield
@@ -99,7 +99,7 @@ class _Watcher(Observer):
     def __init__(
         self,
         variables: ProgramVariables,
-        is_provided: Callable[[Variable], bool],
+        is_provided: Callable[[ProgramVariable], bool],
         changed: set[str],
     ) -> None:
         self._variables = variables
@@ -160,10 +160,10 @@ class _Watcher(Observer):
 
 
 class _WatchedVariable:
-    def __init__(self, variable: Variable) -> None:
+    def __init__(self, variable: ProgramVariable) -> None:
         self.variable = variable
         self._first_value = variable.get()
-        self.snapshot = Snapshot(self._first_value)
+        self.snapshot = MutableStateSnapshot(self._first_value)
 
     def has_changed(self) -> bool:
         return self.variable.get() is not self._first_value or self.snapshot.has_changed()

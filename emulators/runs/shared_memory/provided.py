@@ -10,11 +10,11 @@ from functools import lru_cache
 from types import ModuleType
 
 from emulators.course.catalog import current_course
-from emulators.course.given_templates import given_text
-from emulators.inspection.attributes import mangled
-from emulators.inspection.source import tree_or_empty
-from emulators.inspection.syntax import all_of
-from emulators.runs.shared_memory.variables import Attribute, Variable
+from emulators.course.given_templates import provided_template_text
+from emulators.inspection.attributes import mangle_private_name
+from emulators.inspection.source import syntax_tree_or_empty
+from emulators.inspection.syntax import find_nodes
+from emulators.runs.shared_memory.variables import AttributeVariable, ProgramVariable
 
 _OWN_CLASS = ("cls", "type(self)", "self.__class__")
 
@@ -23,16 +23,16 @@ class TemplateVariables:
     """The globals and class variables that the functions of a template may change."""
 
     def __init__(self, source: bytes) -> None:
-        tree = tree_or_empty(source)
-        functions = all_of(ast.FunctionDef, tree)
-        used = {node.id for node in all_of(ast.Name, *functions)}
-        used |= {node.attr for node in all_of(ast.Attribute, *functions)}
+        tree = syntax_tree_or_empty(source)
+        functions = find_nodes(ast.FunctionDef, tree)
+        used = {node.id for node in find_nodes(ast.Name, *functions)}
+        used |= {node.attr for node in find_nodes(ast.Attribute, *functions)}
 
         self._globals = used & _names_of_objects(tree.body)
-        self._globals |= {name for node in all_of(ast.Global, tree) for name in node.names}
-        self._globals |= {node.asname or node.name for node in all_of(ast.alias, tree)}
+        self._globals |= {name for node in find_nodes(ast.Global, tree) for name in node.names}
+        self._globals |= {node.asname or node.name for node in find_nodes(ast.alias, tree)}
 
-        classes = all_of(ast.ClassDef, tree)
+        classes = find_nodes(ast.ClassDef, tree)
         self._of_class = {node.name: used & _names_of_objects(node.body) for node in classes}
         self._class_bodies = {node.name: _assignments(node.body) for node in classes}
         self._of_any_class: set[str] = set()
@@ -42,8 +42,8 @@ class TemplateVariables:
             elif owner in _OWN_CLASS:  # it may be any subclass
                 self._of_any_class.add(name)
 
-    def __contains__(self, variable: Variable) -> bool:
-        if not isinstance(variable, Attribute):
+    def __contains__(self, variable: ProgramVariable) -> bool:
+        if not isinstance(variable, AttributeVariable):
             return False
         if isinstance(variable.holder, ModuleType):
             return variable.attribute in self._globals
@@ -51,7 +51,7 @@ class TemplateVariables:
             return False
         owner = variable.holder.__name__
         names = self._of_any_class | self._class_variables(owner)
-        if any(variable.attribute == mangled(name, owner) for name in names):
+        if any(variable.attribute == mangle_private_name(name, owner) for name in names):
             return True
         return any(variable.attribute in self._renamed(base) for base in variable.holder.__mro__)
 
@@ -72,7 +72,7 @@ class TemplateVariables:
     def _added_variables(self, kind: type) -> dict[str, object]:
         """Return the attributes of a class to which the template assigns nothing."""
         owner = kind.__name__
-        provided = {mangled(name, owner) for name in self._class_bodies.get(owner, {})}
+        provided = {mangle_private_name(name, owner) for name in self._class_bodies.get(owner, {})}
         return {
             name: value
             for name, value in vars(kind).items()
@@ -85,7 +85,7 @@ class TemplateVariables:
         values = []
         for name, expression in self._class_bodies.get(owner, {}).items():
             is_shared = name in self._of_class[owner] or name in self._of_any_class
-            if is_shared and mangled(name, owner) not in vars(kind):
+            if is_shared and mangle_private_name(name, owner) not in vars(kind):
                 with suppress(ValueError):  # it is no literal
                     values.append(ast.literal_eval(expression))
         return values
@@ -103,7 +103,7 @@ def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
     templates = {os.path.basename(file)}
     if lecture in course:
         templates.add(f"{course[lecture].file}.py")
-    sources = (given_text(template, file, course.homes) for template in templates)
+    sources = (provided_template_text(template, file, course.roots) for template in templates)
     return [_variables_in(source) for source in sources if source]
 
 
@@ -114,7 +114,7 @@ def _variables_in(source: bytes) -> TemplateVariables:
 
 def _assigned_attributes(functions: list[ast.FunctionDef]) -> Iterator[tuple[str, str]]:
     """Return the owner and the name of each assignment such as `Node.count = 0`."""
-    for node in all_of(ast.Attribute, *functions):
+    for node in find_nodes(ast.Attribute, *functions):
         if isinstance(node.ctx, ast.Store):
             yield ast.unparse(node.value), node.attr
 

@@ -23,14 +23,14 @@ from emulators.inspection.attributes import class_attribute
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.shared_memory.factories import complete_member_list, names_used_by_factory
 from emulators.runs.shared_memory.values import captures_state, private_copy
-from emulators.runs.shared_memory.variables import ProgramVariables, Variable
+from emulators.runs.shared_memory.variables import ProgramVariable, ProgramVariables
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader
 from emulators.trace.copies import Memo
-from emulators.trace.events import Observer, RawEvent, named
+from emulators.trace.events import Observer, RawEvent, as_event
 
-Values = dict[str, Any]
+VariableValues = dict[str, Any]
 """The values of the separated variables, by their names."""
 _USE_MESSAGES = "devices share no memory: send the data in a message"
 
@@ -54,7 +54,7 @@ class SeparateMemory(Observer):
         self._set_up = [variable for variable in variables if variable.short_name in of_factory]
         self._variables = [variable for variable in variables if variable not in self._set_up]
         self._initial = _values_of(self._variables)
-        self._of_device: dict[int, Values] = {}
+        self._of_device: dict[int, VariableValues] = {}
         self._current: int | None = None
         self._crashed: set[int | None] = set()
         self._remote_devices: Memo = {}
@@ -82,11 +82,11 @@ class SeparateMemory(Observer):
 
     def on_crash(self, event: RawEvent) -> None:
         """Note that a device has lost its memory. Checks may still read it until it restarts."""
-        self._crashed.add(named(event).device)
+        self._crashed.add(as_event(event).device)
 
     def on_send(self, event: RawEvent) -> None:
         """Fail a device that sends a function through which others could reach its memory."""
-        envelope = named(event).envelope
+        envelope = as_event(event).envelope
         for name, value in envelope.fields.items():
             if captures_state(value) and f"{envelope.cls.__name__}.{name}" in self._names:
                 problem = f"the field {name!r} holds a function that refers to the sender's memory"
@@ -98,7 +98,9 @@ class SeparateMemory(Observer):
         if not isinstance(owner, Port):
             self._switch(None)
             return
-        if owner.index in self._crashed and self._scheduler.task() is None:  # it is being rebuilt
+        if (
+            owner.index in self._crashed and self._scheduler.current_task() is None
+        ):  # it is being rebuilt
             self._switch(None)
             self._crashed.remove(owner.index)
             del self._of_device[owner.index]
@@ -196,7 +198,7 @@ class _RemoteDevice:
         raise StudentError(f"it sets {name!r} of device {int(self.index)}", _USE_MESSAGES)
 
 
-def _find(names: Collection[str], program: ProgramVariables) -> list[Variable]:
+def _find(names: Collection[str], program: ProgramVariables) -> list[ProgramVariable]:
     variables = []
     for name in dict.fromkeys(names):
         variable = program.find(name)
@@ -207,15 +209,15 @@ def _find(names: Collection[str], program: ProgramVariables) -> list[Variable]:
     return variables
 
 
-def _values_of(variables: Sequence[Variable]) -> Values:
+def _values_of(variables: Sequence[ProgramVariable]) -> VariableValues:
     return {variable.name: variable.get() for variable in variables}
 
 
-def _copies(values: Values, memo: Memo) -> Values:
+def _copies(values: VariableValues, memo: Memo) -> VariableValues:
     return {name: private_copy(value, memo) for name, value in values.items()}
 
 
-def _constants(program: ProgramVariables, separated: Sequence[Variable]) -> Memo:
+def _constants(program: ProgramVariables, separated: Sequence[ProgramVariable]) -> Memo:
     """Return a memo that keeps objects such as ``LEADER = Role()`` from being copied.
 
     A copy would no longer be equal to the constant.

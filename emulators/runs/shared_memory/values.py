@@ -13,7 +13,7 @@ from types import FunctionType, MethodType, ModuleType, SimpleNamespace
 from typing import Any
 
 from emulators.inspection.attributes import (
-    IMMUTABLE,
+    IMMUTABLE_TYPES,
     attributes_of,
     is_written_in_python,
     set_attributes,
@@ -33,7 +33,7 @@ _SIZE_OF_OBJECT = 50
 """Looking at any other object takes about as long as comparing this many items."""
 
 
-class Snapshot:
+class MutableStateSnapshot:
     """The state of all mutable objects that a value consists of."""
 
     def __init__(self, value: Any) -> None:
@@ -48,7 +48,7 @@ class Snapshot:
         pending = [value]
         while pending:
             part = pending.pop()
-            if type(part) in IMMUTABLE or id(part) in seen:
+            if type(part) in IMMUTABLE_TYPES or id(part) in seen:
                 continue
             seen.add(id(part))
             if isinstance(part, (tuple, frozenset)):
@@ -120,7 +120,7 @@ def private_copy(value: Any, memo: Memo) -> Any:
     """
     if id(value) in memo:
         return memo[id(value)]
-    if type(value) in IMMUTABLE or type(value) is object or _is_machinery(value):
+    if type(value) in IMMUTABLE_TYPES or type(value) is object or _is_machinery(value):
         return value
     if type(value) in (tuple, frozenset):
         return type(value)(private_copy(item, memo) for item in value)
@@ -176,4 +176,4 @@ def captures_state(value: object) -> bool:
             captured.append(cell.cell_contents)
         except ValueError:
             continue
-    return Snapshot(tuple(captured)).size > 0
+    return MutableStateSnapshot(tuple(captured)).size > 0

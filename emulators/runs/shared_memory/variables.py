@@ -23,7 +23,7 @@ MISSING = object()
 
 
 @dataclass
-class Variable:
+class ProgramVariable:
     """A place that holds a value. `file` is the program's file in which it is used."""
 
     name: str
@@ -44,7 +44,7 @@ class Variable:
 
 
 @dataclass
-class Attribute(Variable):
+class AttributeVariable(ProgramVariable):
     """An attribute of a module, a class or a function."""
 
     holder: Any
@@ -63,7 +63,7 @@ class Attribute(Variable):
 
 
 @dataclass
-class DefaultArgument(Variable):
+class DefaultArgument(ProgramVariable):
     """The default of a parameter. `key` is its position, or its name if it is keyword-only."""
 
     function: Any
@@ -86,7 +86,7 @@ class DefaultArgument(Variable):
 
 
 @dataclass
-class ClosureVariable(Variable):
+class ClosureVariable(ProgramVariable):
     """A variable of an enclosing function that has already returned."""
 
     cell: CellType
@@ -117,8 +117,8 @@ class _Holder:
     is_imported: bool
     first_attributes: frozenset[str]
 
-    def variable(self, attribute: str) -> Attribute:
-        return Attribute(self.prefix + attribute, self.file, self.value, attribute)
+    def variable(self, attribute: str) -> AttributeVariable:
+        return AttributeVariable(self.prefix + attribute, self.file, self.value, attribute)
 
 
 class ProgramVariables:
@@ -130,7 +130,7 @@ class ProgramVariables:
 
     def __init__(self, loader: Loader) -> None:
         modules = loader.modules()
-        self.existing: list[Variable] = []
+        self.existing: list[ProgramVariable] = []
         self.assigned_names: set[str] = set()
         self._module_names = {module.__name__ for module in modules}
         self._files = {module.__file__ for module in modules}
@@ -146,7 +146,7 @@ class ProgramVariables:
         for prefix, file, value in self._imported:
             self._add_imported_holder(prefix, file, value)
 
-    def created(self) -> Iterator[Variable]:
+    def created(self) -> Iterator[ProgramVariable]:
         """Return the variables that have come into being since the program was loaded."""
         for holder in self._holders:
             attributes = vars(holder.value)
@@ -157,7 +157,7 @@ class ProgramVariables:
                 if is_of_program and _is_variable(name, attributes[name]):
                     yield holder.variable(name)
 
-    def find(self, name: str) -> Variable | None:
+    def find(self, name: str) -> ProgramVariable | None:
         """Return the variable with this name, even if the program has yet to create it."""
         for variable in self.existing:
             if variable.name == name:
@@ -208,7 +208,7 @@ class ProgramVariables:
             return
         file = code.co_filename
         self._add_holder(f"{name}.", file, function)
-        variables: list[Variable] = []
+        variables: list[ProgramVariable] = []
         defaults = function.__defaults__ or ()
         parameters = code.co_varnames[code.co_argcount - len(defaults) : code.co_argcount]
         for position, parameter in enumerate(parameters):

@@ -6,10 +6,10 @@ import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from emulators.base.input_limits import check_digits, literal
+from emulators.base.input_limits import check_digits, parse_literal
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.network.actions import LINK, Action
-from emulators.trace.console_and_log_files import groups_as_text
+from emulators.network.actions import LINK_BASE, Action
+from emulators.trace.console_and_log_files import format_groups
 
 _Parts = dict[str, Any]
 """The subject and the details of an action."""
@@ -23,17 +23,17 @@ _PHRASES = {
 }
 
 
-class Syntax(NamedTuple):
-    """How an action is typed: its `word`, and what it `takes`, in brackets what may be left out.
+class ActionSyntax(NamedTuple):
+    """How an action is typed: its `word`, and what it `usage`, in brackets what may be left out.
 
     `read` gets the further words, and raises `ValueError` if they do not fit.
     """
 
-    word: str
-    takes: str
-    does: str
+    keyword: str
+    usage: str
+    description: str
     example: str
-    read: Callable[[list[str]], _Parts]
+    parse: Callable[[list[str]], _Parts]
 
 
 def _number(word: str) -> int:
@@ -105,14 +105,14 @@ def _cut(words: list[str]) -> _Parts:
     if len(group) != 2:
         raise UsageError("cut takes the two ends of a link, or groups, as in: cut 0 1 | 2")
     one, other = group
-    if "seconds" in parts or other >= LINK:
+    if "seconds" in parts or other >= LINK_BASE:
         return parts | {"groups": [[one], [other]]}
-    return {"subject": one * LINK + other}
+    return {"subject": one * LINK_BASE + other}
 
 
 def _value(word: str) -> Any:
     """Read a value of Python; any other word is a text."""
-    return literal(word, word, "the action")
+    return parse_literal(word, word, "the action")
 
 
 def _change(words: list[str]) -> _Parts:
@@ -138,83 +138,83 @@ def _move(words: list[str]) -> _Parts:
 
 
 # fmt: off
-SYNTAX = {syntax.word: syntax for syntax in (
-    Syntax("pick", "N", "deliver message N next", "pick 5", _subject),
-    Syntax("lose", "N or RULE", (
+ACTION_SYNTAX = {syntax.keyword: syntax for syntax in (
+    ActionSyntax("pick", "N", "deliver message N next", "pick 5", _subject),
+    ActionSyntax("lose", "N or RULE", (
         "drop message N, or all future messages that match a rule such as `all`, `Vote to 2` or "
         "`from 0 to 1`"
     ),
            "lose from 0 to 1", _lasting(_messages)),
-    Syntax("drop", "N", "the same as `lose N`", "drop 5", _subject),
-    Syntax("hold", "N or RULE", (
+    ActionSyntax("drop", "N", "the same as `lose N`", "drop 5", _subject),
+    ActionSyntax("hold", "N or RULE", (
         "hold back message N, or all future messages that match a rule; add `for 0.5` to end the "
         "hold after 0.5 virtual seconds"
     ),
            "hold all for 0.5", _lasting(_messages)),
-    Syntax("release", "[N]", (
+    ActionSyntax("release", "[N]", (
         "release held message N; without N, release all held messages and cancel all `hold` rules"
     ), "release 5",
            lambda words: _message(words) if words else {}),
-    Syntax("delay", "N", (
+    ActionSyntax("delay", "N", (
         "deliver message N in the next round (sync), or after all other messages in transit "
         "(async)"
     ), "delay 5", _subject),
-    Syntax("duplicate", "N", (
+    ActionSyntax("duplicate", "N", (
         "deliver message N twice; it must still be in transit"
     ), "duplicate 5", _subject),
-    Syntax("repeat", "N", (
+    ActionSyntax("repeat", "N", (
         "send a copy of message N, no matter how long ago it was sent"
     ), "repeat 5", _subject),
-    Syntax("change", "N FIELD VALUE", (
+    ActionSyntax("change", "N FIELD VALUE", (
         "set a field of message N; for a nested value, use a dotted path such as `entries.0.term`"
     ), "change 5 term 3", _change),
-    Syntax("crash", "D", (
+    ActionSyntax("crash", "D", (
         "crash device D; messages sent to it are lost. Add `for 0.5` to restart the device after "
         "0.5 virtual seconds"
     ),
            "crash 2", _lasting(_subject)),
-    Syntax("restart", "D", (
+    ActionSyntax("restart", "D", (
         "restart device D; if it is running, it crashes first, but no messages are lost"
     ), "restart 2", _subject),
-    Syntax("pause", "D", (
+    ActionSyntax("pause", "D", (
         "pause device D; messages sent to it are not lost"
     ), "pause 2", _lasting(_subject)),
-    Syntax("resume", "D", "resume device D after a pause", "resume 2", _subject),
-    Syntax("cut", "A B", (
+    ActionSyntax("resume", "D", "resume device D after a pause", "resume 2", _subject),
+    ActionSyntax("cut", "A B", (
         "cut the link between devices A and B, or restore it if it is already cut; like "
         "`partition`, it also accepts groups"
     ), "cut 0 2", _cut),
-    Syntax("partition", "GROUPS", (
+    ActionSyntax("partition", "GROUPS", (
         "drop all messages between groups of devices, such as `0 1 | 2 3 4`; an unlisted device "
         "can still reach all the others"
     ), "partition 0 1 | 2", _lasting(_groups)),
-    Syntax("isolate", "DEVICES", (
+    ActionSyntax("isolate", "DEVICES", (
         "cut these devices off from all the others"
     ), "isolate 2", _lasting(_group)),
-    Syntax("move", "D to E", (
+    ActionSyntax("move", "D to E", (
         "move device D to the same side of the partition as device E"
     ), "move 3 to 1", _move),
-    Syntax("heal", "", (
+    ActionSyntax("heal", "", (
         "heal all partitions, cancel all rules, and release all held messages"
     ), "heal", _nothing),
-    Syntax("timeout", "D", (
+    ActionSyntax("timeout", "D", (
         "make device D time out: only its clock advances, until the device acts"
     ), "timeout 2",
            _subject),
-    Syntax("request", "D NAME [VALUES]", (
+    ActionSyntax("request", "D NAME [VALUES]", (
         "send device D one of the requests that its lecture defines"
     ),
            "request 1 submit X", _request),
-    Syntax("live", "", (
+    ActionSyntax("live", "", (
         "turn off the automatic clients, so that the run waits for your requests and does not end"
     ), "live",
            _nothing),
-    Syntax("end", "", "let a live run finish", "end", _nothing),
-    Syntax("cue", "D METHOD [VALUES]", (
+    ActionSyntax("end", "", "let a live run finish", "end", _nothing),
+    ActionSyntax("cue", "D METHOD [VALUES]", (
         "make device D call one of its public methods, as a separate task"
     ), "cue 0 submit 'A'",
            _cue),
-    Syntax("swap", "", "switch from sync to async, or back", "swap", _nothing),
+    ActionSyntax("swap", "", "switch from sync to async, or back", "swap", _nothing),
 )}
 # fmt: on
 
@@ -223,31 +223,31 @@ def parse_action(line: str, step: int = 0) -> Action:
     """Return the action that a typed line asks for after some steps. Raises `UsageError`."""
     check_digits(line, "the action")
     word, *words = _WORD.findall(line) or [""]
-    syntax = SYNTAX.get(word.lower())
+    syntax = ACTION_SYNTAX.get(word.lower())
     if syntax is None:
-        hint = closest_match(word, SYNTAX)
-        meant = f"did you mean {hint}?" if hint else f"choose from {', '.join(SYNTAX)}"
+        hint = closest_match(word, ACTION_SYNTAX)
+        meant = f"did you mean {hint}?" if hint else f"choose from {', '.join(ACTION_SYNTAX)}"
         raise UsageError(f"there is no action {word!r}; {meant}")
     try:
-        parts = syntax.read(words)
+        parts = syntax.parse(words)
     except ValueError:
-        is_number = syntax.takes in ("N", "[N]", "D", "A B")
-        takes = "a number" if is_number else syntax.takes or "no argument"
-        raise UsageError(f"{syntax.word} takes {takes}, as in: {syntax.example}") from None
-    return Action.asked_for(step, syntax.word, **parts)
+        is_number = syntax.usage in ("N", "[N]", "D", "A B")
+        takes = "a number" if is_number else syntax.usage or "no argument"
+        raise UsageError(f"{syntax.keyword} takes {takes}, as in: {syntax.example}") from None
+    return Action.create(step, syntax.keyword, **parts)
 
 
 def describe_action(action: Action) -> str:
     """Return an action in a few words, such as ``crash device 2``."""
     kind, subject = action.kind, action.subject
     if kind == "cut":
-        return "link {} – {}".format(*divmod(subject, LINK))
+        return "link {} – {}".format(*divmod(subject, LINK_BASE))
     if kind == "request":
         return " ".join([f"ask device {subject}:", action.method, *map(str, action.arguments)])
     if kind in _PHRASES:
         return _PHRASES[kind].format(subject, action.destination)
     if kind == "partition":
-        groups = groups_as_text([[*group] for group in action.groups])
+        groups = format_groups([[*group] for group in action.groups])
         words = f"{'partition' if action.groups[1:] else 'isolate'} {groups}"
     elif kind in ("crash", "restart", "pause", "resume", "cue"):
         words = f"{kind} device {subject}"

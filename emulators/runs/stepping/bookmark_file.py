@@ -16,9 +16,9 @@ import msgspec
 
 from emulators.base.usage_error import UsageError
 from emulators.network.actions import Action
-from emulators.runs.stepping.bookmarks import Bookmark, Way
+from emulators.runs.stepping.bookmarks import Bookmark, BranchLike
 from emulators.trace.header_shape import StoredAction
-from emulators.trace.recording import Recorded, first_line
+from emulators.trace.recording import Recorded, read_header_line
 
 _Count = Annotated[int, msgspec.Meta(ge=0)]
 
@@ -36,7 +36,7 @@ class _Keys(msgspec.Struct):
     story: bytes = b""
 
 
-class Bookmarked(NamedTuple):
+class BookmarkedRecording(NamedTuple):
     """What a recording has for a presentation, with the seed and the actions of its own branch."""
 
     seed: int
@@ -45,37 +45,42 @@ class Bookmarked(NamedTuple):
     story: bytes = b""
 
 
-def with_bookmarks(header: bytes, way: Way, bookmarks: Iterable[Bookmark], story: bytes) -> bytes:
+def add_bookmarks_to_header(
+    header: bytes, way: BranchLike, bookmarks: Iterable[Bookmark], story: bytes
+) -> bytes:
     """Return the first line of the recording of a branch, with bookmarks and a story added."""
     keys = _Keys([_stored(bookmark, way) for bookmark in bookmarks], story)
     return header.rstrip().removesuffix(b"}") + b"," + msgspec.json.encode(keys)[1:] + b"\n"
 
 
-def _stored(bookmark: Bookmark, way: Way) -> _Stored:
+def _stored(bookmark: Bookmark, way: BranchLike) -> _Stored:
     stored = _Stored(bookmark.step, bookmark.text, bookmark.answer)
     if not bookmark.is_on(way):
-        stored.seed, stored.actions = bookmark.seed, [action.plain() for action in bookmark.actions]
+        stored.seed, stored.actions = (
+            bookmark.seed,
+            [action.to_json() for action in bookmark.actions],
+        )
     return stored
 
 
-def read_bookmarks(path: Path) -> Bookmarked:
+def read_bookmarks(path: Path) -> BookmarkedRecording:
     """Return the bookmarks and the story of a recording. Raises `UsageError`."""
     with contextlib.closing(Recorded(path)) as recorded, path.open("rb") as file:
-        header, line = recorded.header, first_line(file).removeprefix(BOM_UTF8)
-    own = Bookmarked(header.seed, tuple(map(Action.parse, header.actions)))
+        header, line = recorded.header, read_header_line(file).removeprefix(BOM_UTF8)
+    own = BookmarkedRecording(header.seed, tuple(map(Action.parse, header.actions)))
     try:
         keys = msgspec.json.decode(line, type=_Keys)
         bookmarks = tuple(_read(stored, own) for stored in keys.bookmarks)
     except (msgspec.MsgspecError, UsageError, UnicodeDecodeError) as error:
         words = " ".join(str(error).replace("`$.", "`").split())
         raise UsageError(f"{path}, line 1 is damaged: {words[:1].lower()}{words[1:]}") from None
-    if len({bookmark.place for bookmark in bookmarks}) < len(bookmarks):
+    if len({bookmark.without_caption for bookmark in bookmarks}) < len(bookmarks):
         raise UsageError(f"{path}, line 1: a step has two bookmarks; merge them into one")
     return own._replace(bookmarks=bookmarks, story=keys.story)
 
 
-def _read(stored: _Stored, way: Bookmarked) -> Bookmark:
+def _read(stored: _Stored, way: BookmarkedRecording) -> Bookmark:
     if stored.seed is not None:
         msgspec.convert(stored.actions, list[StoredAction])
-        way = Bookmarked(stored.seed, tuple(map(Action.parse, stored.actions)))
-    return Bookmark.at(way, stored.step).saying(stored.text, stored.answer)
+        way = BookmarkedRecording(stored.seed, tuple(map(Action.parse, stored.actions)))
+    return Bookmark.at(way, stored.step).with_caption(stored.text, stored.answer)

@@ -12,25 +12,25 @@ from emulators.base.usage_error import closest_match
 from emulators.inspection.attributes import variables_of
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
-from emulators.runs.stepping.condition_expressions import MISSING, Evaluation, Expression
+from emulators.runs.stepping.condition_expressions import MISSING, ConditionExpression, Evaluation
 from emulators.trace.events import Envelope, Event
 
 if TYPE_CHECKING:
     from emulators.simulation.stepping_emulator import SteppingEmulator
 
 
-Source = Callable[["SteppingEmulator", "Event | None"], Any]
+NameResolver = Callable[["SteppingEmulator", "Event | None"], Any]
 """What a name stands for at an event of a run."""
 
 
-def violated(emulator: SteppingEmulator) -> list[str]:
+def violated_property_names(emulator: SteppingEmulator) -> list[str]:
     """Return the names of the properties that the run has violated so far."""
     if emulator.ended:
-        emulator.judge()
+        emulator.run_final_checks()
     return [one.name for one in emulator.properties if one.violation is not None]
 
 
-def _of_envelope(name: str) -> Source:
+def _of_envelope(name: str) -> NameResolver:
     def read(emulator: SteppingEmulator, event: Event | None) -> Any:
         envelope = event.envelope if event is not None else None
         return MISSING if envelope is None else getattr(envelope, name)
@@ -38,7 +38,7 @@ def _of_envelope(name: str) -> Source:
     return read
 
 
-NAMES: dict[str, Source] = {
+CONDITION_NAMES: dict[str, NameResolver] = {
     "device": lambda emulator, event: {device._id: device for device in emulator.devices},
     "devices": lambda emulator, event: emulator.devices,
     "event": lambda emulator, event: event,
@@ -50,13 +50,13 @@ NAMES: dict[str, Source] = {
     "sender": _of_envelope("sender"),
     "step": lambda emulator, event: emulator.steps,
     "time": lambda emulator, event: seconds(emulator.scheduler.now),
-    "violated": lambda emulator, event: violated(emulator),
+    "violated": lambda emulator, event: violated_property_names(emulator),
 }
 """The names of conditions."""
 
-MOMENTARY = frozenset({"event", "kind", "message", "receiver", "sender"})
+EVENT_NAMES = frozenset({"event", "kind", "message", "receiver", "sender"})
 """Names that speak of the last message, not of a state that lasts."""
-EXAMPLE = "as in: device[2].leader == 2, round >= 5, message.type == 'Vote'"
+CONDITION_EXAMPLES = "as in: device[2].leader == 2, round >= 5, message.type == 'Vote'"
 
 _PHRASES = (
     (re.compile(r"round\s+(\d+)"), "round >= {}"),
@@ -71,14 +71,14 @@ _PHRASES = (
 _WORDS = re.compile(r"[^\W\d_]+(?:[ _-][^\W\d_]+)*")
 
 
-def mark_named(text: str) -> str:
+def parse_mark_name(text: str) -> str:
     """Return the role or mark that a condition of bare words asks for, or an empty text.
 
     Only the picture knows marks, so `parse_condition` does not take such a condition.
     """
     text = " ".join(text.split())
     first = text.partition(" ")[0]
-    has_meaning = first in NAMES or keyword.iskeyword(first)
+    has_meaning = first in CONDITION_NAMES or keyword.iskeyword(first)
     has_meaning |= any(phrase.fullmatch(text) for phrase, _ in _PHRASES)
     return text.lower() if _WORDS.fullmatch(text) and not has_meaning else ""
 
@@ -86,14 +86,14 @@ def mark_named(text: str) -> str:
 class BreakCondition:
     """Condition that is evaluated after each event; its errors do not stop the run.
 
-    `trouble` says what kept it from being worked out: None < 3, an attribute that nobody has. After
-    trouble that costs too much it is `broken` and always holds, so that the run stops.
+    `describe_error` says what kept it from being worked out: None < 3, an attribute that nobody has. After
+    trouble that costs too much it is `is_broken` and always holds, so that the run stops.
     """
 
-    def __init__(self, text: str, expression: Expression) -> None:
+    def __init__(self, text: str, expression: ConditionExpression) -> None:
         self.text = text
-        self.momentary = bool(expression.names & MOMENTARY)
-        self.broken = False
+        self.depends_on_event = bool(expression.names & EVENT_NAMES)
+        self.is_broken = False
         self._expression = expression
         self._trouble = ""
         self._found: set[str] = set()
@@ -101,19 +101,19 @@ class BreakCondition:
 
     def __call__(self, emulator: SteppingEmulator, event: Event | None) -> bool:
         """Evaluate the condition; return whether it is true now."""
-        if self.broken:
+        if self.is_broken:
             return True
         moment = Evaluation({name: self._source(name, emulator, event) for name in self._names})
         try:
-            value = self._expression.read(moment)
+            value = self._expression.evaluate(moment)
             holds = value is not MISSING and bool(value)
         except (Exception, SystemExit, Unresponsive) as error:
-            self.broken = isinstance(error, (moment.TooMuch, Unresponsive))
-            moment.trouble = moment.trouble or describe(error)
-            holds = self.broken
-        self._trouble = moment.trouble
-        self._found |= moment.found
-        self._unknown |= moment.unknown
+            self.is_broken = isinstance(error, (moment.TooMuch, Unresponsive))
+            moment.error = moment.error or describe(error)
+            holds = self.is_broken
+        self._trouble = moment.error
+        self._found |= moment.found_attributes
+        self._unknown |= moment.unknown_attributes
         return holds
 
     @property
@@ -121,19 +121,19 @@ class BreakCondition:
         return self._expression.names
 
     def _source(self, name: str, emulator: SteppingEmulator, event: Event | None) -> Any:
-        return lambda: NAMES[name](emulator, event)
+        return lambda: CONDITION_NAMES[name](emulator, event)
 
-    def check(self, emulator: SteppingEmulator) -> None:
+    def validate(self, emulator: SteppingEmulator) -> None:
         """Raise `UsageError` for a device, message type or attribute that the run cannot have."""
         known = emulator.ids
-        for index in self._expression.indices:
+        for index in self._expression.device_indices:
             if index not in known:
                 raise UsageError(
                     f"the condition {self.text}: there is no device {index!r}; the devices are 0 "
                     f"to {len(known) - 1}"
                 )
         messages = {one.__name__: one for one in _subclasses(MessageStub)}
-        for name in self._expression.types - set(messages):
+        for name in self._expression.message_types - set(messages):
             hint = closest_match(name, messages)
             meant = f"did you mean {hint}?" if hint else f"choose from {', '.join(messages)}"
             raise UsageError(f"the condition {self.text}: no message is of type {name!r}; {meant}")
@@ -147,7 +147,7 @@ class BreakCondition:
                     f"did you mean {hint.lstrip('_')}?"
                 )
 
-    def trouble(self, emulator: SteppingEmulator) -> str:
+    def describe_error(self, emulator: SteppingEmulator) -> str:
         """Return an error if the condition could not be evaluated, or an empty text."""
         for name in sorted(self._unknown - self._found):
             hint = closest_match(name, _attributes(emulator))
@@ -184,14 +184,16 @@ def _attributes(emulator: SteppingEmulator) -> list[str]:
     return list(names)
 
 
-def parse_condition(text: str, names: Mapping[str, Source] = NAMES) -> BreakCondition:
+def parse_condition(
+    text: str, names: Mapping[str, NameResolver] = CONDITION_NAMES
+) -> BreakCondition:
     """Parse a condition that was typed in one line. Raises `UsageError` for a mistake."""
     text = text.strip()
     if not text:
-        raise UsageError(f"a condition is missing, {EXAMPLE}")
+        raise UsageError(f"a condition is missing, {CONDITION_EXAMPLES}")
     full = text
     for phrase, meaning in _PHRASES:
         match = phrase.fullmatch(text)
         if match is not None and text not in ("True", "False", "None"):
             full = meaning.format(match[1])
-    return BreakCondition(text, Expression(full, names))
+    return BreakCondition(text, ConditionExpression(full, names))

@@ -16,7 +16,7 @@ from typing import Any
 from emulators.base.errors import StudentError, UsageError, describe
 from emulators.base.usage_error import closest_match
 from emulators.Device import Device, WorkerDevice
-from emulators.inspection.attributes import UNKNOWN, attribute_of, class_attribute
+from emulators.inspection.attributes import UNKNOWN, class_attribute, get_static_attribute
 from emulators.inspection.source import parse_expression
 from emulators.MessageStub import MessageStub
 
@@ -32,7 +32,7 @@ class _Missing:
 MISSING: Any = _Missing()
 """What is not known: an attribute that is not there yet, a comparison that cannot be made."""
 
-HIDDEN = frozenset({"medium", "_medium", "_emulator"})
+FORBIDDEN_ATTRIBUTES = frozenset({"medium", "_medium", "_emulator"})
 _OWN = {"index": "_id", "number_of_devices": "_number_of_devices", "has_work": "_has_work"}
 _FRAMEWORK = (Device, WorkerDevice)
 
@@ -44,7 +44,7 @@ class _ReadOnlyView:
         object.__setattr__(self, "_viewed_device", device)
 
     def __getattr__(self, name: str) -> Any:
-        value = MISSING if name in HIDDEN else _of_device(self._viewed_device, name)
+        value = MISSING if name in FORBIDDEN_ATTRIBUTES else _of_device(self._viewed_device, name)
         if value is MISSING:
             raise AttributeError(f"a condition cannot look at {name!r}")
         return value
@@ -53,7 +53,7 @@ class _ReadOnlyView:
         raise AttributeError("a condition cannot change anything")
 
 
-def attribute(owner: Any, name: str) -> Any:
+def read_attribute(owner: Any, name: str) -> Any:
     """Return an attribute of an object, or `MISSING`; `leader` also finds `_leader`."""
     read = _of_device if isinstance(owner, Device) else _of_other
     value = read(owner, name)
@@ -66,7 +66,7 @@ def _of_device(device: Device, name: str) -> Any:
         if any(vars(cls).get(name) is static for cls in _FRAMEWORK) or name in _OWN:
             return getattr(device, _OWN.get(name, name), MISSING)
         return static.fget(_ReadOnlyView(device)) if static.fget is not None else MISSING
-    value = UNKNOWN if name == "medium" else attribute_of(device, name)
+    value = UNKNOWN if name == "medium" else get_static_attribute(device, name)
     return MISSING if value is UNKNOWN or (callable(static) and callable(value)) else value
 
 
@@ -76,7 +76,7 @@ def _of_other(owner: Any, name: str) -> Any:
     return getattr(owner, name, MISSING)
 
 
-def item(owner: Any, key: Any) -> Any:
+def read_item(owner: Any, key: Any) -> Any:
     """Return an item of a dictionary or a sequence, or `MISSING`."""
     if owner is MISSING or key is MISSING:
         return MISSING
@@ -87,7 +87,7 @@ def item(owner: Any, key: Any) -> Any:
     raise StudentError(f"a {type(owner).__name__} has no items to look at")
 
 
-def collection(value: Any) -> Any:
+def require_collection(value: Any) -> Any:
     """Return a value if it is a collection that can be iterated again; else raise
     `StudentError`.
     """
@@ -98,7 +98,7 @@ def collection(value: Any) -> Any:
     return value
 
 
-def comparable(left: Any, right: Any) -> tuple[Any, Any]:
+def make_comparable(left: Any, right: Any) -> tuple[Any, Any]:
     """Replace an enum member by its name if it is compared with text: ``state == 'WANTED'``."""
     if isinstance(left, Enum) and isinstance(right, str) and not isinstance(left, str):
         return left.name, right
@@ -132,8 +132,8 @@ _COMPARISONS: dict[type, Callable[[Any, Any], Any]] = {
     ast.GtE: operator.ge,
     ast.Is: operator.is_,
     ast.IsNot: operator.is_not,
-    ast.In: lambda one, other: one in collection(other),
-    ast.NotIn: lambda one, other: one not in collection(other),
+    ast.In: lambda one, other: one in require_collection(other),
+    ast.NotIn: lambda one, other: one not in require_collection(other),
 }
 _CALCULATIONS: dict[type, Callable[[Any, Any], Any]] = {
     ast.Add: operator.add,
@@ -154,13 +154,13 @@ class Evaluation:
     def __init__(self, sources: Mapping[str, Callable[[], Any]]) -> None:
         self._sources = sources
         self.values: dict[str, Any] = {}
-        self.trouble = ""
-        self.missing = False
-        self.found: set[str] = set()
-        self.unknown: set[str] = set()
+        self.error = ""
+        self.has_missing_value = False
+        self.found_attributes: set[str] = set()
+        self.unknown_attributes: set[str] = set()
         self._work = 0
 
-    def work(self) -> None:
+    def count_step(self) -> None:
         """Count one step of the evaluation; raise `TooMuch` above the limit."""
         self._work += 1
         if self._work > _MOST_WORK:
@@ -173,14 +173,14 @@ class Evaluation:
         return self.values[name]
 
 
-Part = Callable[[Evaluation], Any]
+Evaluator = Callable[[Evaluation], Any]
 
 
-class Expression:
+class ConditionExpression:
     """Parsed expression of a condition. Raises `UsageError` for code that is not allowed in one.
 
-    `names` are those it uses, `attributes` those it asks of anything, `indices` the devices it
-    names by a number, `types` the types of messages.
+    `names` are those it uses, `attributes` those it asks of anything, `device_indices` the devices it
+    names by a number, `message_types` the types of messages.
     """
 
     def __init__(self, text: str, names: Mapping[str, Any]) -> None:
@@ -188,10 +188,10 @@ class Expression:
         self._known = names
         self.names: set[str] = set()
         self.attributes: set[str] = set()
-        self.indices: set[Any] = set()
-        self.types: set[str] = set()
+        self.device_indices: set[Any] = set()
+        self.message_types: set[str] = set()
         try:
-            self.read = self._part(_parsed(text), frozenset())
+            self.evaluate = self._part(_parsed(text), frozenset())
         except RecursionError:
             raise UsageError("the condition is nested too deeply") from None
 
@@ -200,7 +200,7 @@ class Expression:
         meant = f" (did you mean {hint}?)" if hint else ""
         return UsageError(f"the condition {self._text}, column {column}: {problem}{meant}")
 
-    def _part(self, node: ast.expr, bound: frozenset[str]) -> Part:
+    def _part(self, node: ast.expr, bound: frozenset[str]) -> Evaluator:
         make = _MAKERS.get(type(node))
         if make is None:
             what = _WORDS.get(type(node), f"{type(node).__name__} is")
@@ -208,26 +208,26 @@ class Expression:
         part = make(self, node, bound)
 
         def read(moment: Evaluation) -> Any:
-            moment.work()
+            moment.count_step()
             try:
                 value = part(moment)
             except Evaluation.TooMuch:
                 raise
             except (Exception, SystemExit) as error:
-                moment.trouble = moment.trouble or describe(error)
+                moment.error = moment.error or describe(error)
                 value = MISSING
-            moment.missing |= value is MISSING
+            moment.has_missing_value |= value is MISSING
             return value
 
         return read
 
-    def _constant(self, node: ast.Constant, bound: frozenset[str]) -> Part:
+    def _constant(self, node: ast.Constant, bound: frozenset[str]) -> Evaluator:
         value = node.value
         if not isinstance(value, (bool, int, float, str, type(None))):
             raise self._refuse(node, f"{ast.unparse(node)} is neither a number nor a string")
         return lambda moment: value
 
-    def _name(self, node: ast.Name, bound: frozenset[str]) -> Part:
+    def _name(self, node: ast.Name, bound: frozenset[str]) -> Evaluator:
         name = node.id
         if name in bound:
             return lambda moment: moment.values[name]
@@ -240,11 +240,11 @@ class Expression:
         self.names.add(name)
         return lambda moment: moment.value(name)
 
-    def _attribute(self, node: ast.Attribute, bound: frozenset[str]) -> Part:
+    def _attribute(self, node: ast.Attribute, bound: frozenset[str]) -> Evaluator:
         name = node.attr
         if name.startswith("__"):
             raise self._refuse(node, f"the attribute {name!r} is not allowed")
-        if name in HIDDEN:
+        if name in FORBIDDEN_ATTRIBUTES:
             raise self._refuse(node, "a condition cannot use the medium")
         owner = self._part(node.value, bound)
         self.attributes.add(name)
@@ -253,31 +253,31 @@ class Expression:
             value = owner(moment)
             if value is MISSING:
                 return MISSING
-            found = attribute(value, name)
-            (moment.unknown if found is MISSING else moment.found).add(name)
+            found = read_attribute(value, name)
+            (moment.unknown_attributes if found is MISSING else moment.found_attributes).add(name)
             return found
 
         return read
 
-    def _subscript(self, node: ast.Subscript, bound: frozenset[str]) -> Part:
+    def _subscript(self, node: ast.Subscript, bound: frozenset[str]) -> Evaluator:
         if isinstance(node.slice, ast.Slice):
             raise self._refuse(node, f"a slice is not allowed; {_ALLOWED}")
         owner, key = self._part(node.value, bound), self._part(node.slice, bound)
         if isinstance(node.value, ast.Name) and node.value.id == "device":
             self._note_index(node.slice)
-        return lambda moment: item(owner(moment), key(moment))
+        return lambda moment: read_item(owner(moment), key(moment))
 
     def _note_index(self, node: ast.expr) -> None:
         if isinstance(node, ast.UnaryOp) and isinstance(node.operand, ast.Constant):
-            self.indices.add(f"-{node.operand.value!r}")
+            self.device_indices.add(f"-{node.operand.value!r}")
         if isinstance(node, ast.Constant):
-            self.indices.add(node.value)
+            self.device_indices.add(node.value)
 
-    def _compare(self, node: ast.Compare, bound: frozenset[str]) -> Part:
+    def _compare(self, node: ast.Compare, bound: frozenset[str]) -> Evaluator:
         terms = [self._part(term, bound) for term in (node.left, *node.comparators)]
         if ast.unparse(node.left) == "message.type":
             texts = (one.value for one in node.comparators if isinstance(one, ast.Constant))
-            self.types |= {one for one in texts if isinstance(one, str)}
+            self.message_types |= {one for one in texts if isinstance(one, str)}
         signs = [_COMPARISONS[type(sign)] for sign in node.ops]
 
         def read(moment: Evaluation) -> Any:
@@ -286,14 +286,14 @@ class Expression:
                 right = term(moment)
                 if left is MISSING or right is MISSING:
                     return MISSING
-                if not sign(*comparable(left, right)):
+                if not sign(*make_comparable(left, right)):
                     return False
                 left = right
             return True
 
         return read
 
-    def _combine(self, node: ast.BoolOp, bound: frozenset[str]) -> Part:
+    def _combine(self, node: ast.BoolOp, bound: frozenset[str]) -> Evaluator:
         terms = [self._part(term, bound) for term in node.values]
         last = isinstance(node.op, ast.Or)
 
@@ -307,7 +307,7 @@ class Expression:
 
         return read
 
-    def _unary(self, node: ast.UnaryOp, bound: frozenset[str]) -> Part:
+    def _unary(self, node: ast.UnaryOp, bound: frozenset[str]) -> Evaluator:
         if isinstance(node.op, (ast.Invert, ast.UAdd)):
             raise self._refuse(node, f"this operator is not allowed; {_ALLOWED}")
         term = self._part(node.operand, bound)
@@ -319,7 +319,7 @@ class Expression:
 
         return read
 
-    def _calculate(self, node: ast.BinOp, bound: frozenset[str]) -> Part:
+    def _calculate(self, node: ast.BinOp, bound: frozenset[str]) -> Evaluator:
         sign = _CALCULATIONS.get(type(node.op))
         if sign is None:
             raise self._refuse(node, "only + - * / // % calculate")
@@ -335,7 +335,7 @@ class Expression:
 
         return read
 
-    def _call(self, node: ast.Call, bound: frozenset[str]) -> Part:
+    def _call(self, node: ast.Call, bound: frozenset[str]) -> Evaluator:
         name = node.func.id if isinstance(node.func, ast.Name) else ""
         if name not in _FUNCTIONS:
             hint = closest_match(name, _FUNCTIONS) if name else ""
@@ -354,7 +354,7 @@ class Expression:
 
         return read
 
-    def _elements(self, node: ast.expr, bound: frozenset[str]) -> Part:
+    def _elements(self, node: ast.expr, bound: frozenset[str]) -> Evaluator:
         """Compile an argument of a function such as `any`; a generator is evaluated item by
         item.
         """
@@ -365,11 +365,11 @@ class Expression:
         def read(moment: Evaluation) -> Any:
             value = part(moment)
             simple = value is MISSING or isinstance(value, (int, float, str, type(None)))
-            return value if simple else collection(value)
+            return value if simple else require_collection(value)
 
         return read
 
-    def _loop(self, node: Any, bound: frozenset[str]) -> Part:
+    def _loop(self, node: Any, bound: frozenset[str]) -> Evaluator:
         (loop, *more) = node.generators
         if more or not isinstance(loop.target, ast.Name) or loop.is_async:
             raise self._refuse(node, "only one `for` with one name is allowed")
@@ -382,7 +382,7 @@ class Expression:
         element = self._part(node.elt, inside)
 
         def read(moment: Evaluation) -> Iterator[Any]:
-            for one in collection(items(moment)):
+            for one in require_collection(items(moment)):
                 before = moment.values.get(target, MISSING)
                 moment.values[target] = one
                 if all(condition(moment) for condition in conditions):
@@ -391,11 +391,11 @@ class Expression:
 
         return read
 
-    def _list(self, node: ast.ListComp, bound: frozenset[str]) -> Part:
+    def _list(self, node: ast.ListComp, bound: frozenset[str]) -> Evaluator:
         loop = self._loop(node, bound)
         return lambda moment: list(loop(moment))
 
-    def _several(self, node: Any, bound: frozenset[str]) -> Part:
+    def _several(self, node: Any, bound: frozenset[str]) -> Evaluator:
         terms = [self._part(term, bound) for term in node.elts]
         kind = {ast.List: list, ast.Tuple: tuple, ast.Set: set}[type(node)]
         return lambda moment: kind([term(moment) for term in terms])
@@ -430,18 +430,18 @@ _WORDS: dict[type, str] = {
     ast.Yield: "yield is",
     ast.YieldFrom: "yield is",
 }
-_MAKERS: dict[type, Callable[[Any, Any, frozenset[str]], Part]] = {
-    ast.Attribute: Expression._attribute,
-    ast.BinOp: Expression._calculate,
-    ast.BoolOp: Expression._combine,
-    ast.Call: Expression._call,
-    ast.Compare: Expression._compare,
-    ast.Constant: Expression._constant,
-    ast.List: Expression._several,
-    ast.ListComp: Expression._list,
-    ast.Name: Expression._name,
-    ast.Set: Expression._several,
-    ast.Subscript: Expression._subscript,
-    ast.Tuple: Expression._several,
-    ast.UnaryOp: Expression._unary,
+_MAKERS: dict[type, Callable[[Any, Any, frozenset[str]], Evaluator]] = {
+    ast.Attribute: ConditionExpression._attribute,
+    ast.BinOp: ConditionExpression._calculate,
+    ast.BoolOp: ConditionExpression._combine,
+    ast.Call: ConditionExpression._call,
+    ast.Compare: ConditionExpression._compare,
+    ast.Constant: ConditionExpression._constant,
+    ast.List: ConditionExpression._several,
+    ast.ListComp: ConditionExpression._list,
+    ast.Name: ConditionExpression._name,
+    ast.Set: ConditionExpression._several,
+    ast.Subscript: ConditionExpression._subscript,
+    ast.Tuple: ConditionExpression._several,
+    ast.UnaryOp: ConditionExpression._unary,
 }

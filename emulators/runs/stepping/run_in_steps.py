@@ -7,18 +7,22 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from emulators.base.errors import UsageError, shown_path
+from emulators.base.errors import UsageError, display_path
 from emulators.kernel.decisions import Seeded
 from emulators.runs.config import RunConfig, exercise_file
-from emulators.runs.loaded_run import LoadedRun, with_seed
+from emulators.runs.loaded_run import LoadedRun, ensure_seed
 from emulators.runs.prepared_run import prepared
-from emulators.runs.program import check
-from emulators.runs.recording_header import config_of, with_finding
-from emulators.runs.recording_reader import check_damage, following, read_recording
+from emulators.runs.program import validate_config
+from emulators.runs.recording_header import config_of, with_recorded_violation
+from emulators.runs.recording_reader import (
+    raise_if_damaged,
+    read_recording,
+    with_recorded_decisions,
+)
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.stdlib.loader import Program
+from emulators.stdlib.loader import ProgramCode
 from emulators.stdlib.output_capture import capture_output
-from emulators.trace.console_and_log_files import Console
+from emulators.trace.console_and_log_files import ConsolePrinter
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.network.actions import Action
@@ -31,7 +35,7 @@ class OtherProgram(UsageError):
 
     def __init__(self, recording: Path, file: Path, event: int, has_story: bool = False) -> None:
         self.problem = (
-            f"{recording} is not a run of {shown_path(str(file))}, which does something else from "
+            f"{recording} is not a run of {display_path(str(file))}, which does something else from "
             f"event {event} on"
         ) + " (the command watch plays it without its program)" * has_story
         super().__init__(
@@ -63,28 +67,30 @@ def in_steps(
     """
     from emulators.runs.stepping.stepper import Stepper
 
-    check(config)
+    validate_config(config)
     if config.operation_steps is None and not operations:
         config = replace(config, operation_steps=False)
-    config, seed = with_seed(config.in_steps())
+    config, seed = ensure_seed(config.for_stepping())
 
     def make(
-        seed: int, actions: list[Action], observers: list[object], program: Program
+        seed: int, actions: list[Action], observers: list[object], program: ProgramCode
     ) -> SteppingEmulator:
         branch = replace(config, seed=seed, actions=tuple(actions), steps=None)
         try:
-            loaded = LoadedRun(branch, branch.scheduler(branch.choices(Seeded(seed))), program)
+            loaded = LoadedRun(
+                branch, branch.create_scheduler(branch.decision_source(Seeded(seed))), program
+            )
         except UsageError:
             program.clear()  # mended, the file is read again
             raise
-        console = Console(not quiet, reports=False, operations=branch.counts_operations)
-        emulator = loaded.emulator(
+        console = ConsolePrinter(not quiet, reports=False, operations=branch.counts_operations)
+        emulator = loaded.build_emulator(
             observers, quiet=quiet, console=console, source_lines=source_lines
         )
         assert isinstance(emulator, SteppingEmulator)
         emulator.is_altered = (branch.seed, branch.actions) != (config.seed, config.actions)
         if to_limit and not emulator.is_altered:
-            emulator.looks_for_deadlock = False
+            emulator.detects_deadlock = False
         return emulator
 
     return config, Stepper(make, seed, list(config.actions))
@@ -114,7 +120,7 @@ def save_recording(config: RunConfig, stepper: Stepper, path: Path) -> None:
     """Write the present branch, as far as it was walked, as a recording that `--replay` reads."""
     saved = config_of_branch(config, stepper)
     with capture_output(), prepared(saved, quiet=True, record=path) as run:
-        run.save()
+        run.run_and_record()
 
 
 def open_recording(
@@ -136,7 +142,9 @@ def open_recording(
     with contextlib.closing(read_recording(path, exercises)) as recorded:
         saved = read_bookmarks(path)
         plain = config_of(recorded.header, exercises)
-        config = with_finding(following(replace(plain, checks=checks), recorded), recorded.header)
+        config = with_recorded_violation(
+            with_recorded_decisions(replace(plain, checks=checks), recorded), recorded.header
+        )
         if operations and not (recorded.has_operations or _acts_later(config)):
             config = replace(config, operation_steps=True)
         to_limit = recorded.ended == "limit"
@@ -154,7 +162,7 @@ def open_recording(
                 stepper.finish()
         if (event := _first_difference(stepper, recorded)) is not None:
             stepper.close()
-            check_damage(plain, recorded)
+            raise_if_damaged(plain, recorded)
             raise OtherProgram(recorded.path, exercise_file(plain), event, bool(saved.story))
     stepper.bookmarks = Bookmarks(saved.bookmarks)
     return config, stepper
@@ -168,4 +176,4 @@ def _first_difference(stepper: Stepper, recorded: Recorded) -> int | None:
     with contextlib.suppress(ReplayDivergence):
         for event in stepper.trace:
             replay.on_event(event)
-    return replay.events + 1 if replay.verdict() else None
+    return replay.matched_events + 1 if replay.finish_comparison() else None

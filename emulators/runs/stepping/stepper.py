@@ -18,13 +18,13 @@ from emulators.network.actions import Action
 from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
 from emulators.runs.stepping.breakpoints import parse_condition
-from emulators.runs.stepping.value_text import attributes
+from emulators.runs.stepping.value_text import format_attributes
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
-from emulators.stdlib.loader import Program
-from emulators.stdlib.output_capture import without_output
-from emulators.trace.events import Event, Trace, is_step
+from emulators.stdlib.loader import ProgramCode
+from emulators.stdlib.output_capture import suppress_output
+from emulators.trace.events import Event, Trace, is_step_event
 
-Maker = Callable[[int, list[Action], list[object], Program], SteppingEmulator]
+SteppingEmulatorFactory = Callable[[int, list[Action], list[object], ProgramCode], SteppingEmulator]
 """Builds the run anew from a seed, the actions to come, the observers to tell and its program."""
 
 
@@ -34,12 +34,12 @@ class Branch:
 
     number: int
     parent: Branch | None
-    at: int
+    fork_step: int
     seed: int
     actions: list[Action] = field(default_factory=list)
     steps: int = 0
     children: list[Branch] = field(default_factory=list)
-    program: Program = field(default_factory=dict)
+    program: ProgramCode = field(default_factory=dict)
 
     @property
     def title(self) -> str:
@@ -48,23 +48,23 @@ class Branch:
             return f"seed {self.seed}"
         if self.seed != self.parent.seed:
             return f"seed {self.seed}"
-        own = [action for action in self.actions if action.step >= self.at]
+        own = [action for action in self.actions if action.step >= self.fork_step]
         missing = next(iter(self.parent.actions[len(self.actions) :]), None)
-        if not own and missing is not None and self.at == missing.step:
+        if not own and missing is not None and self.fork_step == missing.step:
             return f"without: {describe_action(missing)}"
         if not own:
-            return "continued" if self.at else "restarted"
+            return "continued" if self.fork_step else "restarted"
         return describe_action(own[0])
 
 
 _MOST_FOLLOWED = 10_000
-BEGUN_AGAIN = "The run starts over, without the work that the program generates by itself"
+RESTART_NOTE = "The run starts over, without the work that the program generates by itself"
 
 
 def check_message_class(name: str | None, emulator: SteppingEmulator) -> None:
     """Raise `UsageError` if a class of messages is named that the program does not have."""
     if name:
-        parse_condition(f"message.type == {name!r}").check(emulator)
+        parse_condition(f"message.type == {name!r}").validate(emulator)
 
 
 class Stepper:
@@ -74,10 +74,12 @@ class Stepper:
     differently, the run continues in a new branch. Call `close` when you are done.
     """
 
-    def __init__(self, make: Maker, seed: int, actions: list[Action] | None = None) -> None:
+    def __init__(
+        self, make: SteppingEmulatorFactory, seed: int, actions: list[Action] | None = None
+    ) -> None:
         self._make = make
         self._count = 0
-        self.remark = ""
+        self.action_note = ""
         """What else the last action made necessary, such as restarting the run, or an empty string.
         """
         self.bookmarks = Bookmarks()
@@ -134,7 +136,7 @@ class Stepper:
         """The event of the current step, or None before the first one."""
         for number in range(len(self.trace) - 1, -1, -1):
             event = self.trace[number]
-            if is_step(event):
+            if is_step_event(event):
                 return event
         return None
 
@@ -170,7 +172,7 @@ class Stepper:
         """Move forward or backward to a position in the current branch."""
         if position < self.position:
             self.close()
-            with without_output():
+            with suppress_output():
                 self._build()
                 self._advance(position)
         elif position > self.position:
@@ -179,11 +181,11 @@ class Stepper:
 
     def finish(self) -> None:
         """Continue to the end of the run, or to its limit."""
-        self.let_end()
+        self.end_live_run()
         self._advance()
         self._reached()
 
-    def let_end(self) -> None:
+    def end_live_run(self) -> None:
         """Give a live run an end, after the last action of its branch, if it has none."""
         turns = [action for action in self.branch.actions if action.kind in ("live", "end")]
         if turns and turns[-1].kind == "live" and not self.ended:
@@ -253,8 +255,8 @@ class Stepper:
         try:
             yield
         except UsageError:
-            branch.actions, branch.children, self.remark = actions, children, ""
-            self.travel(branch, position)
+            branch.actions, branch.children, self.action_note = actions, children, ""
+            self.go_to_branch(branch, position)
             raise
 
     def act(self, kind: str, subject: int = 0, **details: Any) -> Action:
@@ -273,16 +275,16 @@ class Stepper:
 
         if self.ended:
             raise UsageError("the run is over; go back before you act")
-        self.remark = ""
+        self.action_note = ""
         if kind == "live" and self._must_begin_again():
-            self.remark = BEGUN_AGAIN * bool(self.position)
+            self.action_note = RESTART_NOTE * bool(self.position)
             self._fork(0, [Action(0, kind)])
             return self.branch.actions[0]
         if kind != "end" and self._is_before_effect():
             with self._all_or_nothing():
                 position = self.position
                 self.undo()
-                with without_output():
+                with suppress_output():
                     self.go_to(position)
                 return self.act(kind, subject, **details)
         try:
@@ -290,7 +292,7 @@ class Stepper:
         except NeedsLiveRun:
             with self._all_or_nothing():
                 self.act("live")
-                self.remark = self.remark or "The automatic clients are switched off"
+                self.action_note = self.action_note or "The automatic clients are switched off"
                 return self._act(kind, subject, **details)
 
     def _is_before_effect(self) -> bool:
@@ -303,7 +305,7 @@ class Stepper:
         """Return whether the run cannot become live where it stands."""
         if self._has_been_live() or self.emulator.timing.is_scheduled:
             return False
-        return self.emulator.workload().needs_start
+        return self.emulator.workload().needs_restart
 
     def _has_been_live(self) -> bool:
         return any(action.kind == "live" for action in self._actions_so_far())
@@ -329,7 +331,7 @@ class Stepper:
         if branch is None:
             branch = self._new_branch(here, position, here.seed, actions)
             branch.program = here.program
-        self.travel(branch, position)
+        self.go_to_branch(branch, position)
 
     def _act(self, kind: str, subject: int, **details: Any) -> Action:
         check_message_class(details.get("message"), self.emulator)
@@ -362,21 +364,26 @@ class Stepper:
         self.branch = new = self._new_branch(self.root, 0, seed, actions)
         self._build()
         for one in known:  # a run that is there already is no new branch
-            if (one.at, one.seed, one.actions, one.program) == (0, seed, actions, new.program):
+            if (one.fork_step, one.seed, one.actions, one.program) == (
+                0,
+                seed,
+                actions,
+                new.program,
+            ):
                 self.root.children.remove(new)
                 self.branch = one
                 break
 
-    def travel(self, branch: Branch, position: int) -> None:
+    def go_to_branch(self, branch: Branch, position: int) -> None:
         """Move to a position of any branch."""
         self.close()
         self.branch = branch
-        with without_output():
+        with suppress_output():
             self._build()
             self._advance(min(position, branch.steps))
         self._reached()
 
-    def copy(self, *observers: object) -> SteppingEmulator:
+    def new_emulator(self, *observers: object) -> SteppingEmulator:
         """Return another emulator of the present branch, at its beginning."""
         branch = self.branch
         return self._make(branch.seed, list(branch.actions), [*observers], branch.program)
@@ -398,14 +405,16 @@ class Stepper:
 
     def bookmark(self, text: str = "", answer: str = "") -> Bookmark:
         """Bookmark the current step with a caption. With an `answer`, the caption is a question."""
-        bookmark = Bookmark.at(self.branch, self.position).saying(text, answer)
+        bookmark = Bookmark.at(self.branch, self.position).with_caption(text, answer)
         self.bookmarks.put(bookmark)
         return bookmark
 
     @property
-    def furthest(self) -> int:
+    def furthest_position(self) -> int:
         """The last position of the present branch that was reached, or has a bookmark."""
-        return max([self.branch.steps, *(mark.step for mark in self.bookmarks.on(self.branch))])
+        return max(
+            [self.branch.steps, *(mark.step for mark in self.bookmarks.on_branch(self.branch))]
+        )
 
     def branch_of(self, bookmark: Bookmark) -> Branch:
         """Return a branch that reaches a bookmark; open one if there is none."""
@@ -423,8 +432,8 @@ class Stepper:
 
     def place(self, index: int) -> SourceLocation | None:
         """Return the line of the program at which a device is waiting, or None."""
-        return self.emulator.place(self.emulator.ports[index])
+        return self.emulator.waiting_location(self.emulator.ports[index])
 
     def state(self, index: int) -> dict[str, str]:
         """Return the attributes of a device by name, each as one line of text."""
-        return attributes(self.emulator.ports[index].device)
+        return format_attributes(self.emulator.ports[index].device)

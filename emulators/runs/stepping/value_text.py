@@ -23,15 +23,15 @@ _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 """Where an object lies in memory: it says nothing, and is another one each time."""
 
 
-def fields(device: object) -> dict[str, Any]:
+def device_fields(device: object) -> dict[str, Any]:
     """Return the attributes of a device by name, without those of the framework."""
     found = variables_of(device)
     return {name: value for name, value in found.items() if name not in _HIDDEN}
 
 
-def attributes(device: object) -> dict[str, str]:
+def format_attributes(device: object) -> dict[str, str]:
     """Return the attributes of a device as text, by name, without those of the framework."""
-    return {name: format_value(value) for name, value in fields(device).items()}
+    return {name: format_value(value) for name, value in device_fields(device).items()}
 
 
 def format_value(value: Any, most: int = sys.maxsize) -> str:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
-from emulators.inspection.legacy_syntax import PLAIN_TYPES
+from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
 from emulators.kernel.time_units import ticks
-from emulators.network.actions import Word, is_plain, sides_of
-from emulators.network.attack import Cue, Fault, MessageName, Path
+from emulators.network.actions import Scalar, is_recordable, partition_sides
+from emulators.network.attack import Cue, Fault, MessageName, PartPath
 from emulators.simulation.faults.cues import cued_method
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
 
@@ -64,7 +64,7 @@ class Adversary(Observer):
         sender stops immediately after that send.
         """
         lasts = None if restart_after is None else duration_in_ticks(restart_after)
-        sending, fault = self._injector.sending, Fault("crash", None, lasts, None, device)
+        sending, fault = self._injector.current_message, Fault("crash", None, lasts, None, device)
         if sending is not None and sending.sender == self._device(device):
             self._injector.plan(fault._replace(message=sending))
         else:
@@ -80,14 +80,14 @@ class Adversary(Observer):
         """
         if not groups or not all(isinstance(group, Iterable) for group in groups):
             raise TypeError("cut takes groups of devices, as in cut([0], [1, 2])")
-        sides = sides_of((map(self._device, group) for group in groups), self.run.ids)
+        sides = partition_sides((map(self._device, group) for group in groups), self.run.ids)
         lasts = None if heal_after is None else duration_in_ticks(heal_after)
         self._injector.plan(Fault("cut", self._soon, lasts, groups=tuple(map(tuple, sides))))
 
     def heal(self) -> None:
         """Heal all partitions that this adversary has caused."""
-        for number in self._injector.open("cut"):
-            self._injector.shorten(number, self._soon)
+        for number in self._injector.open_faults("cut"):
+            self._injector.end_fault_by(number, self._soon)
 
     def time_out(self, device: int, at_most: float | None = None) -> None:
         """Make a device time out early. Its own clock runs ahead until the device acts.
@@ -112,7 +112,7 @@ class Adversary(Observer):
             getattr(called, method)  # says that there is none
             raise ValueError(f"cue takes a public method that a class adds to Device, not {method}")
         arguments = tuple(map(_without_calls, arguments))
-        if not all(map(is_plain, arguments)):
+        if not all(map(is_recordable, arguments)):
             raise TypeError(
                 f"cue takes numbers, strings, None and tuples of them, not {arguments!r}"
             )
@@ -136,25 +136,25 @@ class Adversary(Observer):
     def release(self, message: RawEvent | None = None) -> None:
         """Release a held message, or all of them."""
         injector, name = self._injector, None if message is None else self._name(message)
-        for number in injector.open("hold"):
+        for number in injector.open_faults("hold"):
             if name in (None, injector.faults[number].message):
-                injector.shorten(number, self._soon)
+                injector.end_fault_by(number, self._soon)
 
     def repeat(self, message: RawEvent) -> None:
         """Send a duplicate of any earlier message. On a FIFO channel, the duplicate arrives after
         the messages that were sent in the meantime.
         """
         name = self._name(message)
-        at = None if name == self._injector.sending else self._soon
+        at = None if name == self._injector.current_message else self._soon
         self._injector.plan(Fault("repeat", at, message=name))
 
-    def change(self, message: RawEvent, field: str | Path, value: Word) -> None:
+    def change(self, message: RawEvent, field: str | PartPath, value: Scalar) -> None:
         """Set a field of the message to a number, a string, a boolean or None. Call this only in
         `on_send`.
 
         To change part of a field, pass its path, as in `("entries", 0, "term")`.
         """
-        if not isinstance(value, Word):
+        if not isinstance(value, Scalar):
             raise TypeError(f"change takes a number, a string, a Boolean or None, not {value!r}")
         path, name = (field,) if isinstance(field, str) else field, self._name(message)
         if path[0] not in message[3][5]:
@@ -175,14 +175,14 @@ class Adversary(Observer):
         return int(device)
 
     def _name(self, message: Any) -> MessageName:
-        names = self._injector.names
+        names = self._injector.message_names
         if not isinstance(message, tuple) or message[0] not in MESSAGE_KINDS:
             raise TypeError("a message is given as the event in which it is sent or received")
         return names[message[3][1]]
 
     def _being_sent(self, message: RawEvent, action: str) -> MessageName:
         name = self._name(message)
-        if name != self._injector.sending:
+        if name != self._injector.current_message:
             raise ValueError(
                 f"{action} works only on the message passed to on_send, before it is in transit"
             )
@@ -200,4 +200,8 @@ def _without_calls(value: Any) -> Any:
     """Return a value with plain numbers for those that can be called, as in ``self.index()``."""
     if type(value) is tuple:
         return tuple(map(_without_calls, value))
-    return PLAIN_TYPES[type(value)](value) if type(value) in PLAIN_TYPES else value
+    return (
+        BUILTIN_BY_LEGACY_TYPE[type(value)](value)
+        if type(value) in BUILTIN_BY_LEGACY_TYPE
+        else value
+    )

@@ -16,16 +16,16 @@ from functools import cached_property, partial
 from typing import Any
 
 from emulators.kernel.time_units import NEVER, ROUND, seconds, ticks
-from emulators.network.attack import Attack, Cue, Fault, Invention, MessageName
-from emulators.network.message_parts import with_part
+from emulators.network.attack import Attack, Cue, Fault, ForgedMessage, MessageName
+from emulators.network.message_parts import replace_part
 from emulators.simulation.faults import cues
 from emulators.simulation.faults.early_timeouts import EarlyTimeouts
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.faults.held_messages import HeldMessages
-from emulators.simulation.faults.inventor import Inventor
+from emulators.simulation.faults.inventor import MessageForger
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.port import Port
-from emulators.trace.events import InventedEnvelope, RawEnvelope
+from emulators.trace.events import ForgedEnvelope, RawEnvelope
 
 _HARMLESS = ("hold", "repeat", "switch")
 """After any other fault, devices may need their timeouts before a quiet network means anything."""
@@ -36,7 +36,7 @@ _LAST = 1 << 40
 class AttackInjector:
     """Stands between the ports and the channels of a run, and makes planned faults happen.
 
-    `sending` is the name of the message that is being sent, from its event to its channel.
+    `current_message` is the name of the message that is being sent, from its event to its channel.
     """
 
     def __init__(self, network: FaultInjector, attack: Attack | None) -> None:
@@ -45,8 +45,8 @@ class AttackInjector:
         self._scheduler = self._simulation.scheduler
         self._attack = attack._replace(faults=(), cues=(), alarms=(), stays_open=False)
         self._held = HeldMessages(network, self._enter)
-        self.sending: MessageName | None = None
-        self.names: dict[int, MessageName] = {}
+        self.current_message: MessageName | None = None
+        self.message_names: dict[int, MessageName] = {}
         self.faults: list[Fault] = []
         self._sent: dict[MessageName, RawEnvelope] = {}
         self._counts: dict[tuple[int, int, str], int] = defaultdict(int)
@@ -59,7 +59,7 @@ class AttackInjector:
         self._settled = self._last_planned = 0
         self._cues: list[Cue] = []
         self._alarms: list[int] = []
-        self._inventor = Inventor.of(self._simulation) if self._simulation.liars else None
+        self._inventor = MessageForger.of(self._simulation) if self._simulation.liars else None
         self._switches = ThreadSwitches.of(self._simulation)
         self._switches.on_planned.append(self._switched)
         for fault in attack.faults:
@@ -69,7 +69,7 @@ class AttackInjector:
         for time in attack.alarms:
             self.set_alarm(time)
         if attack.stays_open:
-            self.stay_open()
+            self.keep_run_open()
         if attack.healed is not None:
             self.heal_at(attack.healed)
         if attack.end is not None:
@@ -91,13 +91,13 @@ class AttackInjector:
         return self._scheduler.now >= self._settled or self._simulation.lifecycle.all_ended()
 
     @property
-    def has_plans(self) -> bool:
+    def has_pending_faults(self) -> bool:
         """Whether a fault is known to begin or to end later, or the attack has an end."""
         last = max(self._attack.healed or 0, self._attack.end or 0, self._last_planned)
         lasting = (self.faults[number].lasts is not None for number in self._ends)
         return last > self._scheduler.now or any(lasting)
 
-    def open(self, kind: str) -> list[int]:
+    def open_faults(self, kind: str) -> list[int]:
         """Return the numbers of the faults of a kind that last, or are about to begin."""
         return [number for number in self._open if self.faults[number].kind == kind]
 
@@ -123,7 +123,7 @@ class AttackInjector:
     def plan_cue(self, cue: Cue, on_return: Callable[[Any], object] = id) -> None:
         """Let a device carry out a cue when its moment comes, after the faults of that moment."""
         self._cues.append(cue)
-        give = partial(cues.give, self._simulation, cue, on_return)
+        give = partial(cues.run_cue, self._simulation, cue, on_return)
         self._scheduler.call_first_at(cue.at, _LAST, give)
 
     def set_alarm(self, time: int) -> None:
@@ -131,12 +131,12 @@ class AttackInjector:
         self._alarms.append(time)
         self._scheduler.call_first_at(time, _LAST, lambda: None)
 
-    def stay_open(self) -> None:
+    def keep_run_open(self) -> None:
         """Let the run go on until it is cut off, even if all devices end or wait for ever."""
         self._attack = self._attack._replace(stays_open=True)
         self._simulation.lifecycle.expect_restart()
 
-    def level_latencies(self, latency: int) -> None:
+    def use_constant_latency(self, latency: int) -> None:
         """Let each message take the same ticks, from the beginning until the attack has healed."""
         self._attack = self._attack._replace(latency=latency)
 
@@ -153,7 +153,7 @@ class AttackInjector:
         for number in self._at_first:
             self._happen(number)
 
-    def shorten(self, number: int, end: int) -> None:
+    def end_fault_by(self, number: int, end: int) -> None:
         """Let a hold or a partition end at a time, unless it ends before."""
         fault = self.faults[number]
         began = self._began.get(number, fault.at or self._scheduler.now)
@@ -167,7 +167,7 @@ class AttackInjector:
         self._attack = self._attack._replace(healed=time)
         self._scheduler.call_first_at(time, _LAST, partial(self._heal, time))
 
-    def allow_for_recovery(self, duration: int) -> None:
+    def limit_recovery_time(self, duration: int) -> None:
         """Let the run reach its limit of time so many ticks after it has healed, at the latest."""
         self._attack = self._attack._replace(recovery=duration)
 
@@ -235,16 +235,16 @@ class AttackInjector:
             returns, back = fault.lasts is not None, self._scheduler.now + (fault.lasts or 0)
             self._begin(number, partial(self._network.recover, port) if returns else None)
             self._network.crash(port, (lambda: back) if returns else None)
-        elif fault.kind == "restart" and port.ended and port.main is None:
+        elif fault.kind == "restart" and port.ended and port.main_task is None:
             self._begin(number)
             self._simulation.lifecycle.restart(port)
         elif fault.kind == "cut":
             self._begin(number, lambda: self._network.heal(split))
-            split = self._network.split([[*group] for group in fault.groups])
+            split = self._network.start_partition([[*group] for group in fault.groups])
         elif fault.kind == "repeat" and fault.message in self._sent:
             self._begin(number)
             self._repeat(self._sent[fault.message])
-        elif fault.kind == "time_out" and self._timeouts.attack(port, fault.lasts):
+        elif fault.kind == "time_out" and self._timeouts.try_time_out(port, fault.lasts):
             self._begin(number)
 
     @cached_property
@@ -257,11 +257,11 @@ class AttackInjector:
 
     # -- messages
 
-    def _invent(self, number: int, invention: Invention) -> None:
+    def _invent(self, number: int, invention: ForgedMessage) -> None:
         """Send a made-up message. Its name is set first: the latency is drawn for that."""
-        if self._inventor is not None and (made := self._inventor.envelope_of(invention)):
+        if self._inventor is not None and (made := self._inventor.build_envelope(invention)):
             self._begin(number)
-            self.sending = self._next_name(*invention[:2], f"made-up {invention.kind}")
+            self.current_message = self._next_name(*invention[:2], f"made-up {invention.kind}")
             self._inventor.send(invention, made, self._simulation.timing.latency())
 
     def _next_name(self, sender: int, destination: int, kind: str) -> MessageName:
@@ -271,29 +271,31 @@ class AttackInjector:
 
     def on_send(self, event: Any) -> None:
         """Give a name to a message."""
-        envelope, name = event[3], self.sending
-        if name is None or type(envelope) is not InventedEnvelope:
+        envelope, name = event[3], self.current_message
+        if name is None or type(envelope) is not ForgedEnvelope:
             name = self._next_name(envelope[2], int(envelope[3]), envelope[4].__name__)
-        self.sending = self.names[envelope[1]] = name
+        self.current_message = self.message_names[envelope[1]] = name
         self._sent[name] = envelope
 
     def on_duplicate(self, event: Any) -> None:
         """Give a copy the name of its original."""
-        self.names[event[3][1]] = self.names[event[3].original]
+        self.message_names[event[3][1]] = self.message_names[event[3].original]
 
     def transmit(self, target: Port, envelope: RawEnvelope) -> None:
         """Pass a message on to its channel, after the faults that are planned for it."""
-        name = self.sending
+        name = self.current_message
         if name in self._at_send and (not self._is_over or name.sender in self._simulation.liars):
             self._attacked(name, envelope)
         elif self._held.queues:
-            self._held.pass_on(envelope)
+            self._held.forward(envelope)
         else:
-            self._network.entrance(target, envelope)
-        self.sending = None
+            self._network.entry_point(target, envelope)
+        self.current_message = None
 
     def _enter(self, target: Port, envelope: RawEnvelope) -> None:
-        self._network.entrance(target, envelope)  # which a person's rules may replace at any time
+        self._network.entry_point(
+            target, envelope
+        )  # which a person's rules may replace at any time
 
     def _attacked(self, name: MessageName, envelope: RawEnvelope) -> None:
         planned = defaultdict(list)
@@ -309,18 +311,18 @@ class AttackInjector:
             for number in planned["hold"]:
                 self._held.hold(envelope)
                 self._begin(number, partial(self._held.release, envelope))
-            self._held.pass_on(envelope)
+            self._held.forward(envelope)
             for number in planned["repeat"]:
                 self._begin(number)
                 self._repeat(envelope)
-        self.sending = None
+        self.current_message = None
         for number in planned["crash"][:1]:
-            self._simulation.lifecycle.after_this_send(partial(self._happen, number))
+            self._simulation.lifecycle.crash_after_send(partial(self._happen, number))
 
     def _changed(self, number: int, envelope: RawEnvelope) -> RawEnvelope:
         fault = self.faults[number]
         try:
-            fields = with_part(
+            fields = replace_part(
                 envelope[5],
                 fault.path,
                 lambda part: fault.value if fault.kind == "change" else part[:-1],
@@ -333,4 +335,4 @@ class AttackInjector:
         return envelope
 
     def _repeat(self, envelope: RawEnvelope) -> None:
-        self._held.pass_on(self._simulation.duplicate(int(envelope[3]), envelope))
+        self._held.forward(self._simulation.duplicate_message(int(envelope[3]), envelope))

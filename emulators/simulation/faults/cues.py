@@ -36,21 +36,21 @@ def cued_method(device: object, name: str) -> FunctionType | None:
     return method if isinstance(method, FunctionType) else None
 
 
-def in_words(method: str, arguments: tuple[object, ...]) -> str:
+def describe_cue(method: str, arguments: tuple[object, ...]) -> str:
     """Return what a cue does to a device: ``is asked to submit('A')``."""
     return f"is asked to {method}({', '.join(map(repr, arguments))})"
 
 
-def give(run: _CuedRun, cue: Cue, on_return: Callable[[Any], object]) -> None:
+def run_cue(run: _CuedRun, cue: Cue, on_return: Callable[[Any], object]) -> None:
     """Let a device carry out a cue now, unless it is down or has no such method."""
     port = run.ports[cue.device]
     device, method = port.device, cued_method(port.device, cue.method)
-    if method is None or port.main is None:
+    if method is None or port.main_task is None:
         return
 
     @calls_program
     def call() -> None:
         on_return(method(device, *cue.arguments))
 
-    run.log(cue.device, in_words(cue.method, cue.arguments))
+    run.log(cue.device, describe_cue(cue.method, cue.arguments))
     run.scheduler.spawn(call, cue.method, port)

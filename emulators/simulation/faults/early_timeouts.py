@@ -29,11 +29,11 @@ if TYPE_CHECKING:
         timing: Timing
         fault_injector: FaultInjector | None
 
-        def stepped(self, receiver: Port | None) -> None: ...
+        def count_step(self, receiver: Port | None) -> None: ...
         def log(self, index: int, text: str) -> None: ...
 
 
-LONGEST = ticks(30)
+MAX_CLOCK_ADVANCE = ticks(30)
 """Ticks that pass for a device at most, unless an adversary says how many."""
 _NO_TIMER = "has no timer running, and waits without a timeout"
 _ADVERSARY = "an adversary"
@@ -53,10 +53,10 @@ _REACTIONS = (
 
 
 class EarlyTimeouts(Observer):
-    """Lets time pass for single devices. `hurried` are those for which that is not over."""
+    """Lets time pass for single devices. `pending_devices` are those for which that is not over."""
 
     def __init__(self, run: _TimedRun) -> None:
-        self.hurried: set[int] = set()
+        self.pending_devices: set[int] = set()
         self._run = run
         self._ends: dict[int, int] = {}
         for kind in _REACTIONS:
@@ -68,17 +68,17 @@ class EarlyTimeouts(Observer):
         run, index = self._run, port.index
         if not self._is_running(port):
             raise UsageError(f"device {index} is not running")
-        if index in self.hurried:
+        if index in self.pending_devices:
             raise UsageError(f"device {index} is about to time out; take a step first")
         if not (run.timing.has_own_clocks or self._is_ready(port) or self._left(port) is not None):
             raise UsageError(f"device {index} {_NO_TIMER}")
-        self._hurry(port, LONGEST, None)
+        self._hurry(port, MAX_CLOCK_ADVANCE, None)
 
-    def attack(self, port: Port, longest: int | None) -> bool:
+    def try_time_out(self, port: Port, longest: int | None) -> bool:
         """Do the same for an adversary, if the wait ends within the `longest` ticks; say if so."""
-        if not self._is_running(port) or port.index in self.hurried:
+        if not self._is_running(port) or port.index in self.pending_devices:
             return False
-        longest = LONGEST if longest is None else longest
+        longest = MAX_CLOCK_ADVANCE if longest is None else longest
         left = 0 if self._is_ready(port) else self._left(port)
         if left is None or left > longest:
             return False
@@ -87,10 +87,10 @@ class EarlyTimeouts(Observer):
 
     def _is_running(self, port: Port) -> bool:
         injector = self._run.fault_injector
-        return not port.ended and (injector is None or port.index not in injector.frozen)
+        return not port.ended and (injector is None or port.index not in injector.paused_until)
 
     def _hurry(self, port: Port, longest: int, cause: str | None) -> None:
-        self.hurried.add(port.index)
+        self.pending_devices.add(port.index)
         self._run.scheduler.call_soon(lambda: self._begin(port, longest, cause))
 
     def _begin(self, port: Port, longest: int, cause: str | None) -> None:
@@ -98,16 +98,16 @@ class EarlyTimeouts(Observer):
         if self._is_ready(port):
             self._hurry(port, longest, cause)
         elif port.ended:
-            self.hurried.discard(port.index)
+            self.pending_devices.discard(port.index)
         else:
-            self._ends[port.index] = port.ahead + longest
+            self._ends[port.index] = port.ticks_ahead + longest
             run.observers.emit("timeout", port.index, cause)
-            run.stepped(None)
+            run.count_step(None)
             run.scheduler.call_soon(lambda: self._go_on(port, explains=cause is None))
 
     def _on_reaction(self, event: RawEvent) -> None:
         if self._ends.pop(event[2], None) is not None:
-            self.hurried.discard(event[2])
+            self.pending_devices.discard(event[2])
 
     def _go_on(self, port: Port, explains: bool) -> None:
         """Let time pass up to the end of the device's next wait, once it waits."""
@@ -116,12 +116,15 @@ class EarlyTimeouts(Observer):
             return
         if not self._is_ready(port):
             left = self._left(port)
-            if left is None or port.ahead + left > end:
+            if left is None or port.ticks_ahead + left > end:
                 del self._ends[port.index]
-                self.hurried.discard(port.index)
+                self.pending_devices.discard(port.index)
                 if explains and left is not None:
-                    run.log(port.index, f"does nothing in {seconds(LONGEST):g} virtual seconds")
-                elif explains and end == port.ahead + LONGEST:
+                    run.log(
+                        port.index,
+                        f"does nothing in {seconds(MAX_CLOCK_ADVANCE):g} virtual seconds",
+                    )
+                elif explains and end == port.ticks_ahead + MAX_CLOCK_ADVANCE:
                     run.log(port.index, _NO_TIMER)
                 return
             self._pass(port, left)
@@ -134,11 +137,11 @@ class EarlyTimeouts(Observer):
         """Return the ticks until the first wait of a device ends; None if none ever does."""
         scheduler = self._run.scheduler
         own = (entry for entry in scheduler.timers if getattr(entry[2], "owner", None) is port)
-        waits = [max(0, due - scheduler.now) for due, _, item in own if not item.is_void]
-        if (until_round := self._run.timing.until_next_round(port)) is not None:
+        waits = [max(0, due - scheduler.now) for due, _, item in own if not item.is_done]
+        if (until_round := self._run.timing.ticks_to_next_round(port)) is not None:
             waits.append(until_round)
         elif port.timeout is not None:
-            waits.append(max(_LEAST, sum(port.timeout) - port.ahead - scheduler.now))
+            waits.append(max(_LEAST, sum(port.timeout) - port.ticks_ahead - scheduler.now))
         return min(waits, default=None)
 
     def _pass(self, port: Port, duration: int) -> None:
@@ -155,4 +158,4 @@ class EarlyTimeouts(Observer):
                 scheduler.timers.append(entry)
         heapify(scheduler.timers)
         scheduler.advance_clock(port, duration)
-        run.timing.pass_time(port, duration)
+        run.timing.advance_device_time(port, duration)

@@ -21,17 +21,17 @@ class HeldMessages:
         self._holds: Counter[int] = Counter()
 
     def hold(self, envelope: RawEnvelope) -> None:
-        """Let `pass_on` keep a message, until it is released as often as it was held."""
+        """Let `forward` keep a message, until it is released as often as it was held."""
         self._holds[envelope[1]] += 1
 
-    def pass_on(self, envelope: RawEnvelope) -> None:
+    def forward(self, envelope: RawEnvelope) -> None:
         """Send a message on, unless it is held, or an earlier one on its FIFO channel is."""
         channel = envelope[2], int(envelope[3])
         if not self._holds[envelope[1]] and channel not in self.queues:
             self._send_on(envelope)
             return
-        self._network.detained[envelope[1]] = envelope
-        if self._simulation.keeps_order(*channel):
+        self._network.held_by_serial[envelope[1]] = envelope
+        if self._simulation.is_fifo_channel(*channel):
             self.queues.setdefault(channel, deque()).append(envelope)
 
     def release(self, envelope: RawEnvelope) -> None:
@@ -40,7 +40,9 @@ class HeldMessages:
         channel = envelope[2], int(envelope[3])
         queue = self.queues.get(channel) or deque([envelope])
         while queue and not self._holds[queue[0][1]]:
-            if first := self._network.detained.pop(queue.popleft()[1], None):  # or it was taken
+            if first := self._network.held_by_serial.pop(
+                queue.popleft()[1], None
+            ):  # or it was taken
                 self._send_on(first)
         if not queue:
             self.queues.pop(channel, None)

@@ -14,9 +14,9 @@ from operator import itemgetter
 
 from emulators.base.errors import UsageError
 from emulators.kernel.time_units import ROUND, ticks
-from emulators.network.actions import LINK, Action, groups_of, sides_of
+from emulators.network.actions import LINK_BASE, Action, combine_partitions, partition_sides
 from emulators.network.attack import Cue
-from emulators.network.message_parts import parts_of, with_part
+from emulators.network.message_parts import iter_message_parts, replace_part
 from emulators.simulation.faults import cues
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.faults.held_messages import HeldMessages
@@ -39,30 +39,30 @@ class Interventions:
 
     # -- messages
 
-    def take(self, serial: int) -> tuple[Port, RawEnvelope]:
+    def take_message(self, serial: int) -> tuple[Port, RawEnvelope]:
         """Take a message out of the network; if it was held, those behind it go on."""
-        taken = self._run.take_out(serial)
+        taken = self._run.remove_in_transit(serial)
         if serial in self._held:
             self._let_go(serial)
         return taken
 
     def drop(self, action: Action) -> None:
         """Lose a message."""
-        _, envelope = self.take(action.subject)
-        self._run.lose(Envelope(*envelope).destination, envelope)
+        _, envelope = self.take_message(action.subject)
+        self._run.record_loss(Envelope(*envelope).destination, envelope)
 
     def duplicate(self, action: Action) -> None:
         """Put a copy of a message beside it, which arrives when it does."""
         run = self._run
-        port, place, number = run.locate(action.subject)
-        place.append(run.duplicate(Envelope(*place[number]).destination, place[number]))
+        port, place, number = run.locate_message(action.subject)
+        place.append(run.duplicate_message(Envelope(*place[number]).destination, place[number]))
         if not run.in_rounds:
             heapify(port.inbox)
 
     def delay(self, action: Action) -> None:
         """Delay a message by a round, or until after all others in transit."""
         run = self._run
-        port, envelope = self.take(action.subject)
+        port, envelope = self.take_message(action.subject)
         run.observers.emit("delay", Envelope(*envelope).destination, envelope)
         if not run.in_rounds:
             latest = max((Envelope(*one).arrives for one in run.in_transit()), default=0)
@@ -75,23 +75,23 @@ class Interventions:
         envelope = next((one for one in known if one.serial == action.subject), None)
         if envelope is None:
             raise UsageError(f"message {action.subject} has not been sent")
-        self._holding.pass_on(self._run.duplicate(int(envelope.destination), envelope))
+        self._holding.forward(self._run.duplicate_message(int(envelope.destination), envelope))
 
     def change(self, action: Action) -> None:
         """Put a value into a field of a message."""
         run, serial = self._run, action.subject
-        held = {} if run.fault_injector is None else run.fault_injector.detained
-        place, key = (held, serial) if serial in held else run.locate(serial)[1:]
+        held = {} if run.fault_injector is None else run.fault_injector.held_by_serial
+        place, key = (held, serial) if serial in held else run.locate_message(serial)[1:]
         envelope = Envelope(*place[key])
         paths = {
             ".".join(str(part).lstrip("_") for part in path): path
-            for path, _ in parts_of(envelope.fields)
+            for path, _ in iter_message_parts(envelope.fields)
         }
         path = paths.get(".".join(part.lstrip("_") for part in action.field.split(".")))
         if path is None:
             there = ", ".join(name for name in paths if "." not in name) or "none"
             raise UsageError(f"message {serial} has no field {action.field!r}; it has {there}")
-        fields = with_part(envelope.fields, path, lambda part: action.value)
+        fields = replace_part(envelope.fields, path, lambda part: action.value)
         place[key] = envelope._replace(fields=fields)
         run.observers.emit("corrupt", int(envelope.destination), place[key])
 
@@ -105,18 +105,18 @@ class Interventions:
             self._add_rule(action)
             return
         run, serial = self._run, action.subject
-        if run.fault_injector is not None and serial in run.fault_injector.detained:
+        if run.fault_injector is not None and serial in run.fault_injector.held_by_serial:
             raise UsageError(f"message {serial} is already held back")
-        port, place, number = run.locate(serial)
+        port, place, number = run.locate_message(serial)
         sender = Envelope(*place[number]).sender
         self._end_later(action, partial(self._end, action))
         self._intercept()
         behind = (Envelope(*one) for one in (*port.inbox, *port.arriving))
         later = [one for one in behind if one.sender == sender and one.serial > serial]
         self._keep(action, self._before_channel(serial))
-        if run.keeps_order(sender, port.index):
+        if run.is_fifo_channel(sender, port.index):
             for envelope in sorted(later, key=itemgetter(1)):
-                self._holding.pass_on(self._before_channel(envelope.serial))
+                self._holding.forward(self._before_channel(envelope.serial))
 
     def release(self, action: Action) -> None:
         """Let a held message go on; without one, all of them, and hold no further ones."""
@@ -138,7 +138,7 @@ class Interventions:
 
     def _intercept(self) -> None:
         """Let every message that is sent from now on pass the rules and the held messages."""
-        self._network.entrance = self._transmit
+        self._network.entry_point = self._transmit
         self._run.connect_ports()
 
     def _add_rule(self, rule: Action) -> None:
@@ -163,13 +163,13 @@ class Interventions:
         elif rules:
             self._keep(rules[0], raw)
         elif self._holding.queues:
-            self._holding.pass_on(raw)
+            self._holding.forward(raw)
         else:
             self._network.transmit(target, raw)
 
     def _before_channel(self, serial: int) -> RawEnvelope:
         """Take a message in transit back to where it is sent."""
-        envelope = Envelope(*self._run.take_out(serial)[1])
+        envelope = Envelope(*self._run.remove_in_transit(serial)[1])
         return envelope._replace(arrives=max(envelope.arrives, envelope.sent))  # -1 if picked
 
     def _keep(self, cause: Action, raw: RawEnvelope) -> None:
@@ -177,7 +177,7 @@ class Interventions:
         self._held[envelope.serial] = cause, raw
         self._run.observers.emit("delay", int(envelope.destination), raw)
         self._holding.hold(raw)
-        self._holding.pass_on(raw)
+        self._holding.forward(raw)
 
     def _let_go(self, serial: int) -> None:
         self._holding.release(self._held.pop(serial)[1])
@@ -199,7 +199,7 @@ class Interventions:
             back = self._end_later(action, lambda: self._network.recover(port))
             self._network.crash(port, lambda: back)
         elif self._run.third_release:
-            self._run.lifecycle.crash_and_go_on(port)
+            self._run.lifecycle.crash_and_continue(port)
         else:
             self._network.crash(port, None)
 
@@ -207,40 +207,40 @@ class Interventions:
         """Restart a device from its beginning. A running one crashes, and loses no message."""
         port, lifecycle = self._run.port_at(action.subject), self._run.lifecycle
         if not port.ended:
-            lifecycle.crash_and_go_on(port)
+            lifecycle.crash_and_continue(port)
         self._reopen()
         lifecycle.restart(port)
 
     def pause(self, action: Action) -> None:
         """Let a device stand still from its next use of the medium on, as a scenario does."""
         port, network = self._run.port_at(action.subject), self._run.fault_injector
-        if port.ended or (network is not None and port.index in network.halted):
+        if port.ended or (network is not None and port.index in network.paused_by_user):
             raise UsageError(f"device {port.index} is not running")
-        self._end_later(action, lambda: self._network.resume(port.index))
+        self._end_later(action, lambda: self._network.resume_device(port.index))
         assert isinstance(port, ControlledPort)  # as all ports of a run in steps are
-        port.pauses = self._network
-        self._network.halt(port.index)
+        port.pause_injector = self._network
+        self._network.pause_device(port.index)
 
     def resume(self, action: Action) -> None:
         """Let a paused device go on."""
         port, network = self._run.port_at(action.subject), self._run.fault_injector
-        if network is None or port.index not in network.halted:
+        if network is None or port.index not in network.paused_by_user:
             raise UsageError(f"you have not paused device {port.index}")
-        network.resume(port.index)
+        network.resume_device(port.index)
 
-    def relent(self) -> None:
+    def lift_restrictions(self) -> None:
         """End the rules, the holds and the pauses, under which no promise could be kept."""
         self._rules = []
         for serial in [*self._held]:
             self._let_go(serial)
         if (network := self._run.fault_injector) is not None:
-            for index in sorted(network.halted):
-                network.resume(index)
+            for index in sorted(network.paused_by_user):
+                network.resume_device(index)
 
     def cue(self, action: Action) -> None:
         """Let a device call a public method of its class, as a task of its own."""
         run, port, name = self._run, self._run.port_at(action.subject), action.method
-        if port.main is None:
+        if port.main_task is None:
             raise UsageError(f"device {port.index} is down")
         method = cues.cued_method(port.device, name)
         if method is None:
@@ -250,28 +250,28 @@ class Interventions:
             signature(method).bind(port.device, *action.arguments)
         except TypeError as error:
             raise UsageError(f"{name} cannot be called like that: {error}") from None
-        run.timing.person_acted(action.step)
-        cues.give(run, Cue(run.scheduler.now, port.index, name, action.arguments), id)
+        run.timing.handle_user_action(action.step)
+        cues.run_cue(run, Cue(run.scheduler.now, port.index, name, action.arguments), id)
 
     # -- the network
 
     def cut(self, action: Action) -> None:
         """Cut the link between two devices, or mend it."""
-        one, other = (self._run.port_at(index).index for index in divmod(action.subject, LINK))
+        one, other = (self._run.port_at(index).index for index in divmod(action.subject, LINK_BASE))
         if one == other:
             raise UsageError(f"device {one} has no link to itself")
-        self._network.switch_link(one, other)
+        self._network.toggle_link(one, other)
 
     def partition(self, action: Action) -> None:
         """Lose all messages between groups of devices; one group is cut off from all others."""
         named = [self._run.port_at(device).index for group in action.groups for device in group]
-        sides = sides_of(action.groups, self._run.ids)
+        sides = partition_sides(action.groups, self._run.ids)
         if len({*named}) < len(named):
             raise UsageError("a device can be in only one group")
         if not (sides and all(sides)):
             raise UsageError("a partition needs a device on each side")
         self._end_later(action, lambda: self._network.heal(split))
-        split = self._network.split(sides)
+        split = self._network.start_partition(sides)
 
     def move(self, action: Action) -> None:
         """Move a device to the side of the partition on which another one is."""
@@ -279,7 +279,7 @@ class Interventions:
         device, other = (
             run.port_at(end or 0).index for end in (action.subject, action.destination)
         )
-        groups = groups_of(() if network is None else network.splits)
+        groups = combine_partitions(() if network is None else network.partition_sides)
         if not any(other in group for group in groups):
             raise UsageError(f"device {other} is not on either side of a partition")
         if any(device in group and other in group for group in groups):
@@ -289,12 +289,12 @@ class Interventions:
         ]
         self._network.heal_all()
         if len(sides := [*filter(None, sides)]) > 1:
-            self._network.split(sides)
+            self._network.start_partition(sides)
 
     def heal(self, action: Action) -> None:
         """End all partitions and all rules about messages, and let the held messages go on."""
         network = self._run.fault_injector
-        if network is None or not (network.splits or self._rules or self._held):
+        if network is None or not (network.partition_sides or self._rules or self._held):
             raise UsageError("there is nothing to heal: no partition, no rule, no held message")
         network.heal_all()
         self._rules = []
@@ -303,7 +303,7 @@ class Interventions:
 
     @property
     def _network(self) -> FaultInjector:
-        return self._run.faulty_network()
+        return self._run.ensure_fault_injector()
 
     def _end_later(self, action: Action, end: Callable[[], object]) -> int:
         """Plan the end of a fault that lasts for some seconds; return its time in ticks."""
@@ -312,7 +312,7 @@ class Interventions:
             return 0
         if run.timing.is_scheduled:
             raise UsageError("a run found by explore has no clock: end the fault yourself")
-        run.timing.person_acted(action.step)  # from here on, all devices have one clock
+        run.timing.handle_user_action(action.step)  # from here on, all devices have one clock
         time = run.scheduler.now + ticks(action.seconds)
-        self._network.at_time(time, end)
+        self._network.schedule_at(time, end)
         return time

@@ -9,9 +9,9 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.MessageStub import MessageStub
-from emulators.network.attack import Invention, MessageName
-from emulators.network.message_parts import parts_of, with_part
-from emulators.trace.events import InventedEnvelope, Observer, RawEnvelope, RawEvent
+from emulators.network.attack import ForgedMessage, MessageName
+from emulators.network.message_parts import iter_message_parts, replace_part
+from emulators.trace.events import ForgedEnvelope, Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
     from emulators.Device import Device
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
         def liars(self) -> set[int]: ...
         @property
         def devices(self) -> list[Device]: ...
-        def stepped(self, receiver: Port | None) -> None: ...
+        def count_step(self, receiver: Port | None) -> None: ...
 
 
 _LARGEST_NUMBER, _LONGEST_TEXT = 10_000, 12
@@ -50,15 +50,15 @@ def _is_small(number: int) -> bool:
     return type(number) in (bool, int) and abs(number) <= _LARGEST_NUMBER
 
 
-def from_scratch(envelope: RawEnvelope) -> Invention | None:
+def forge_from_scratch(envelope: RawEnvelope) -> ForgedMessage | None:
     """Return the invention of a message that needs no other one; None if it cannot be guessed."""
-    parts = tuple(parts_of(envelope[5]))
+    parts = tuple(iter_message_parts(envelope[5]))
     if not all(is_guessable(value) for _, value in parts):
         return None
-    return Invention(envelope[2], int(envelope[3]), envelope[4].__name__, parts)
+    return ForgedMessage(envelope[2], int(envelope[3]), envelope[4].__name__, parts)
 
 
-class Inventor(Observer):
+class MessageForger(Observer):
     """Observer that keeps the messages of a run with liars, to make others like them."""
 
     def __init__(self, run: _RunWithLiars) -> None:
@@ -69,7 +69,7 @@ class Inventor(Observer):
         self._classes: dict[str, type[MessageStub]] = {}
 
     @classmethod
-    def of(cls, run: Any) -> Inventor:
+    def of(cls, run: Any) -> MessageForger:
         """Return the inventor of a run. It knows the messages from the first such call on."""
         for observer in run.observers:
             if isinstance(observer, cls):
@@ -80,49 +80,49 @@ class Inventor(Observer):
     def on_send(self, event: RawEvent) -> None:
         """Keep a message that a device has really sent."""
         envelope = event[3]
-        if not isinstance(envelope, InventedEnvelope):
+        if not isinstance(envelope, ForgedEnvelope):
             key = envelope[2], int(envelope[3]), envelope[4].__name__
             self._counts[key] += 1
             name = self._names[envelope[1]] = MessageName(*key, self._counts[key])
             self._sent[name], self._classes[name.kind] = envelope, envelope[4]
 
-    def invention_of(self, envelope: RawEnvelope) -> Invention:
+    def forged_message_of(self, envelope: RawEnvelope) -> ForgedMessage:
         """Return how to make up a message of this run, which may have been changed on its way."""
-        if (invention := from_scratch(envelope)) is not None:
+        if (invention := forge_from_scratch(envelope)) is not None:
             return invention
         name = self._names[envelope[1]]
-        before, parts, shortened = dict(parts_of(self._sent[name][5])), [], []
-        for path, value in parts_of(envelope[5]):
+        before, parts, shortened = dict(iter_message_parts(self._sent[name][5])), [], []
+        for path, value in iter_message_parts(envelope[5]):
             old = before.get(path, value)
             if isinstance(value, (list, tuple)) and len(value) < len(old):
                 shortened.append(path)
             elif value is not old and (value is None or type(value) in (bool, int, float, str)):
                 parts.append((path, value))
-        return Invention(*name[:3], tuple(parts), name, tuple(shortened))
+        return ForgedMessage(*name[:3], tuple(parts), name, tuple(shortened))
 
-    def envelope_of(self, invention: Invention) -> RawEnvelope | None:
+    def build_envelope(self, invention: ForgedMessage) -> RawEnvelope | None:
         """Return a made-up message without its times and its number; None if it is not possible."""
         run, sender = self._run, self._run.ports[invention.sender]
-        if sender.index not in run.liars or sender.main is None:
+        if sender.index not in run.liars or sender.main_task is None:
             return None
         kind, fields = self._class_named(invention.kind), self._fields(invention)
         if kind is None or fields is None or invention.destination not in sender.reachable:
             return None
         return 0, 0, sender.index, invention.destination, kind, fields, False, 0
 
-    def send(self, invention: Invention, made: RawEnvelope, latency: int) -> int:
-        """Send the message that `envelope_of` has made of an invention; return its number."""
+    def send(self, invention: ForgedMessage, made: RawEnvelope, latency: int) -> int:
+        """Send the message that `build_envelope` has made of an invention; return its number."""
         run, now = self._run, self._run.scheduler.now
         run.sent += 1
-        envelope = InventedEnvelope(now + latency, run.sent, *made[2:7], now)
+        envelope = ForgedEnvelope(now + latency, run.sent, *made[2:7], now)
         envelope.invention = invention
         run.observers.emit("send", invention.sender, envelope)
         run.observers.emit("corrupt", invention.destination, envelope)
         run.transmit(run.ports[invention.destination], (*envelope,))
-        run.stepped(None)
+        run.count_step(None)
         return envelope.serial
 
-    def _fields(self, invention: Invention) -> dict[str, Any] | None:
+    def _fields(self, invention: ForgedMessage) -> dict[str, Any] | None:
         route = {"_source": invention.sender, "_destination": invention.destination}
         if invention.like is None:
             own = {str(path[0]): value for path, value in invention.parts if len(path) == 1}
@@ -130,9 +130,9 @@ class Inventor(Observer):
         try:
             fields = self._sent[invention.like][5]
             for path, word in invention.parts:
-                fields = with_part(fields, path, lambda _, word=word: word)  # type: ignore[misc]
+                fields = replace_part(fields, path, lambda _, word=word: word)  # type: ignore[misc]
             for path in invention.shortened:
-                fields = with_part(fields, path, lambda part: part[:-1])
+                fields = replace_part(fields, path, lambda part: part[:-1])
             return {**fields, **route}
         except (KeyError, TypeError):  # this run has no such message, or no such part of it
             return None

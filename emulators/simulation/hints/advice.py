@@ -6,11 +6,11 @@ import os
 import re
 from pathlib import Path
 
-from emulators.base.errors import file_hiding_a_library, missing_package
-from emulators.start.file_locations import IN_BROWSER, PROJECT
+from emulators.base.errors import explain_missing_package, find_file_shadowing_stdlib
+from emulators.start.file_locations import IN_BROWSER, PROJECT_DIR
 
 
-def hint_of(error: BaseException) -> str:
+def hint_for_error(error: BaseException) -> str:
     """Return a hint what to try after an exception, or an empty text."""
     try:
         return str(getattr(error, "hint", "")) or _of_surroundings(error) or _of_code(error)
@@ -26,14 +26,14 @@ def _of_code(error: BaseException) -> str:
 
 def _of_surroundings(error: BaseException) -> str:
     """Return a hint for a file or a package that is missing or in the way."""
-    if hidden := file_hiding_a_library(error):
+    if hidden := find_file_shadowing_stdlib(error):
         return f"rename {hidden}: Python has a module with the same name"
-    if package := missing_package(error):
+    if package := explain_missing_package(error):
         return package.partition("try: ")[2]
     if IN_BROWSER and (limit := _of_browser(error)):
         return limit
     name = error.filename if isinstance(error, FileNotFoundError) else None
-    if isinstance(name, str) and not os.path.isabs(name) and Path(PROJECT, name).exists():
+    if isinstance(name, str) and not os.path.isabs(name) and Path(PROJECT_DIR, name).exists():
         return f"start the run in the project folder, where {name} is"
     return ""
 

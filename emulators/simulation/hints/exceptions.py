@@ -12,7 +12,7 @@ from traceback import walk_tb
 from types import FunctionType, MethodType, ModuleType
 
 from emulators.base.errors import describe
-from emulators.inspection.attributes import UNKNOWN, attribute_of, has
+from emulators.inspection.attributes import UNKNOWN, get_static_attribute, has_static_attribute
 from emulators.inspection.syntax import called_name, definition_of
 from emulators.MessageStub import MessageStub
 from emulators.simulation.hints.failing_line import FailingLine
@@ -59,20 +59,20 @@ def _of_kind(line: FailingLine, error: BaseException, text: str) -> str:
 def _of_arguments_of_medium(line: FailingLine, text: str) -> str:
     """Return a hint for an argument that a method of the medium cannot use."""
     for call in line.nodes(ast.Call):
-        method = line.method_of_medium(call)
+        method = line.medium_method_name(call)
         first = call.args[0] if call.args else None
         is_one = "'int'" in text and not isinstance(first, (ast.List, ast.Set, ast.Tuple))
         if first is not None and method.endswith("_from") and is_one:
             return f"write [{ast.unparse(first)}]: {method} takes a list of devices"
-        if first is not None and method == "set_timer" and callable(line.value(first)):
+        if first is not None and method == "set_timer" and callable(line.evaluate(first)):
             return "the delay comes first: set_timer(delay, function)"
     return ""
 
 
 def _of_loop_over_one_message(line: FailingLine) -> str:
     """Return a hint for a loop that goes through what `receive` has returned."""
-    for node in line.iterated:
-        methods = {origin.line.method_of_medium(origin.node) for origin in line.origins(node)}
+    for node in line.loop_iterables:
+        methods = {origin.line.medium_method_name(origin.node) for origin in line.origins(node)}
         if methods in ({"receive"}, {"wait_for_message"}):
             return f"use receive_all() for a list: {methods.pop()}() returns one message at most"
     return ""
@@ -81,7 +81,7 @@ def _of_loop_over_one_message(line: FailingLine) -> str:
 def _of_index(line: FailingLine, error: BaseException) -> str:
     """Return a hint with the indices that a list has, if a line has asked for another one."""
     for node in line.nodes(ast.Subscript) if isinstance(error, IndexError) else ():
-        values, index = line.value(node.value), line.value(node.slice)
+        values, index = line.evaluate(node.value), line.evaluate(node.slice)
         if type(values) is list and type(index) is int and not -len(values) <= index < len(values):
             holds = f"has the indices 0 to {len(values) - 1}" if values else "is empty"
             return f"{ast.unparse(node.value)} {holds}, and the index is {index}"
@@ -95,7 +95,7 @@ def _of_call(line: FailingLine, text: str) -> str:
     """Return a hint for a call of what is no function, or with arguments that do not fit."""
     refused = re.search(r"(\w+)\(\) (missing \d|takes (\d|from)|got (an unexp|multiple))", text)
     for call in line.nodes(ast.Call):
-        called = line.value(call.func)
+        called = line.evaluate(call.func)
         is_value = _is_property(line, call) if called is UNKNOWN else not callable(called)
         if is_value and "object is not callable" in text:
             return _not_callable(line, call, called)
@@ -105,8 +105,8 @@ def _of_call(line: FailingLine, text: str) -> str:
 
 
 def _is_property(line: FailingLine, call: ast.Call) -> bool:
-    owner = line.value(call.func.value) if isinstance(call.func, ast.Attribute) else UNKNOWN
-    return isinstance(attribute_of(type(owner), called_name(call)), property)
+    owner = line.evaluate(call.func.value) if isinstance(call.func, ast.Attribute) else UNKNOWN
+    return isinstance(get_static_attribute(type(owner), called_name(call)), property)
 
 
 def _not_callable(line: FailingLine, call: ast.Call, value: object) -> str:
@@ -115,7 +115,7 @@ def _not_callable(line: FailingLine, call: ast.Call, value: object) -> str:
         inner = value.__name__.rpartition(".")[2]
         return f"write: from {value.__name__} import {inner}" if hasattr(value, inner) else ""
     if isinstance(call.func, ast.Attribute):
-        hidden = attribute_of(type(line.value(call.func.value)), name)
+        hidden = get_static_attribute(type(line.evaluate(call.func.value)), name)
         if isinstance(hidden, FunctionType):
             return f"rename the attribute {name}: it hides the method {name}"
     elif hasattr(builtins, name):
@@ -128,7 +128,7 @@ def _not_callable(line: FailingLine, call: ast.Call, value: object) -> str:
 
 def _wrong_arguments(line: FailingLine, call: ast.Call, refusing: str, text: str) -> str:
     """Return a hint if this is the call whose arguments the function `refusing` does not take."""
-    called = line.value(call.func)
+    called = line.evaluate(call.func)
     if refusing == "__init__" and isinstance(called, type):
         return _of_constructor(called, text)
     if refusing != called_name(call):
@@ -139,7 +139,7 @@ def _wrong_arguments(line: FailingLine, call: ast.Call, refusing: str, text: str
             return "leave out self: super().__init__(…) passes it"
         if "MessageStub.__init__() takes" in text:
             return "pass on only sender and destination, and store the rest: self.name = name"
-    if line.method_of_medium(call) in ("send", "broadcast") and len(call.args) > 1:
+    if line.medium_method_name(call) in ("send", "broadcast") and len(call.args) > 1:
         return f"send one object: self.medium.{refusing}(YourMessage(self.index, destination, …))"
     method = definition_of(called) if isinstance(called, MethodType) else None
     if method is None:
@@ -154,7 +154,7 @@ def _wrong_arguments(line: FailingLine, call: ast.Call, refusing: str, text: str
 
 def _of_constructor(kind: type, text: str) -> str:
     """Return a hint with the parameters of a class, if its constructor has refused a call."""
-    constructor = attribute_of(kind, "__init__")
+    constructor = get_static_attribute(kind, "__init__")
     if f"{getattr(constructor, '__qualname__', '')}()" not in text:
         return ""
     if definition := definition_of(constructor):
@@ -183,12 +183,16 @@ def _of_value(line: FailingLine, text: str) -> str:
         is_ranged = any(called_name(call) == "range" for call in line.nodes(ast.Call))
         return "a list needs no range(): for value in values; or range(len(values))" * is_ranged
     if "'int' object is not iterable" in text:
-        numbers = [ast.unparse(node) for node in line.iterated if isinstance(line.value(node), int)]
+        numbers = [
+            ast.unparse(node)
+            for node in line.loop_iterables
+            if isinstance(line.evaluate(node), int)
+        ]
         return f"{numbers[0]} is a number: range({numbers[0]}) counts up to it" if numbers else ""
     if "unhashable type: 'set'" in text and any(
         isinstance(call.func, ast.Attribute)
         and call.func.attr == "add"
-        and [type(line.value(node)) for node in (call.func.value, *call.args)] == [set, set]
+        and [type(line.evaluate(node)) for node in (call.func.value, *call.args)] == [set, set]
         for call in line.nodes(ast.Call)
     ):
         return "add(…) adds one value to a set, and |= adds all values of another set"
@@ -197,8 +201,8 @@ def _of_value(line: FailingLine, text: str) -> str:
 
 def _not_subscriptable(line: FailingLine) -> str:
     for node in line.nodes(ast.Subscript):
-        value = line.value(node.value)
-        if isinstance(value, MessageStub) and not has(value, "__getitem__"):
+        value = line.evaluate(node.value)
+        if isinstance(value, MessageStub) and not has_static_attribute(value, "__getitem__"):
             return "a message has fields: write message.name"
         if isinstance(value, MethodType):
             return f"call the method with (): {ast.unparse(node.value)}(…)"

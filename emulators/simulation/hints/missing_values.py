@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from types import BuiltinFunctionType
 
 from emulators.inspection.attributes import UNKNOWN
-from emulators.inspection.syntax import all_of, called_name, definition_of
-from emulators.simulation.hints.failing_line import FailingLine, Origin
+from emulators.inspection.syntax import called_name, definition_of, find_nodes
+from emulators.simulation.hints.failing_line import FailingLine, ValueOrigin
 
 _RETURN_NOTHING = frozenset(
     ("add", "append", "clear", "discard", "extend", "insert", "remove", "reverse", "sort", "update")
@@ -26,12 +26,12 @@ _VALUES = (
 def hint_for_none(line: FailingLine, text: str) -> str:
     """Return a hint for an exception with this text about None, if it is certain what was None."""
     operands = {ast.unparse(node): node for node in _operands(line, text)}
-    values = {name: line.value(node) for name, node in operands.items()}
+    values = {name: line.evaluate(node) for name, node in operands.items()}
     known = [name for name, value in values.items() if value is None]
     suspects = known or [
         name
         for name, value in values.items()
-        if value is UNKNOWN and not _is_a_value(Origin(line, operands[name]))
+        if value is UNKNOWN and not _is_a_value(ValueOrigin(line, operands[name]))
     ]
     if len(suspects) != 1:
         return ""
@@ -56,7 +56,7 @@ def _operands(line: FailingLine, text: str) -> list[ast.expr]:
     if re.search("operand type|not supported between|concatenate", text):
         return [*_calculated_with(line)]
     searched = [node.comparators[-1] for node in line.nodes(ast.Compare) if _tests_member(node)]
-    return [*line.iterated, *searched, *_arguments_of_builtins(line)]
+    return [*line.loop_iterables, *searched, *_arguments_of_builtins(line)]
 
 
 def _calculated_with(line: FailingLine) -> Iterator[ast.expr]:
@@ -76,30 +76,30 @@ def _tests_member(comparison: ast.Compare) -> bool:
 
 def _arguments_of_builtins(line: FailingLine) -> Iterator[ast.expr]:
     for call in line.nodes(ast.Call):
-        called = line.value(call.func)
+        called = line.evaluate(call.func)
         is_builtin = isinstance(called, (BuiltinFunctionType, type)) and called.__module__
         takes_collection = called_name(call) in ("update", "extend", "union", "join")
         if takes_collection or (is_builtin == "builtins" and called not in (print, str, repr)):
             yield from call.args
 
 
-def _is_a_value(origin: Origin) -> bool:
+def _is_a_value(origin: ValueOrigin) -> bool:
     """Return whether an expression is never None."""
     line, node, _ = origin
     if isinstance(node, ast.Call):
-        method, called = line.method_of_medium(node), line.value(node.func)
+        method, called = line.medium_method_name(node), line.evaluate(node.func)
         waits = method == "wait_for_message" and not node.args and not node.keywords
         is_made = isinstance(called, type) or called is len
         return waits or is_made or method in ("receive_all", "wait_for_message_from")
     return isinstance(node, _VALUES) or (isinstance(node, ast.Constant) and node.value is not None)
 
 
-def _cause(origin: Origin) -> str:
+def _cause(origin: ValueOrigin) -> str:
     """Return a hint for an expression that has been None, or an empty text."""
     line, node, target = origin
     if not isinstance(node, ast.Call):
         return ""
-    name, method = called_name(node), line.method_of_medium(node)
+    name, method = called_name(node), line.medium_method_name(node)
     if method in _RECEIVES:
         return _nothing_received(origin)
     if method == "wait_for_message":
@@ -107,25 +107,27 @@ def _cause(origin: Origin) -> str:
     why = f"{name}() in line {node.lineno} returns nothing"
     if method == "wait_for_next_round":
         return f"use wait_for_message(), which waits for a message and returns it: {why}"
-    if function := definition_of(line.value(node.func)):
+    if function := definition_of(line.evaluate(node.func)):
         return f"return a value in {name}(): it returns nothing" if _is_silent(function) else ""
-    is_own = any(function.name == name for function in all_of(ast.FunctionDef, line.source.tree))
+    is_own = any(
+        function.name == name for function in find_nodes(ast.FunctionDef, line.source.tree)
+    )
     if method in _MEDIUM_RETURNS_NOTHING or (name in _RETURN_NOTHING and not is_own):
         return f"leave out '{target} =': {why}" if target else f"do not use its result: {why}"
     return ""
 
 
-def _nothing_received(origin: Origin) -> str:
+def _nothing_received(origin: ValueOrigin) -> str:
     """Return a hint for a call of `receive` that has returned None."""
     line, node, target = origin
     branches: list[ast.If | ast.While] = [
-        *all_of(ast.If, line.function),
-        *all_of(ast.While, line.function),
+        *find_nodes(ast.If, line.function),
+        *find_nodes(ast.While, line.function),
     ]
-    for test in (branch.test for branch in branches if branch.lineno <= line.number):
-        kept = [assignment.value for assignment in all_of(ast.NamedExpr, test)]
-        for call in all_of(ast.Call, test):
-            is_lost = line.method_of_medium(call) in _RECEIVES and call not in (node, *kept)
+    for test in (branch.test for branch in branches if branch.lineno <= line.line_number):
+        kept = [assignment.value for assignment in find_nodes(ast.NamedExpr, test)]
+        for call in find_nodes(ast.Call, test):
+            is_lost = line.medium_method_name(call) in _RECEIVES and call not in (node, *kept)
             if is_lost and call.lineno <= node.lineno:
                 return (
                     "call it once, and keep the message in a variable: each receive() removes a "
@@ -160,14 +162,14 @@ def hint_for_no_messages(line: FailingLine, error: BaseException) -> str:
     """Return a hint if a line has failed on a list that is empty as `receive_all` found nothing."""
     suspects = []
     for node in _needed_full(line, error):
-        value = line.value(node)
+        value = line.evaluate(node)
         if value is UNKNOWN or (type(value) in (list, set, dict, tuple) and not value):
             suspects.append(node)
     if len(suspects) != 1:
         return ""
     indices = [ast.unparse(node.slice) for node in line.nodes(ast.Subscript)]
     may_be_short = isinstance(error, IndexError) and indices not in (["0"], ["-1"])
-    if may_be_short and line.value(suspects[0]) is UNKNOWN:
+    if may_be_short and line.evaluate(suspects[0]) is UNKNOWN:
         return ""
     lines = {_receiving_line(origin) for origin in line.origins(suspects[0])}
     if len(lines) != 1 or not (number := lines.pop()):
@@ -192,7 +194,7 @@ def _needed_full(line: FailingLine, error: BaseException) -> list[ast.expr]:
     return [call.args[0] for call in extremes if is_empty and len(call.args) == 1]
 
 
-def _receiving_line(origin: Origin) -> int:
+def _receiving_line(origin: ValueOrigin) -> int:
     """Return the line of the `receive_all` of whose messages an expression is the list, or 0."""
     line, node, target = origin
     if isinstance(node, (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)):
@@ -200,5 +202,7 @@ def _receiving_line(origin: Origin) -> int:
         sources = [] if loop.ifs or inner else line.origins(loop.iter)
         node = sources[0].node if len(sources) == 1 else node
     taking = {f"{target}.{method}" for method in ("pop", "remove", "clear")}
-    is_emptied = any(ast.unparse(call.func) in taking for call in all_of(ast.Call, line.function))
-    return node.lineno if line.method_of_medium(node) == "receive_all" and not is_emptied else 0
+    is_emptied = any(
+        ast.unparse(call.func) in taking for call in find_nodes(ast.Call, line.function)
+    )
+    return node.lineno if line.medium_method_name(node) == "receive_all" and not is_emptied else 0

@@ -8,11 +8,16 @@ import sys
 from collections.abc import Iterable
 from types import BuiltinFunctionType, FunctionType, MethodType
 
-from emulators.base.errors import kind_of, listed
+from emulators.base.errors import describe_type, listed
 from emulators.base.usage_error import closest_match
 from emulators.Device import Device
-from emulators.inspection.attributes import UNKNOWN, has
-from emulators.inspection.syntax import all_of, called_name, definition_of, methods_of
+from emulators.inspection.attributes import UNKNOWN, has_static_attribute
+from emulators.inspection.syntax import (
+    called_name,
+    definition_of,
+    find_nodes,
+    student_method_definitions,
+)
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.simulation.hints.failing_line import FailingLine
@@ -29,28 +34,30 @@ _ADDRESSES = ("source", "destination")
 
 def hint_for_name(line: FailingLine, name: str) -> str:
     """Return a hint for a variable that does not exist, or an empty text."""
-    own = line.variable("self")
+    own = line.variable_value("self")
     if name == "self" and line.function is not None:
         return f"write self as the first parameter of {line.function.name}, if that is a method"
-    if own is not UNKNOWN and has(own, name):
+    if own is not UNKNOWN and has_static_attribute(own, name):
         return f"write self.{name}"
-    if isinstance(own, Device) and has(Medium, name):
+    if isinstance(own, Device) and has_static_attribute(Medium, name):
         return f"write self.medium.{name}"
     if name in sys.stdlib_module_names and any(
         ast.unparse(node.value) == name for node in line.nodes(ast.Attribute)
     ):
         return f"write at the top of the file: import {name}"
-    for node in all_of(ast.Name, line.source.tree):
-        holder = line.source.function_of(node) if node.id == name else None
+    for node in find_nodes(ast.Name, line.source.tree):
+        holder = line.source.enclosing_function(node) if node.id == name else None
         if holder and holder.name == "__init__" and isinstance(node.ctx, ast.Store):
             return (
                 f"write self.{name}, here and in line {node.lineno}: a local variable disappears "
                 "when __init__ returns"
             )
     is_variable = name.islower() and name not in map(called_name, line.nodes(ast.Call))
-    classes = {known for known in line.names if isinstance(line.variable(known), type)}
+    classes = {
+        known for known in line.visible_names if isinstance(line.variable_value(known), type)
+    }
     return _misspelt(
-        name, (known for known in line.names if not is_variable or known not in classes)
+        name, (known for known in line.visible_names if not is_variable or known not in classes)
     )
 
 
@@ -97,17 +104,19 @@ def _attributes(owner: object) -> list[str]:
     if isinstance(owner, (Device, MessageStub)):
         ours = {*dir(Device), "_has_work", "_source", "_destination"}
         return [name for name in dir(owner) if name[0] != "_" or name not in ours]
-    return [name for name in dir(owner) if name[0] != "_" or methods_of(type(owner))]
+    return [
+        name for name in dir(owner) if name[0] != "_" or student_method_definitions(type(owner))
+    ]
 
 
 def _defined_elsewhere(owner: object, name: str) -> str:
     """Return a hint if the class of an object defines a missing attribute, but not in time."""
-    methods = methods_of(type(owner))
+    methods = student_method_definitions(type(owner))
     for method in sorted(methods, key=lambda method: method.name != "__init__"):
-        if any(inner.name == name for inner in all_of(ast.FunctionDef, *method.body)):
+        if any(inner.name == name for inner in find_nodes(ast.FunctionDef, *method.body)):
             return f"indent def {name} less: it is inside {method.name}"
-        changed = [node.target for node in all_of(ast.AugAssign, method)]
-        for node in all_of(ast.Attribute, method):
+        changed = [node.target for node in find_nodes(ast.AugAssign, method)]
+        for node in find_nodes(ast.Attribute, method):
             is_assigned = isinstance(node.ctx, ast.Store) and node not in changed
             if not is_assigned or ast.unparse(node) != f"self.{name}":
                 continue
@@ -130,7 +139,7 @@ def is_misspelt_constructor(name: str) -> bool:
 
 def _of_medium(name: str) -> str:
     """Return a hint for an attribute that a medium does not have."""
-    if has(Device, name):
+    if has_static_attribute(Device, name):
         return f"write self.{name}"
     known = [other for other in vars(Medium) if other[0] != "_"]
     alike = [other for other in known if other[:3] == name[:3]]
@@ -139,7 +148,7 @@ def _of_medium(name: str) -> str:
 
 def _of_device(line: FailingLine, name: str, is_called: bool) -> str:
     """Return a hint for an attribute that a device has never had."""
-    if has(Medium, name):
+    if has_static_attribute(Medium, name):
         return f"write self.medium.{name}"
     if name == "id":
         return "the number of a device is self.index"
@@ -147,7 +156,7 @@ def _of_device(line: FailingLine, name: str, is_called: bool) -> str:
         return f"extend WorkerDevice, which has {name}"
     if not is_called:
         return f"assign it in __init__: self.{name} = …"
-    function = definition_of(line.variable(name))
+    function = definition_of(line.variable_value(name))
     if function is None:
         return ""
     if [argument.arg for argument in function.args.args[:1]] == ["self"]:
@@ -173,9 +182,13 @@ def _of_message(line: FailingLine, message: MessageStub, name: str) -> str:
             f"{kind.__name__}.__init__ takes {name}, but has no line self.{name} = {name}"
         )
     for other in _message_classes(line):
-        assigned = (node for node in all_of(ast.Attribute, *methods_of(other)) if node.attr == name)
+        assigned = (
+            node
+            for node in find_nodes(ast.Attribute, *student_method_definitions(other))
+            if node.attr == name
+        )
         if other is not kind and (
-            has(other, name)
+            has_static_attribute(other, name)
             or name in getattr(other, "__dataclass_fields__", ())
             or any(isinstance(node.ctx, ast.Store) for node in assigned)
         ):
@@ -187,13 +200,13 @@ def _of_message(line: FailingLine, message: MessageStub, name: str) -> str:
 
 
 def _message_classes(line: FailingLine) -> list[type]:
-    values = map(line.variable, line.frame.f_globals)
+    values = map(line.variable_value, line.frame.f_globals)
     return [kind for kind in values if isinstance(kind, type) and issubclass(kind, MessageStub)]
 
 
 def _are_messages(line: FailingLine, values: list[object], node: ast.expr) -> bool:
     """Return whether a list holds messages, or is what `receive_all` has returned."""
-    methods = {origin.line.method_of_medium(origin.node) for origin in line.origins(node)}
+    methods = {origin.line.medium_method_name(origin.node) for origin in line.origins(node)}
     return methods == {"receive_all"} or (bool(values) and isinstance(values[0], MessageStub))
 
 
@@ -202,22 +215,26 @@ def _no_message(line: FailingLine, node: ast.expr) -> str:
 
     It names the class of message that the file passes to that function elsewhere.
     """
-    value, function = line.value(node), ""
+    value, function = line.evaluate(node), ""
     if value is UNKNOWN or value is None or type(value).__module__ != "builtins":
         return ""
-    while isinstance(node, ast.Name) and line.function and (passed := line.argument(node.id)):
+    while (
+        isinstance(node, ast.Name) and line.function and (passed := line.passed_argument(node.id))
+    ):
         function, line, node = line.function.name, passed.line, passed.node
     if not function:
         return ""
     classes = {kind.__name__ for kind in _message_classes(line)}
-    calls = [call for call in all_of(ast.Call, line.source.tree) if called_name(call) == function]
+    calls = [
+        call for call in find_nodes(ast.Call, line.source.tree) if called_name(call) == function
+    ]
     usual = [
         made
-        for made in all_of(ast.Call, *(argument for call in calls for argument in call.args))
+        for made in find_nodes(ast.Call, *(argument for call in calls for argument in call.args))
         if called_name(made) in classes
     ]
     names = {called_name(made) for made in usual}
     example = "an object of a class that extends MessageStub"
     if len(names) == 1:
         example = f"{names.pop()}({'value' if len(usual[0].args) == 1 else '…'})"
-    return f"send a message: {example}; {function} was given {kind_of(value)}"
+    return f"send a message: {example}; {function} was given {describe_type(value)}"

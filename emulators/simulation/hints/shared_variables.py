@@ -8,14 +8,14 @@ from copy import copy
 from types import NoneType
 from typing import Any
 
-from emulators.base.errors import Failure, SourceLocation, is_framework_file, shown_path
-from emulators.inspection.syntax import source_of
+from emulators.base.errors import Failure, SourceLocation, display_path, is_framework_file
+from emulators.inspection.syntax import parse_file
 
 _CONTAINERS = (list, set, dict, deque, bytearray)
 _DATA = (*_CONTAINERS, int, float, str, bytes, tuple, frozenset, NoneType)
 
 
-class SharedVariables:
+class SharedVariableDetector:
     """Variables of a class or its module: all devices of a run share them, real ones do not."""
 
     def __init__(self, kind: Any) -> None:
@@ -60,11 +60,11 @@ class SharedVariables:
 
 def _place_of_assignment(file: str, holder: str, name: str) -> SourceLocation | None:
     """Return the line of code that assigns a class variable or global variable."""
-    tree: Any = source_of(file).tree
+    tree: Any = parse_file(file).tree
     if holder:
         tree = next((node for node in tree.body if getattr(node, "name", "") == holder), tree)
     for node in tree.body:
         targets = getattr(node, "targets", None) or [getattr(node, "target", None)]
         if any(getattr(target, "id", None) == name for target in targets):
-            return SourceLocation(shown_path(file), node.lineno, holder or "the file")
+            return SourceLocation(display_path(file), node.lineno, holder or "the file")
     return None

@@ -7,17 +7,23 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from functools import lru_cache, reduce
 
-from emulators.base.errors import Failure, SourceLocation, is_framework_file, shown_path, warning
-from emulators.inspection.attributes import UNKNOWN, attribute_of, has
-from emulators.inspection.source import text_of, tree_or_empty
-from emulators.inspection.syntax import all_of, methods_of
+from emulators.base.errors import (
+    Failure,
+    SourceLocation,
+    display_path,
+    is_framework_file,
+    make_warning,
+)
+from emulators.inspection.attributes import UNKNOWN, get_static_attribute, has_static_attribute
+from emulators.inspection.source import current_source_text, syntax_tree_or_empty
+from emulators.inspection.syntax import find_nodes, student_method_definitions
 
 _NOT_CALLED = re.compile(r"^\s*((?:self\.)?medium\.(?:wait_for_next_round|receive|send))\s*$")
 _TYPE_AND_TEXT = re.compile(r"\btype\(([\w.]+)\)\s*(?:==|!=|is)\s*['\"](\w+)['\"]")
 _WITH_CLASS = re.compile(r"\b(\w+)\s*(?:==|!=|is)\s*(?:not\s+)?([A-Z]\w*)\b")
 
 
-def slips(kinds: Collection[type], messages: type) -> Iterator[Failure]:
+def find_suspicious_lines(kinds: Collection[type], messages: type) -> Iterator[Failure]:
     """Return a warning for each line of the devices' files that forgets the ``()`` of a method,
     throws a result away, defines a name again, or compares a message with a class or its type with
     a text.
@@ -30,7 +36,7 @@ def slips(kinds: Collection[type], messages: type) -> Iterator[Failure]:
     for file, names in files.items():
         if is_framework_file(file):
             continue
-        text = text_of(file)
+        text = current_source_text(file)
         for holder, number, problem, hint in _lost_results(text):
             if any(base.__name__ == holder for kind in kinds for base in kind.__mro__):
                 yield _slip(file, number, problem, hint)
@@ -73,7 +79,7 @@ def _lost_results(text: str) -> list[tuple[str, int, str, str]]:
     """Return the calls in a file whose result is lost by mistake: class, line, problem and hint."""
     if not re.search(rf"(?m)^[ \t]+(\S+\.)?({'|'.join(_IN_PLACE)}|wait_for_message)\(", text):
         return []  # most files need not be parsed
-    classes = [node for node in tree_or_empty(text).body if isinstance(node, ast.ClassDef)]
+    classes = [node for node in syntax_tree_or_empty(text).body if isinstance(node, ast.ClassDef)]
     return [
         (holder.name, statement.lineno, *words)
         for holder in classes
@@ -114,8 +120,8 @@ def _defined_twice(text: str) -> list[tuple[int, str, str]]:
     found += (re.findall(r"\n[ \t]+def (\w+)", body) for body in text.split("\nclass "))
     if all(len(names) == len(set(names)) for names in found):
         return []  # most files need not be parsed
-    tree, twice = tree_or_empty(text), []
-    for block in (tree.body, *(holder.body for holder in all_of(ast.ClassDef, tree))):
+    tree, twice = syntax_tree_or_empty(text), []
+    for block in (tree.body, *(holder.body for holder in find_nodes(ast.ClassDef, tree))):
         last: dict[str, ast.stmt] = {}
         for node in block:
             for name in _names_used_at_once(node):
@@ -136,15 +142,15 @@ def _names_used_at_once(statement: ast.stmt) -> list[str]:
     parts: list[ast.AST] = [statement]
     if isinstance(statement, (ast.ClassDef, ast.FunctionDef)):
         parts = [*statement.decorator_list, *getattr(statement, "bases", ())]
-    return [name.id for name in all_of(ast.Name, *parts)]
+    return [name.id for name in find_nodes(ast.Name, *parts)]
 
 
-def hidden_errors(devices: Iterable[object]) -> str:
+def hint_for_swallowed_error(devices: Iterable[object]) -> str:
     """Return a hint for an ``except`` that hides a missing attribute of a device, or ""."""
     for device in {type(device): device for device in devices}.values():
-        for attempt in all_of(ast.Try, *methods_of(type(device))):
+        for attempt in find_nodes(ast.Try, *student_method_definitions(type(device))):
             handler = next(filter(_hides_everything, attempt.handlers), None)
-            uses = all_of(ast.Attribute, *attempt.body) if handler else []
+            uses = find_nodes(ast.Attribute, *attempt.body) if handler else []
             missing = [ast.unparse(node) for node in uses if _is_missing(device, node)]
             if handler and missing:
                 return (
@@ -164,24 +170,24 @@ def _hides_everything(handler: ast.ExceptHandler) -> bool:
 def _is_missing(device: object, node: ast.Attribute) -> bool:
     """Return whether an expression such as ``self.medium.sent`` reads what does not exist."""
     first, *path, last = ast.unparse(node).split(".")
-    owner = reduce(attribute_of, path, device if first == "self" else UNKNOWN)
+    owner = reduce(get_static_attribute, path, device if first == "self" else UNKNOWN)
     is_known = owner is not UNKNOWN and owner is not None
-    return is_known and isinstance(node.ctx, ast.Load) and not has(owner, last)
+    return is_known and isinstance(node.ctx, ast.Load) and not has_static_attribute(owner, last)
 
 
 def _slip(file: str, line: int, problem: str, hint: str) -> Failure:
     """Return a warning for a line of code that does not do what it seems to do."""
-    return warning(problem, SourceLocation(shown_path(file), line, "the file"), hint)
+    return make_warning(problem, SourceLocation(display_path(file), line, "the file"), hint)
 
 
 def _is_code(text: str, line: int, kind: type[ast.expr]) -> bool:
     """Return whether a line has an expression of a kind, and is not the text of a docstring."""
-    return any(node.lineno == line for node in all_of(kind, tree_or_empty(text)))
+    return any(node.lineno == line for node in find_nodes(kind, syntax_tree_or_empty(text)))
 
 
 def _stands_alone(text: str, line: int) -> bool:
     """Return whether a line is an attribute as a statement of its own."""
-    statements = all_of(ast.Expr, tree_or_empty(text))
+    statements = find_nodes(ast.Expr, syntax_tree_or_empty(text))
     return any(node.lineno == line and isinstance(node.value, ast.Attribute) for node in statements)
 
 

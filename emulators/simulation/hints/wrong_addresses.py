@@ -11,26 +11,29 @@ from typing import Any
 
 from emulators.base.errors import (
     Failure,
-    callers,
+    caller_locations,
+    describe_type,
     is_program_file,
-    kind_of,
     location_of_frame,
     location_of_function,
+    make_warning,
     safe_str,
-    warning,
 )
-from emulators.inspection.attributes import attribute_of
+from emulators.inspection.attributes import get_static_attribute
 from emulators.inspection.syntax import called_name, definition_of
-from emulators.simulation.findings import Findings, last_message
+from emulators.simulation.findings import Diagnostics, describe_last_message
 from emulators.simulation.port import Port
 from emulators.trace.events import Envelope
 
 
-class WrongAddresses:
+class AddressChecker:
     """Reports messages that have no channel to their destination, each wrong address once."""
 
     def __init__(
-        self, findings: Findings, ports: Mapping[Any, Port], neighbors: Callable[[int], list[int]]
+        self,
+        findings: Diagnostics,
+        ports: Mapping[Any, Port],
+        neighbors: Callable[[int], list[int]],
     ) -> None:
         self._findings = findings
         self._ports = ports
@@ -60,18 +63,18 @@ class WrongAddresses:
             hint = (
                 _source_of_none(envelope.cls) or "check where the destination should have been set"
             )
-            came_from = [f"called at {place}" for place in callers(sys._getframe())]
-        place, sending = self._findings.present_line(), location_of_frame(sys._getframe())
+            came_from = [f"called at {place}" for place in caller_locations(sys._getframe())]
+        place, sending = self._findings.current_location(), location_of_frame(sys._getframe())
         if sending is not None and sending != place:
             came_from = [f"in given code, at {sending}", f"    {sending.source}"]
         self._findings.report(
             Failure(
                 device=sender,
-                when=self._findings.when(),
+                when=self._findings.describe_time(),
                 problem=text,
                 place=place,
                 details=came_from,
-                last_message=last_message(self._ports[sender]),
+                last_message=describe_last_message(self._ports[sender]),
                 hint=hint,
                 fatal=False,
             )
@@ -79,17 +82,17 @@ class WrongAddresses:
 
     def _report_unaddressed(self, envelope: Envelope) -> None:
         """Report a message that has no destination at all, at the constructor of its class."""
-        name, sending = envelope.cls.__name__, self._findings.present_line()
-        constructor = location_of_function(attribute_of(envelope.cls, "__init__"))
+        name, sending = envelope.cls.__name__, self._findings.current_location()
+        constructor = location_of_function(get_static_attribute(envelope.cls, "__init__"))
         is_written = constructor is not None and bool(constructor.source)
         self._findings.report(
             Failure(
                 device=envelope.sender,
-                when=self._findings.when(),
+                when=self._findings.describe_time(),
                 problem=f"it sent a {name} that has no destination",
                 place=constructor if is_written else sending,
                 details=[f"sent at {sending}"] if is_written and sending else [],
-                last_message=last_message(self._ports[envelope.sender]),
+                last_message=describe_last_message(self._ports[envelope.sender]),
                 hint=f"call super().__init__(sender, destination) in {name}",
                 fatal=False,
                 tolerated=False,
@@ -109,12 +112,12 @@ class WrongAddresses:
             return
         self._told.add(lines)
         is_plain = sender is None or type(sender) in (int, bool, float, str)
-        shown = f"{sender!r:.40}" if is_plain else kind_of(sender)
+        shown = f"{sender!r:.40}" if is_plain else describe_type(sender)
         problem = f"the sender of {kind.__name__} is {shown}, which is not a device index"
         hint = f"pass self.index as the sender{_parameters(kind)}"
-        self._findings.warn(warning(problem, self._findings.present_line(), hint))
+        self._findings.warn(make_warning(problem, self._findings.current_location(), hint))
 
-    def check_order(self, index: int, message: object) -> None:
+    def check_swapped_addresses(self, index: int, message: object) -> None:
         """Warn if a device sends a message whose sender and destination are swapped."""
         source = getattr(message, "_source", index)
         is_of_other = isinstance(source, int) and source != index and source in self._ports
@@ -124,7 +127,7 @@ class WrongAddresses:
             hint = f"the sender comes first: {kind.__name__}(self.index, destination, …)"
             if _parameter_names(kind)[:1] not in ([], ["sender"], ["source"]):
                 hint = f"pass self.index as the sender{_parameters(kind)}"
-            self._findings.warn(warning(problem, self._findings.present_line(), hint))
+            self._findings.warn(make_warning(problem, self._findings.current_location(), hint))
 
     def _exists(self, destination: object) -> bool:
         try:
@@ -152,7 +155,7 @@ class WrongAddresses:
 
 def _parameter_names(kind: type) -> list[str]:
     """Return the parameters of a student's class of messages; none if they are not known."""
-    constructor = definition_of(attribute_of(kind, "__init__"))
+    constructor = definition_of(get_static_attribute(kind, "__init__"))
     return [argument.arg for argument in constructor.args.args[1:]] if constructor else []
 
 
@@ -163,7 +166,7 @@ def _parameters(kind: type) -> str:
 
 def _source_of_none(kind: type) -> str:
     """Return a hint that names the expression which made a message's destination None, or ""."""
-    from emulators.simulation.hints.failing_line import FailingLine, Origin
+    from emulators.simulation.hints.failing_line import FailingLine, ValueOrigin
 
     frames = [
         line for line in walk_stack(sys._getframe()) if is_program_file(line[0].f_code.co_filename)
@@ -173,11 +176,11 @@ def _source_of_none(kind: type) -> str:
     if not frames:
         return ""
     line = FailingLine(frames[::-1])
-    sends = (call for call in line.nodes(ast.Call) if line.method_of_medium(call) == "send")
+    sends = (call for call in line.nodes(ast.Call) if line.medium_method_name(call) == "send")
     sent = [origin for call in sends for first in call.args[:1] for origin in line.origins(first)]
     made = [origin for origin in sent if called_name(origin.node) == kind.__name__]
     match made:
-        case [Origin(line, ast.Call(_, arguments))] if len(arguments) > position:
+        case [ValueOrigin(line, ast.Call(_, arguments))] if len(arguments) > position:
             node = arguments[position]
         case _:
             return ""
@@ -187,6 +190,6 @@ def _source_of_none(kind: type) -> str:
     if isinstance(node, ast.Constant):
         return ""
     where = f"the destination comes from {ast.unparse(node)} in line {node.lineno}"
-    if isinstance(node, ast.Call) and (function := definition_of(line.value(node.func))):
+    if isinstance(node, ast.Call) and (function := definition_of(line.evaluate(node.func))):
         return f"make {function.name}() in line {function.lineno} return an index: {where}"
     return f"find out why it is None: {where}"

@@ -8,12 +8,12 @@ from traceback import walk_tb
 from types import FunctionType
 from typing import Any
 
-from emulators.base.errors import StudentError, describe, listed, shown_path
+from emulators.base.errors import StudentError, describe, display_path, listed
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.Device import WorkerDevice
-from emulators.network.workload import ClientRequest, Workload, is_among
+from emulators.network.workload import ClientRequest, Workload, matches_selector
 
-Value = int | float | str
+RequestValue = int | float | str
 _KINDS = {int: "a whole number", float: "a number"}
 
 
@@ -21,26 +21,28 @@ def _wants_already(device: Any) -> str:
     return f"device {device._id} has asked to enter, and has not left yet" * bool(device._has_work)
 
 
-ENTER = ClientRequest(
+ENTER_REQUEST = ClientRequest(
     lambda device: None, words="enter the critical section", refuses=_wants_already
 )
 """The request that every `WorkerDevice` takes, when it next looks whether it has work."""
 
 
-def requests_of(device: object, workload: Workload) -> dict[str, ClientRequest]:
+def accepted_requests(device: object, workload: Workload) -> dict[str, ClientRequest]:
     """Return the requests that a device takes, by their names."""
-    looks_for_work = isinstance(device, WorkerDevice) and not is_among(device, workload.clients)
-    found = {"enter": ENTER} if looks_for_work else {}
+    looks_for_work = isinstance(device, WorkerDevice) and not matches_selector(
+        device, workload.clients
+    )
+    found = {"enter": ENTER_REQUEST} if looks_for_work else {}
     for name, request in workload.requests.items() if device is not None else ():
         with contextlib.suppress(Exception):  # the program lacks what the lecture looks at
-            if request.to is None or is_among(device, request.to):
+            if request.to is None or matches_selector(device, request.to):
                 found[name] = request
     return found
 
 
-def request_named(name: str, device: object, index: int, workload: Workload) -> ClientRequest:
+def find_request(name: str, device: object, index: int, workload: Workload) -> ClientRequest:
     """Return a request that the device with an index takes. Raises `UsageError`."""
-    known = requests_of(device, workload)
+    known = accepted_requests(device, workload)
     if name in known:
         return known[name]
     if name in workload.requests:
@@ -63,11 +65,11 @@ def _not_for(
         try:
             request.to(device)
         except Exception as error:
-            reason += f": {mistake_in(request, error) or describe(error)}"
+            reason += f": {describe_declaration_error(request, error) or describe(error)}"
     return f"{reason}; it accepts {listed(known)}" if known else reason
 
 
-def mistake_in(request: ClientRequest, error: Exception) -> str:
+def describe_declaration_error(request: ClientRequest, error: Exception) -> str:
     """Return an error with its line, if the file that declares a request has raised it."""
     *_, (frame, line) = walk_tb(error.__traceback__)
     functions = (
@@ -81,23 +83,23 @@ def mistake_in(request: ClientRequest, error: Exception) -> str:
     )
     if isinstance(error, StudentError) or (file := frame.f_code.co_filename) not in files:
         return ""
-    return f"{describe(error)}, in line {line} of {shown_path(file)}"
+    return f"{describe(error)}, in line {line} of {display_path(file)}"
 
 
-def suggested(request: ClientRequest, device: object, turn: int) -> tuple[Value, ...]:
+def suggest_values(request: ClientRequest, device: object, turn: int) -> tuple[RequestValue, ...]:
     """Return the values to offer for a request that has been made `turn` times."""
     rows = (row(device) if callable(row) else row for row in request.values.values())
     return tuple(row[turn % len(row)] for row in rows)
 
 
-def values_for(
+def complete_values(
     name: str, request: ClientRequest, device: object, given: Sequence[object], turn: int
-) -> tuple[Value, ...]:
+) -> tuple[RequestValue, ...]:
     """Return the `given` values, followed by suggestions for the others. Raises `UsageError`."""
     if len(given) > len(request.values):
         raise UsageError(f"{name} takes {listed(request.values) or 'no values'}")
     try:
-        usual = suggested(request, device, turn)
+        usual = suggest_values(request, device, turn)
         typed = (*map(_converted, request.values, given, usual), *usual[len(given) :])
         refusal = request.refuses(device, *typed) if request.refuses else ""
     except UsageError:
@@ -109,7 +111,7 @@ def values_for(
     return typed
 
 
-def _converted(name: str, given: object, usual: Value) -> Value:
+def _converted(name: str, given: object, usual: RequestValue) -> RequestValue:
     """Return a value with the type of the usual one."""
     if isinstance(usual, str):
         if not str(given).strip():
@@ -122,11 +124,11 @@ def _converted(name: str, given: object, usual: Value) -> Value:
     raise UsageError(f"{name} is {_KINDS[kind]}, such as {usual}, not {given!r}")
 
 
-def template_of(name: str, request: ClientRequest) -> str:
+def request_template(name: str, request: ClientRequest) -> str:
     """Return what a device is asked to do, with the name of each value in braces."""
     return request.words or " ".join([name, *(f"{{{value}}}" for value in request.values)])
 
 
-def in_words(name: str, request: ClientRequest, values: Sequence[Value]) -> str:
+def describe_request(name: str, request: ClientRequest, values: Sequence[RequestValue]) -> str:
     """Return what a device is asked to do, such as ``submit X``."""
-    return template_of(name, request).format(**dict(zip(request.values, values, strict=True)))
+    return request_template(name, request).format(**dict(zip(request.values, values, strict=True)))

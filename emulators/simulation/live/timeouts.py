@@ -13,36 +13,36 @@ from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 
 
-class Timeout(NamedTuple):
+class RunningTimeout(NamedTuple):
     """A timer or a timeout that is running, with its times in ticks.
 
-    `codes` are of the function that a timer calls, or of those that wait with a timeout.
+    `code_objects` are of the function that a timer calls, or of those that wait with a timeout.
     """
 
     device: int
     began: int
     due: int
-    codes: tuple[CodeType | None, ...] = ()
+    code_objects: tuple[CodeType | None, ...] = ()
 
 
-def running_timeouts(run: Simulation) -> Iterator[Timeout]:
+def running_timeouts(run: Simulation) -> Iterator[RunningTimeout]:
     """Return the timers and timeouts of all devices. A clock that a program polls is none."""
-    functions = run.lifecycle.functions()
+    functions = run.lifecycle.timer_callbacks()
     for due, _, item in run.scheduler.timers:
-        port = None if isinstance(item, Task) or item.is_void else getattr(item, "owner", None)
+        port = None if isinstance(item, Task) or item.is_done else getattr(item, "owner", None)
         duration = getattr(item, "duration", 0)
-        if port is not None and port.main is not None and duration:
+        if port is not None and port.main_task is not None and duration:
             codes = (_code_of(functions[item]),) if item in functions else _waiting(port)
-            yield Timeout(port.index, due - duration, due, codes)
+            yield RunningTimeout(port.index, due - duration, due, codes)
     for port in run.ports.values():
         if port.timeout is not None and port.timeout[1] and not port.ended:
-            began = port.timeout[0] - port.ahead
-            yield Timeout(port.index, began, began + port.timeout[1], _waiting(port))
+            began = port.timeout[0] - port.ticks_ahead
+            yield RunningTimeout(port.index, began, began + port.timeout[1], _waiting(port))
 
 
 def _waiting(port: Port) -> tuple[CodeType | None, ...]:
     """Return the code of the functions in which a device's `run` stands."""
-    coroutine = port.main and port.main.coroutine
+    coroutine = port.main_task and port.main_task.coroutine
     return tuple(frame.f_code for frame in coroutine.frames()) if coroutine else ()
 
 

@@ -9,8 +9,8 @@ from functools import cached_property, partial
 from emulators.base.usage_error import UsageError
 from emulators.network.actions import Action
 from emulators.simulation.faults.early_timeouts import EarlyTimeouts
-from emulators.simulation.live.beginning import Beginning
-from emulators.simulation.live.clients import Clients
+from emulators.simulation.live.beginning import StartBarrier
+from emulators.simulation.live.clients import ClientController
 from emulators.simulation.live.live_run import LiveRun
 from emulators.simulation.simulation import Simulation
 
@@ -18,15 +18,15 @@ from emulators.simulation.simulation import Simulation
 class UserActions:
     """Has a method for each such action. One that raises `UsageError` has changed nothing.
 
-    `steps` and `open_operations` are those of `Clients`.
+    `steps` and `open_operations` are those of `ClientController`.
     """
 
     def __init__(
         self, run: Simulation, steps: Callable[[], int], open_operations: set[int]
     ) -> None:
-        self.clients = Clients(run, steps, open_operations)
+        self.clients = ClientController(run, steps, open_operations)
         self.live_run: LiveRun | None = None
-        self._beginning: Beginning | None = None
+        self._beginning: StartBarrier | None = None
         self._run, self._steps = run, steps
 
     @cached_property
@@ -36,25 +36,25 @@ class UserActions:
     @property
     def awaits_effect(self) -> bool:
         """Whether a request or a timeout has yet to show."""
-        return self.clients.has_queued or bool(self._timeouts.hurried)
+        return self.clients.has_queued_request or bool(self._timeouts.pending_devices)
 
-    def completed(self, action: Action) -> Action:
+    def complete_request(self, action: Action) -> Action:
         """Return a request with all its values. Raises `UsageError`."""
-        _, values = self.clients.check(self._run.port_at(action.subject), action)
+        _, values = self.clients.resolve_request(self._run.port_at(action.subject), action)
         return replace(action, arguments=values)
 
     def request(self, action: Action) -> None:
         """Let a device carry out a request that its lecture declares."""
-        request = partial(self.clients.request, self._run.port_at(action.subject), action)
+        request = partial(self.clients.submit_request, self._run.port_at(action.subject), action)
         if self._beginning is None:
             request()
         else:
-            self._beginning.let_pass(request)
+            self._beginning.submit_ahead(request)
 
     def timeout(self, action: Action) -> None:
         """Let the time of a device pass until it does something."""
         self._need_clock("no timeouts")
-        if self._run.awaits_beginning:
+        if self._run.awaits_start_request:
             raise UsageError("no timer is running, since the run has not started")
         self._timeouts.time_out(self._run.port_at(action.subject))
 
@@ -62,26 +62,26 @@ class UserActions:
         """Switch the automatic clients off, and keep the run open."""
         run = self._run
         self._need_clock("cannot be live")
-        if self.live_run is not None and self.live_run.is_on:
+        if self.live_run is not None and self.live_run.is_active:
             raise UsageError("the run is already live")
-        if action.step and run.workload().needs_start and not self.clients.are_off:
+        if action.step and run.workload().needs_restart and not self.clients.is_manual:
             raise UsageError("this run can only be live from its beginning")
-        run.timing.person_acted(action.step)
+        run.timing.handle_user_action(action.step)
         run.observers.emit("live", None, True)
         if self.live_run is None:
             self.live_run = LiveRun(run, self._steps)
-            self._beginning = Beginning(run, self.live_run.wait)
-            self.clients.switch_off()
+            self._beginning = StartBarrier(run, self.live_run.wait_for_user)
+            self.clients.stop_automatic_clients()
         else:
-            self.live_run.open()
-            self.clients.let_wait()
+            self.live_run.activate()
+            self.clients.prevent_ending()
 
     def end(self, action: Action) -> None:
         """Let a live run come to its end."""
-        if self.live_run is None or not self.live_run.is_on:
+        if self.live_run is None or not self.live_run.is_active:
             raise UsageError("the run is not live, and ends by itself")
         self._run.observers.emit("live", None, False)
-        self.clients.let_end()
+        self.clients.allow_ending()
         self.live_run.end()
 
     def _need_clock(self, consequence: str) -> None:

@@ -11,7 +11,7 @@ from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
 from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import LATENCY, ROUND, TICKS_PER_SECOND, seconds, ticks
+from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND, TICKS_PER_SECOND, seconds, ticks
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing
@@ -20,9 +20,9 @@ from emulators.trace.events import RawEnvelope
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-PAUSE = (ticks(0.01), ticks(0.1))
+ROUND_WAIT_RANGE = (ticks(0.01), ticks(0.1))
 """Ticks that a wait for the next round lasts, drawn evenly."""
-POLL = (ticks(0.001), ticks(0.01))
+POLL_DELAY_RANGE = (ticks(0.001), ticks(0.01))
 """Ticks that pass when a device looks into its empty inbox again without waiting."""
 
 
@@ -31,7 +31,9 @@ class EventTiming(Timing):
 
     simulation: Simulation
 
-    def __init__(self, simulation: Simulation, latency: tuple[float, float] = LATENCY) -> None:
+    def __init__(
+        self, simulation: Simulation, latency: tuple[float, float] = DEFAULT_LATENCY
+    ) -> None:
         super().__init__(simulation)
         self.deadlock_detector = simulation.deadlock_detector
         between = self.scheduler.choices.between
@@ -39,15 +41,17 @@ class EventTiming(Timing):
         injector = simulation.fault_injector
         if injector is not None and injector.network.latency is not None:
             self.latency = int  # 0: the channels know it themselves
-        self.round_duration = between(*PAUSE)
-        self.poll_duration = between(*POLL)
+        self.round_duration = between(*ROUND_WAIT_RANGE)
+        self.poll_duration = between(*POLL_DELAY_RANGE)
         self.fifo = simulation.fifo is True
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
         """Put a message into an inbox, which is a heap by time of arrival."""
         if self.fifo:
             sender = envelope[2]
-            arrives = port.latest[sender] = max(envelope[0], port.latest.get(sender, 0))
+            arrives = port.last_arrival_from[sender] = max(
+                envelope[0], port.last_arrival_from.get(sender, 0)
+            )
             envelope = (arrives, *envelope[1:])
         heappush(port.inbox, envelope)
         if port.waiters:
@@ -62,8 +66,8 @@ class EventTiming(Timing):
         now = self.scheduler.now
         if inbox and inbox[0][0] <= now:
             return heappop(inbox)
-        if port.polled_at == now and self.scheduler.task() is not None:
-            self.poll(port)
+        if port.polled_at == now and self.scheduler.current_task() is not None:
+            self.pause_between_polls(port)
             now = self.scheduler.now
             if inbox and inbox[0][0] <= now:
                 return heappop(inbox)
@@ -71,27 +75,27 @@ class EventTiming(Timing):
         port.polled_at = now
         return None
 
-    def found_nothing(self, port: Port) -> None:
+    def record_empty_poll(self, port: Port) -> None:
         """Let a little virtual time pass when a device asks in vain again."""
-        if port.polled_at == self.scheduler.now and self.scheduler.task() is not None:
-            self.poll(port)
+        if port.polled_at == self.scheduler.now and self.scheduler.current_task() is not None:
+            self.pause_between_polls(port)
             self._repeat_false_polling(port)
         port.polled_at = self.scheduler.now
 
-    def poll(self, port: Port) -> None:
+    def pause_between_polls(self, port: Port) -> None:
         """Suspend the running task between two looks into an empty inbox."""
         self.scheduler.pause(self.poll_duration())
 
     def _repeat_false_polling(self, port: Port) -> None:
         """Take the time for a number of polls after a swap, as the first release did."""
         if self.simulation.first_release and self.simulation.in_rounds:
-            port.polls = self.scheduler.now
+            port.empty_polls = self.scheduler.now
 
-    def wait(self, port: Port, task: Task) -> None:
+    def wait_for_round(self, port: Port, task: Task) -> None:
         """Let a random duration of virtual time pass: there are no rounds here."""
         scheduler, duration = self.scheduler, self.round_duration
-        if scheduler.now >= self.deadlock_detector.next:
-            self.deadlock_detector.plan_look()
+        if scheduler.now >= self.deadlock_detector.next_check_time:
+            self.deadlock_detector.schedule_check()
         scheduler.pause(duration())
 
     def take_over(self) -> None:
@@ -101,7 +105,9 @@ class EventTiming(Timing):
             limit = simulation.limits.rounds * ROUND
             simulation.limits = simulation.limits._replace(time=seconds(limit))
             self.scheduler.deadline = max(limit, now)
-        first = simulation.picked if simulation.first_release else 0  # decides the order of a heap
+        first = (
+            simulation.picked_serial if simulation.first_release else 0
+        )  # decides the order of a heap
         for port in simulation.ports.values():
             envelopes = (*port.inbox, *port.arriving)
             port.inbox[:] = [(-1 if one[1] == first else now, *one[1:]) for one in envelopes]
@@ -114,18 +120,18 @@ class EventTiming(Timing):
         for port in self.simulation.ports.values():
             port.wake()
 
-    def duration(self, timeout: float) -> int:
+    def timeout_in_ticks(self, timeout: float) -> int:
         """Return a timeout in virtual seconds as ticks."""
         return round(timeout * TICKS_PER_SECOND)  # `ticks`, without the call
 
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
         """Wait until a message arrives, for at most `duration` ticks."""
-        scheduler, task, inbox = self.scheduler, port.own_task(), port.inbox
-        own_end = None if duration is None else scheduler.time_after(duration) + port.ahead
+        scheduler, task, inbox = self.scheduler, port.current_task(), port.inbox
+        own_end = None if duration is None else scheduler.time_after(duration) + port.ticks_ahead
         while not inbox or inbox[0][0] > scheduler.now:
-            end = None if own_end is None else own_end - port.ahead
+            end = None if own_end is None else own_end - port.ticks_ahead
             if end is not None and scheduler.now >= end:
-                if self.short_timeouts:
+                if self.rounds_timeouts_down:
                     return None
                 break  # looking again and again without waiting counts as polling
             comes_sooner = inbox and (end is None or inbox[0][0] < end)
@@ -136,7 +142,7 @@ class EventTiming(Timing):
 
     def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
         """Wait for a message from one of `sources`; messages from others stay in the inbox."""
-        task = port.own_task()
+        task = port.current_task()
         while (message := port.receive_from(sources)) is None:
             arrivals = (envelope[0] for envelope in port.inbox if envelope[2] in sources)
             self._park(port, task, min(arrivals, default=None))
@@ -164,5 +170,5 @@ class EventTiming(Timing):
     def now(self) -> float:
         """Return the virtual time in seconds."""
         scheduler = self.scheduler
-        scheduler.inputs += 1
+        scheduler.input_count += 1
         return scheduler.local_time() / TICKS_PER_SECOND

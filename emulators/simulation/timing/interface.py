@@ -45,7 +45,7 @@ class Timing:
     def __init__(self, simulation: _TimedRun) -> None:
         self.simulation = simulation
         self.scheduler = simulation.scheduler
-        self.short_timeouts = simulation.first_release and simulation.in_steps
+        self.rounds_timeouts_down = simulation.first_release and simulation.in_steps
         """Whether a timeout is rounded down, and the inbox not looked into when it is over."""
 
     @property
@@ -71,14 +71,14 @@ class Timing:
         now = self.scheduler.now
         found = [one for one in port.inbox if one[2] in sources and one[0] <= now]
         if not found:
-            self.found_nothing(port)
+            self.record_empty_poll(port)
             return None
         envelope = min(found, key=itemgetter(0, 1))
         port.inbox.remove(envelope)
         heapify(port.inbox)
         return envelope
 
-    def found_nothing(self, port: Port) -> None:
+    def record_empty_poll(self, port: Port) -> None:
         """Note that a device has asked for a message in vain, which it might do for ever."""
 
     def withdraw(self, port: Port, arrived: bool = False) -> list[RawEnvelope]:
@@ -106,14 +106,14 @@ class Timing:
         """Let all devices continue that wait, because another timing model takes over."""
         raise NotImplementedError
 
-    def device_ended(self, port: Port) -> None:
+    def handle_device_end(self, port: Port) -> None:
         """Note that `run` of a device has returned or failed."""
 
-    def all_ended(self) -> None:
+    def finish_run(self) -> None:
         """Stop the run, because all its devices have ended."""
         self.scheduler.stop("ended")
 
-    def person_acted(self, step: int) -> None:
+    def handle_user_action(self, step: int) -> None:
         """Note that a person has changed the run, for example dropped a message."""
 
     def leave_round(self, port: Port) -> None:
@@ -122,19 +122,19 @@ class Timing:
     def join_round(self, port: Port) -> None:
         """Expect a device in this round that was restarted."""
 
-    def until_next_round(self, port: Port) -> int | None:
+    def ticks_to_next_round(self, port: Port) -> int | None:
         """Return the ticks for which a device still waits for a synchronous round, if it does."""
         return None
 
-    def pass_time(self, port: Port, duration: int) -> None:
+    def advance_device_time(self, port: Port, duration: int) -> None:
         """Let time pass for one device alone, which then looks whether its wait is over."""
-        port.ahead += duration
+        port.ticks_ahead += duration
         if port.timeout is not None:
             port.wake()
 
     # -- what devices ask for
 
-    def wait(self, port: Port, task: Task) -> None:
+    def wait_for_round(self, port: Port, task: Task) -> None:
         """Suspend the running task of a device until its next round."""
         raise NotImplementedError
 
@@ -142,11 +142,11 @@ class Timing:
         """Return a random integer below `count`, which says when a worker has work or how long."""
         return self.scheduler.choices.below(count)
 
-    def clock(self) -> int:
+    def timeout_clock(self) -> int:
         """Return the time by which timeouts are measured, in ticks."""
         return self.scheduler.now
 
-    def duration(self, timeout: float) -> int:
+    def timeout_in_ticks(self, timeout: float) -> int:
         """Return how many ticks a timeout lasts that a device has given, in rounds or seconds."""
         raise NotImplementedError
 
@@ -166,6 +166,6 @@ class Timing:
         """Return the number of the round, or the virtual time in seconds."""
         raise NotImplementedError
 
-    def when(self) -> str:
+    def describe_time(self) -> str:
         """Return the present time of the run in words."""
         return f"at {seconds(self.scheduler.now):.6g} virtual seconds"

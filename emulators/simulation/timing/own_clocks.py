@@ -13,10 +13,10 @@ from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
 from emulators.kernel.decisions import DecisionSource
-from emulators.kernel.scheduler import Resumable, Scheduler, Task, Timer
-from emulators.network.attack import Cue, Step
+from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle
+from emulators.network.attack import AttackStep, Cue
 from emulators.simulation.faults import cues
-from emulators.simulation.faults.inventor import Inventor
+from emulators.simulation.faults.inventor import MessageForger
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.port import Port
 from emulators.simulation.timing.event_timing import EventTiming
@@ -29,8 +29,8 @@ _MOST_TIMERS = 2_000
 """Timers that may end in vain while a device is expected to take a message."""
 
 
-class OwnClocks(Scheduler):
-    """Scheduler in which only the owner that has the `turn` runs, and only its clock moves.
+class OwnClocksScheduler(Scheduler):
+    """Scheduler in which only the owner that has the `active_owner` runs, and only its clock moves.
 
     `now` is the sum of all their times. The others' timers are kept with the time they have left.
     """
@@ -39,7 +39,7 @@ class OwnClocks(Scheduler):
 
     def __init__(self, choices: DecisionSource) -> None:
         super().__init__(choices)
-        self.turn: Any = None
+        self.active_owner: Any = None
         self._has_begun = False
         self._lag: dict[Any, int] = defaultdict(int)
         self._stopped_at: dict[Any, int] = defaultdict(int)
@@ -48,21 +48,21 @@ class OwnClocks(Scheduler):
 
     def local_time(self) -> int:
         """Return the time on the clock of the running device."""
-        return self.now - self._lag[self.turn or self.owner()]
+        return self.now - self._lag[self.active_owner or self.current_owner()]
 
     def advance_clock(self, owner: Any, duration: int) -> None:
         """Put the clock of an owner forward."""
         self._lag[owner] -= duration
 
-    def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
+    def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
         """Set a timer of the device that has the turn, or that is being constructed."""
         if self._has_begun:
             return super().call_at(time, function)
-        timer = Timer(function)
-        self._kept[self.owner()].append((time, self.next_serial(), timer))
+        timer = TimerHandle(function)
+        self._kept[self.current_owner()].append((time, self.next_serial(), timer))
         return timer
 
-    def stop_all(self) -> None:
+    def hold_all_tasks(self) -> None:
         """Let no task begin before its owner has the turn."""
         self._has_begun = True
         while self.ready:
@@ -72,15 +72,17 @@ class OwnClocks(Scheduler):
 
     def give_turn(self, owner: Any) -> None:
         """Stop the clock that moves, and let that of an owner go on."""
-        if owner is not self.turn:
-            now, self._stopped_at[self.turn] = self.now, self.now
-            live = (entry for entry in self.timers if not entry[2].is_void)
-            self._kept[self.turn] = [(time - now, serial, item) for time, serial, item in live]
+        if owner is not self.active_owner:
+            now, self._stopped_at[self.active_owner] = self.now, self.now
+            live = (entry for entry in self.timers if not entry[2].is_done)
+            self._kept[self.active_owner] = [
+                (time - now, serial, item) for time, serial, item in live
+            ]
             self.timers.clear()
-            self.turn = owner
+            self.active_owner = owner
             self._go_on(owner)
 
-    def join(self, owners: Iterable[Any]) -> None:
+    def merge_clocks(self, owners: Iterable[Any]) -> None:
         """Let the clocks of all owners move together from now on."""
         self.give_turn(None)
         for owner in owners:
@@ -94,7 +96,7 @@ class OwnClocks(Scheduler):
         self.ready += self._unstarted.pop(owner, ())
 
 
-def listens(port: Port, scheduler: Scheduler) -> bool:
+def can_receive(port: Port, scheduler: Scheduler) -> bool:
     """Return whether a device can receive: it runs, or is busy with a cue after its end."""
     return not port.ended or any(task.owner is port for task in scheduler.tasks)
 
@@ -102,23 +104,23 @@ def listens(port: Port, scheduler: Scheduler) -> bool:
 class StepTiming(EventTiming):
     """Timing in which `steps` say what happens; one that is not possible is left out.
 
-    They are asked for one at a time, and `taken` has those so far. After the last one the run is
+    They are asked for one at a time, and `steps_taken` has those so far. After the last one the run is
     cut off. Once a person acts, it goes on with one clock instead.
     """
 
-    scheduler: OwnClocks
+    scheduler: OwnClocksScheduler
 
-    def __init__(self, simulation: Simulation, steps: Iterable[Step]) -> None:
+    def __init__(self, simulation: Simulation, steps: Iterable[AttackStep]) -> None:
         super().__init__(simulation)
         self.steps = steps
-        self.taken: list[Step] = []
+        self.steps_taken: list[AttackStep] = []
         self.has_own_clocks = True
         self.latency = int  # 0
         self._sent: dict[int, RawEnvelope] = {}
         self._events = self._sends_left = 0
         injector = simulation.fault_injector
         self._delays_self = injector is None or injector.network.delay_self
-        self._inventor = Inventor.of(simulation) if simulation.liars else None
+        self._inventor = MessageForger.of(simulation) if simulation.liars else None
         self._switches = ThreadSwitches.of(simulation)
         simulation.observe(self)
 
@@ -128,21 +130,21 @@ class StepTiming(EventTiming):
 
     def begin(self) -> None:
         """Let the steps decide whenever all tasks wait."""
-        self.scheduler.stop_all()
+        self.scheduler.hold_all_tasks()
         self.simulation.lifecycle.expect_restart()  # a step may restart the last device
         self.scheduler.on_idle = self._play().__next__
 
-    def person_acted(self, step: int) -> None:
+    def handle_user_action(self, step: int) -> None:
         """Give up the steps: all clocks move, and all messages arrive."""
         if self.has_own_clocks:
             self.has_own_clocks, self.scheduler.on_idle = False, None
-            self.scheduler.join(self.simulation.ports.values())
+            self.scheduler.merge_clocks(self.simulation.ports.values())
             self.simulation.lifecycle.stop_expecting_restart()
             for port in self.simulation.ports.values():
                 for envelope in self.withdraw(port):
                     self.put(port, (self.scheduler.now + 1, *envelope[1:]))
 
-    def is_prompt(self, envelope: RawEnvelope) -> bool:
+    def arrives_immediately(self, envelope: RawEnvelope) -> bool:
         """Return whether a message arrives by itself: one of a device to itself may."""
         return envelope[2] == envelope[3] and not self._delays_self
 
@@ -151,7 +153,7 @@ class StepTiming(EventTiming):
         if not self.has_own_clocks:
             super().put(port, (max(envelope[0], self.scheduler.now + 1), *envelope[1:]))
             return
-        if self.is_prompt(envelope):
+        if self.arrives_immediately(envelope):
             super().put(port, envelope)
         else:
             self._sent[envelope[1]] = envelope
@@ -159,7 +161,7 @@ class StepTiming(EventTiming):
         self._sends_left -= 1
         if not self._sends_left:
             sender = self.simulation.ports[envelope[2]]
-            self.simulation.lifecycle.after_this_send(lambda: self._crash(sender))
+            self.simulation.lifecycle.crash_after_send(lambda: self._crash(sender))
 
     # -- each of these yields True to run what is ready, and False to let the next timer end
 
@@ -167,13 +169,13 @@ class StepTiming(EventTiming):
         scheduler, ports = self.scheduler, self.simulation.ports
         for step in self.steps:
             port = ports[step.device]
-            is_down = port.ended and port.main is None
+            is_down = port.ended and port.main_task is None
             if port.device is None or is_down != (step.kind == "restart"):
                 continue
-            self.taken.append(step)
+            self.steps_taken.append(step)
             self._sends_left, events = step.sends, self._events
             if step.switches or self._switches.planned:
-                passed = self._switches.points[port.index]
+                passed = self._switches.points_passed[port.index]
                 self._switches.planned = {
                     (port.index, passed + point): lasts for point, lasts in step.switches
                 }
@@ -203,14 +205,14 @@ class StepTiming(EventTiming):
             yield False
         scheduler.now = end
 
-    def _act(self, step: Step, port: Port) -> Iterator[bool]:
+    def _act(self, step: AttackStep, port: Port) -> Iterator[bool]:
         if step.kind == "crash":
             self._crash(port)
         elif step.kind == "restart":
             self.simulation.lifecycle.restart(port)
         elif step.kind == "cue":
-            cues.give(self.simulation, Cue(0, step.device, step.method, step.arguments), id)
-        elif listens(port, self.scheduler):
+            cues.run_cue(self.simulation, Cue(0, step.device, step.method, step.arguments), id)
+        elif can_receive(port, self.scheduler):
             serials = (*self._invent(step), *step.messages) if step.invention else step.messages
             for place, serial in enumerate(serials, -len(serials)):
                 self._arrive(port, serial, place)
@@ -218,14 +220,14 @@ class StepTiming(EventTiming):
         yield True
         for _ in range(_MOST_TIMERS):  # a device that polls takes its message when it looks next
             may_take = port.inbox and self.scheduler.timers and step.kind == "receive"
-            if not (may_take and listens(port, self.scheduler)):
+            if not (may_take and can_receive(port, self.scheduler)):
                 break
             yield False
 
-    def _invent(self, step: Step) -> Iterator[int]:
+    def _invent(self, step: AttackStep) -> Iterator[int]:
         """Send the made-up message of a step, if that is possible; return its number."""
         invention, inventor = step.invention, self._inventor
-        if invention and inventor and (made := inventor.envelope_of(invention)):
+        if invention and inventor and (made := inventor.build_envelope(invention)):
             sends_left, self._sends_left = self._sends_left, 0
             yield inventor.send(invention, made, 0)
             self._sends_left = sends_left
@@ -236,14 +238,14 @@ class StepTiming(EventTiming):
         if envelope is None or envelope[3] != port.index:
             return
         if envelope not in port.arriving:
-            envelope = simulation.duplicate(port.index, envelope)
+            envelope = simulation.duplicate_message(port.index, envelope)
         else:
             at, sender = port.arriving.index(envelope), envelope[2]
             del port.arriving[at]
-            if simulation.keeps_order(sender, port.index):
+            if simulation.is_fifo_channel(sender, port.index):
                 for earlier in [other for other in port.arriving[:at] if other[2] == sender]:
                     port.arriving.remove(earlier)
-                    simulation.lose(port.index, earlier, "on its way")
+                    simulation.record_loss(port.index, earlier, "on its way")
         last = max((other[0] + 1 for other in port.inbox), default=place)
         heappush(port.inbox, (min(max(last, place), self.scheduler.now), *envelope[1:]))
 
@@ -251,4 +253,6 @@ class StepTiming(EventTiming):
         if not port.ended:
             self.simulation.lifecycle.crash(port)
             while port.inbox:
-                self.simulation.lose(port.index, port.inbox.pop(), f"device {port.index} is down")
+                self.simulation.record_loss(
+                    port.index, port.inbox.pop(), f"device {port.index} is down"
+                )

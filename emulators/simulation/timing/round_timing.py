@@ -12,12 +12,12 @@ from math import ceil
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.blame import OF_THE_RELEASE, calls_program
+from emulators.base.blame import OLD_RELEASE_BUG_HINT, calls_program
 from emulators.base.errors import Failure, PollingError, Unresponsive
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub
-from emulators.simulation.findings import last_message
+from emulators.simulation.findings import describe_last_message
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing
 from emulators.trace.events import RawEnvelope
@@ -25,7 +25,7 @@ from emulators.trace.events import RawEnvelope
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-MOST_POLLS = 1000
+MAX_POLLS_PER_ROUND = 1000
 """How often a device may look into its empty inbox within one round."""
 LONG_SLEEP = ticks(5)
 """Ticks of virtual time for which nobody waits: a device that sleeps as long misses rounds."""
@@ -45,7 +45,7 @@ class RoundTiming(Timing):
     def __init__(self, simulation: Simulation) -> None:
         super().__init__(simulation)
         self.deadlock_detector = simulation.deadlock_detector
-        self.round_started: Callable[[], object] = lambda: None
+        self.on_round_started: Callable[[], object] = lambda: None
         self.ports_with_mail: list[Port] = []
         self.waiting_tasks: list[Task] = []
         self.waiting_threads: list[Task] = []
@@ -74,10 +74,10 @@ class RoundTiming(Timing):
         inbox = port.inbox
         if inbox:
             return inbox.pop() if len(inbox) == 1 else self._take_any(port)
-        if port.polls:
-            self.found_nothing(port)
+        if port.empty_polls:
+            self.record_empty_poll(port)
         else:  # the usual case, without a call
-            port.polls = 1
+            port.empty_polls = 1
         return None
 
     def _take_any(self, port: Port) -> RawEnvelope:
@@ -86,12 +86,12 @@ class RoundTiming(Timing):
         A FIFO channel keeps its order.
         """
         inbox, simulation = port.inbox, self.simulation
-        for number, envelope in enumerate(inbox if simulation.picked else ()):
-            if envelope[1] == simulation.picked:
+        for number, envelope in enumerate(inbox if simulation.picked_serial else ()):
+            if envelope[1] == simulation.picked_serial:
                 return inbox.pop(number)
         number = self.scheduler.choices.below(len(inbox))
         sender = inbox[number][2]
-        if simulation.fifo and simulation.keeps_order(sender, port.index):
+        if simulation.fifo and simulation.is_fifo_channel(sender, port.index):
             number = min(
                 (place for place, other in enumerate(inbox) if other[2] == sender),
                 key=lambda place: inbox[place][1],
@@ -99,31 +99,31 @@ class RoundTiming(Timing):
         inbox[number], inbox[-1] = inbox[-1], inbox[number]
         return inbox.pop()
 
-    def found_nothing(self, port: Port) -> None:
+    def record_empty_poll(self, port: Port) -> None:
         """Count how often a device finds its inbox empty; raise an error for an endless loop."""
-        port.polls += not self.simulation.picked
-        if port.polls <= MOST_POLLS or self.simulation.picked:
+        port.empty_polls += not self.simulation.picked_serial
+        if port.empty_polls <= MAX_POLLS_PER_ROUND or self.simulation.picked_serial:
             return
         error = PollingError(
-            f"it asked for a message {MOST_POLLS} times in round "
+            f"it asked for a message {MAX_POLLS_PER_ROUND} times in round "
             f"{self.simulation.number_of_rounds} without calling wait_for_next_round()",
             "in a synchronous network nothing new arrives within a round: "
             "call self.medium.wait_for_next_round() in the loop",
         )
-        if self.simulation.first_release and port.polls == port.polled_at + 1:
-            error.hint = OF_THE_RELEASE
-        if port.polls > 2 * MOST_POLLS and self.scheduler.task() is not None:
+        if self.simulation.first_release and port.empty_polls == port.polled_at + 1:
+            error.hint = OLD_RELEASE_BUG_HINT
+        if port.empty_polls > 2 * MAX_POLLS_PER_ROUND and self.scheduler.current_task() is not None:
             # The exception is swallowed in the loop: report it from here, and do not come back.
-            self.simulation.findings.report_error(
-                port, error, place=self.simulation.findings.present_line()
+            self.simulation.diagnostics.report_error(
+                port, error, place=self.simulation.diagnostics.current_location()
             )
             self.scheduler.suspend()
         raise error
 
-    def wait(self, port: Port, task: Task) -> None:
+    def wait_for_round(self, port: Port, task: Task) -> None:
         """Suspend the running task until all devices have finished this round."""
-        port.polls = 0
-        if task is port.main:
+        port.empty_polls = 0
+        if task is port.main_task:
             self.devices_still_working -= 1
             self.waiting_tasks.append(task)
         else:
@@ -146,7 +146,7 @@ class RoundTiming(Timing):
             port.arriving.extend(late)
             if late:
                 self.ports_with_mail.append(port)
-            port.polls = 0
+            port.empty_polls = 0
         self._enroll()
         self.round_end = now + ROUND
 
@@ -156,7 +156,7 @@ class RoundTiming(Timing):
         scheduler.on_idle = None
         simulation.due_rounds.clear()
         if simulation.fault_injector is not None:
-            simulation.fault_injector.forget_rounds()
+            simulation.fault_injector.convert_rounds_to_times()
         self.ports_with_mail.clear()
         scheduler.ready.extend([*self.waiting_tasks, *self.waiting_threads])
         self.waiting_tasks, self.waiting_threads = [], []
@@ -166,7 +166,7 @@ class RoundTiming(Timing):
 
     def _enroll(self) -> None:
         """Count the running devices, and find those with `before_round` or `after_round`."""
-        self._living = self.devices_still_working = len(self.simulation.unfinished())
+        self._living = self.devices_still_working = len(self.simulation.running_ports())
         self._hooked = [
             (port, name)
             for port in self.simulation.ports.values()
@@ -182,7 +182,7 @@ class RoundTiming(Timing):
             Device, name
         )
 
-    def device_ended(self, port: Port) -> None:
+    def handle_device_end(self, port: Port) -> None:
         """Expect nothing more from a device that has ended."""
         self._living -= 1
         self.devices_still_working -= 1
@@ -191,7 +191,7 @@ class RoundTiming(Timing):
         """Remove a crashing device from the round, so that the others do not wait for it."""
         mine = [task for task in self.scheduler.tasks if task.owner is port]
         listening = [task for _, task in self._listeners]
-        if port.main not in self.waiting_tasks and port.main not in listening:
+        if port.main_task not in self.waiting_tasks and port.main_task not in listening:
             self.devices_still_working -= 1
         self.waiting_tasks = [task for task in self.waiting_tasks if task not in mine]
         self.waiting_threads = [task for task in self.waiting_threads if task not in mine]
@@ -229,7 +229,7 @@ class RoundTiming(Timing):
         self._asleep = {
             serial
             for time, serial, task in self.scheduler.timers
-            if isinstance(task, Task) and task is task.owner.main
+            if isinstance(task, Task) and task is task.owner.main_task
             if serial in self._asleep or time - now >= LONG_SLEEP
         }
         return len(self._asleep)
@@ -245,17 +245,17 @@ class RoundTiming(Timing):
     def _report_endless_round(self, passed: float) -> None:
         simulation = self.simulation
         waiting = {*self.waiting_tasks, *(task for _, task in self._listeners)}
-        late = [port for port in simulation.unfinished() if port.main not in waiting]
+        late = [port for port in simulation.running_ports() if port.main_task not in waiting]
         alone = late[0] if len(late) == 1 else None
-        simulation.findings.report(
+        simulation.diagnostics.report(
             Failure(
                 device=alone.index if alone else None,
-                when=self.when(),
+                when=self.describe_time(),
                 problem=f"the round does not end: it has lasted for {passed:.0f} virtual seconds",
-                place=simulation.place(alone) if alone else None,
-                last_message=last_message(alone) if alone else "",
+                place=simulation.waiting_location(alone) if alone else None,
+                last_message=describe_last_message(alone) if alone else "",
                 details=[
-                    f"device {port.index} is at {simulation.place(port) or 'its beginning'}"
+                    f"device {port.index} is at {simulation.waiting_location(port) or 'its beginning'}"
                     for port in late[:20]
                 ]
                 if not alone
@@ -273,8 +273,8 @@ class RoundTiming(Timing):
             port for port, _ in self._listeners
         }
         listening = {task for _, task in self._listeners}
-        mains = [port.main for port in ports if port.main is not None and not port.ended]
-        return sum(1 for main in mains if main.waiting and main not in listening)
+        mains = [port.main_task for port in ports if port.main_task is not None and not port.ended]
+        return sum(1 for main in mains if main.wait_reason and main not in listening)
 
     def _next_round(self) -> bool:
         self._run_hooks("after_round")
@@ -289,14 +289,17 @@ class RoundTiming(Timing):
         if scheduler.now >= scheduler.deadline:
             scheduler.stop("time")
             return False
-        if scheduler.now >= self.deadlock_detector.next and self.deadlock_detector.look():
+        if (
+            scheduler.now >= self.deadlock_detector.next_check_time
+            and self.deadlock_detector.check()
+        ):
             return False
         self._start_round()
         return True
 
     def _something_planned(self) -> bool:
         injector = self.simulation.fault_injector
-        return injector is not None and injector.rounds_to_come
+        return injector is not None and injector.has_pending_round_faults
 
     def _anything_to_come(self) -> bool:
         if self.waiting_tasks or self.waiting_threads or self._something_planned():
@@ -328,7 +331,7 @@ class RoundTiming(Timing):
         self.scheduler.ready.extend(arrived)
         self.scheduler.ready.extend(threads)
         self._wake_listeners()
-        self.round_started()
+        self.on_round_started()
 
     def _hand_out(self) -> None:
         """Move the messages that are due in this round into the inboxes."""
@@ -362,48 +365,48 @@ class RoundTiming(Timing):
                 try:
                     getattr(port.device, name)()
                 except (Exception, Unresponsive, SystemExit) as error:
-                    self.simulation.findings.report_error(port, error, f"in {name}")
+                    self.simulation.diagnostics.report_error(port, error, f"in {name}")
                 finally:
                     self.scheduler.callback_owner = None
 
-    def until_next_round(self, port: Port) -> int | None:
+    def ticks_to_next_round(self, port: Port) -> int | None:
         """Return the ticks for which a device still waits for the next round, if it does."""
         waits = any(task.owner is port for task in (*self.waiting_tasks, *self.waiting_threads))
-        return ROUND - port.ahead % ROUND if waits else None
+        return ROUND - port.ticks_ahead % ROUND if waits else None
 
-    def pass_time(self, port: Port, duration: int) -> None:
+    def advance_device_time(self, port: Port, duration: int) -> None:
         """Let time pass for one device alone, which gets a round of its own after 0.1 s."""
-        before, port.ahead = port.ahead, port.ahead + duration
-        if before // ROUND == port.ahead // ROUND:
+        before, port.ticks_ahead = port.ticks_ahead, port.ticks_ahead + duration
+        if before // ROUND == port.ticks_ahead // ROUND:
             return
         self._run_hooks("after_round", port)
         self._run_hooks("before_round", port)
-        self.devices_still_working += port.main in self.waiting_tasks
+        self.devices_still_working += port.main_task in self.waiting_tasks
         for tasks in (self.waiting_tasks, self.waiting_threads):
             self.scheduler.ready.extend(task for task in tasks if task.owner is port)
             tasks[:] = [task for task in tasks if task.owner is not port]
 
     # -- waiting for a message
 
-    def clock(self) -> int:
+    def timeout_clock(self) -> int:
         """Return the time in ticks at which this round began, if all have lasted equally long."""
         return self.simulation.number_of_rounds * ROUND
 
-    def duration(self, timeout: float) -> int:
+    def timeout_in_ticks(self, timeout: float) -> int:
         """Return a timeout in rounds as ticks."""
-        return (int if self.short_timeouts else ceil)(timeout) * ROUND
+        return (int if self.rounds_timeouts_down else ceil)(timeout) * ROUND
 
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
         """Wait until a message arrives, for at most `duration` ticks."""
-        task = port.own_task()
-        end = None if duration is None else self.clock() + port.ahead + duration
+        task = port.current_task()
+        end = None if duration is None else self.timeout_clock() + port.ticks_ahead + duration
         while not port.inbox:
             if end is None:
                 self._listen(port, task)
-            elif self.clock() + port.ahead < end:
-                self.scheduler.inputs += 1
+            elif self.timeout_clock() + port.ticks_ahead < end:
+                self.scheduler.input_count += 1
                 port.wait_for_next_round()
-            elif self.short_timeouts:
+            elif self.rounds_timeouts_down:
                 return None
             else:
                 break  # looking again and again without waiting counts as polling
@@ -420,7 +423,7 @@ class RoundTiming(Timing):
         return message
 
     def _listen(self, port: Port, task: Task) -> None:
-        if task is port.main:
+        if task is port.main_task:
             self.devices_still_working -= 1
         self._listeners.append((port, task))
         self.scheduler.park("a message")
@@ -432,7 +435,7 @@ class RoundTiming(Timing):
     def _stands_still(self, port: Port) -> bool:
         return (
             self.simulation.fault_injector is not None
-            and port.index in self.simulation.fault_injector.frozen
+            and port.index in self.simulation.fault_injector.paused_until
         )
 
     def _wake_listeners(self) -> None:
@@ -441,7 +444,7 @@ class RoundTiming(Timing):
             return
         self._listeners = [one for one in self._listeners if one not in woken]
         for port, task in woken:
-            if task is port.main:
+            if task is port.main_task:
                 self.devices_still_working += 1
             self.scheduler.wake(task)
 
@@ -453,10 +456,10 @@ class RoundTiming(Timing):
 
     def now(self) -> float:
         """Return the number of the round."""
-        self.scheduler.inputs += 1
+        self.scheduler.input_count += 1
         return self.simulation.number_of_rounds
 
-    def when(self) -> str:
+    def describe_time(self) -> str:
         """Return the present round in words."""
         time = f"{seconds(self.scheduler.now):.6g} virtual seconds"
         return f"in round {self.simulation.number_of_rounds} ({time})"

@@ -15,25 +15,25 @@ from dataclasses import replace
 from random import Random
 from typing import TYPE_CHECKING, Any
 
-from emulators.network.actions import Word
-from emulators.network.attack import Invention, Path
+from emulators.network.actions import Scalar
+from emulators.network.attack import ForgedMessage, PartPath
 from emulators.network.byzantine import Byzantine
-from emulators.network.message_parts import parts_of
+from emulators.network.message_parts import iter_message_parts
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
-from emulators.runs.failure_model import Model
-from emulators.simulation.faults.inventor import Inventor
-from emulators.stress.byzantine.repertoire import role_of, topic_of
-from emulators.stress.lies import Vocabulary, places_of
-from emulators.stress.survey import Survey
+from emulators.runs.failure_model import FailureModel
+from emulators.simulation.faults.inventor import MessageForger
+from emulators.stress.byzantine.repertoire import device_class_name, message_topic
+from emulators.stress.lies import ObservedValues, iter_keyed_parts
+from emulators.stress.survey import Calibration
 from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-Version = dict[Path, Word]
+FieldChanges = dict[PartPath, Scalar]
 """What is changed in a message; nothing for the truth."""
-Stories = tuple[int, ...]
+VersionOrder = tuple[int, ...]
 """Which of the two stories a device hears, in which order."""
 _FIRST, _SECOND, _SILENCE, _BOTH = (0,), (1,), (), (0, 1)
 _STRATEGIES = ("two faces",) * 3 + ("whisper",) * 3 + ("both",) * 2 + ("any",)
@@ -41,7 +41,7 @@ _MOST_OCCASIONS = 24
 """Messages of honest devices in one run that the liars answer out of turn."""
 
 
-def with_liars(config: RunConfig, liars: Sequence[int]) -> RunConfig:
+def add_byzantine_devices(config: RunConfig, liars: Sequence[int]) -> RunConfig:
     """Return a configuration with liars, which tell the truth but for what an adversary does."""
     if not liars:
         return config
@@ -50,16 +50,18 @@ def with_liars(config: RunConfig, liars: Sequence[int]) -> RunConfig:
     return replace(config, network=replace(network, byzantine=(*network.byzantine, *added)))
 
 
-class Conspiracy:
-    """The strategy of the `liars` of one run. Out of turn they speak `at_first`, or `after` others.
+class CollusionStrategy:
+    """The strategy of the `liars` of one run. Out of turn they speak `sends_first`, or `reaction_delay_share` others.
 
-    `after` is the share of the usual timeout that they let pass; None if they do not.
-    If it `keeps_apart` the two sides, the messages between them are late.
+    `reaction_delay_share` is the share of the usual timeout that they let pass; None if they do not.
+    If it `delays_between_sides` the two sides, the messages between them are late.
     """
 
-    def __init__(self, model: Model, survey: Survey, luck: Random, liars: Sequence[int]) -> None:
-        self._model, self._repertoire, self.luck = model, survey.repertoire, luck
-        self._words, self.liars = Vocabulary(survey.words), sorted(liars)
+    def __init__(
+        self, model: FailureModel, survey: Calibration, luck: Random, liars: Sequence[int]
+    ) -> None:
+        self._model, self._repertoire, self.rng = model, survey.message_catalog, luck
+        self._words, self.byzantine_devices = ObservedValues(survey.observed_values), sorted(liars)
         honest = [device for device in range(model.config.devices) if device not in liars]
         self._order = luck.sample(honest, len(honest))
         self._order.sort(key=lambda device: device not in model.victims)
@@ -67,23 +69,25 @@ class Conspiracy:
         self._sides = {device: luck.random() for device in self._order[self._voters :]}
         self._strategy = luck.choice(_STRATEGIES)
         self._is_fixed = luck.random() < (0.1 if self._strategy == "whisper" else 0.7)
-        self._audiences: dict[Hashable, tuple[int, Stories, Stories]] = {}
+        self._audiences: dict[Hashable, tuple[int, VersionOrder, VersionOrder]] = {}
         self._ranks: dict[Hashable, float] = {}
-        self._stories: dict[Hashable, list[Word]] = {}
+        self._stories: dict[Hashable, list[Scalar]] = {}
         self._occasions: set[Hashable] = set()
         self._is_chosen: dict[str, bool] = {}
         eagerness = 0.5 if model.is_asynchronous else 0.8  # in rounds, no delays help the liars
         is_eager = not model.liars_keep_turn and luck.random() < eagerness
-        self.at_first = is_eager and luck.random() < 0.5
-        self.after = luck.choice((0, 0, 0, luck.random())) if is_eager else None
+        self.sends_first = is_eager and luck.random() < 0.5
+        self.reaction_delay_share = luck.choice((0, 0, 0, luck.random())) if is_eager else None
         self._share = luck.choice((0.5, 1, 1))
-        self.keeps_apart = model.is_asynchronous and luck.random() < 0.6
+        self.delays_between_sides = model.is_asynchronous and luck.random() < 0.6
 
     @classmethod
-    def drawn(cls, model: Model, survey: Survey, seed: int, share: float) -> Conspiracy | None:
+    def from_seed(
+        cls, model: FailureModel, survey: Calibration, seed: int, share: float
+    ) -> CollusionStrategy | None:
         """Return the conspiracy of the run with a seed, if it is among the `share` that has one."""
-        honest = [device for device in model.victims if device not in survey.liars]
-        room = min(model.most_liars - len(survey.liars), len(honest))
+        honest = [device for device in model.victims if device not in survey.byzantine_devices]
+        room = min(model.most_liars - len(survey.byzantine_devices), len(honest))
         if "byzantine" not in model.faults or room <= 0:
             return None
         luck = Random(f"conspiracy {seed}")
@@ -91,17 +95,21 @@ class Conspiracy:
             return None
         luck.shuffle(honest)
         if luck.random() < 0.6:
-            honest.sort(key=survey.repertoire.leaders(model.victims).__contains__, reverse=True)
+            honest.sort(
+                key=survey.message_catalog.likely_leaders(model.victims).__contains__, reverse=True
+            )
         return cls(model, survey, luck, honest[:room])
 
     # -- who hears what
 
-    def versions(self, kind: str, fields: dict[str, Any], destination: int) -> list[Version]:
+    def versions_for(
+        self, kind: str, fields: dict[str, Any], destination: int
+    ) -> list[FieldChanges]:
         """Return what a device hears in place of a message of a liar, perhaps nothing."""
-        if destination in self.liars:
+        if destination in self.byzantine_devices:
             return [{}]
         name, parts = self._target(kind, fields)
-        topic = topic_of(kind, parts_of(fields), parts[0][0] if parts else ())
+        topic = message_topic(kind, iter_message_parts(fields), parts[0][0] if parts else ())
         if topic not in self._audiences:
             self._audiences[topic] = self._audience()
         size, few, others = self._audiences[topic]
@@ -117,15 +125,15 @@ class Conspiracy:
             for story in (few if place < size else others)
         ]
 
-    def divides(self, device: int, other: int) -> bool:
+    def are_on_opposite_sides(self, device: int, other: int) -> bool:
         """Return whether two honest devices hear the first kind of message differently."""
         size = next(iter(self._audiences.values()), (0,))[0]
         places = [self._order.index(end) for end in (device, other) if end in self._order]
         return len(places) == 2 and min(places) < size <= max(places) < self._voters
 
-    def _audience(self) -> tuple[int, Stories, Stories]:
+    def _audience(self) -> tuple[int, VersionOrder, VersionOrder]:
         """Return for a new kind of message how many are the few, and what each side hears."""
-        luck, voters, liars = self.luck, self._voters, len(self.liars)
+        luck, voters, liars = self.rng, self._voters, len(self.byzantine_devices)
         most, half = max(1, voters - liars), (voters + luck.randrange(2)) // 2
         last = next(reversed(self._audiences.values()), None)
         if self._strategy == "two faces":
@@ -143,26 +151,26 @@ class Conspiracy:
 
     def _target(
         self, kind: str, fields: dict[str, Any]
-    ) -> tuple[Hashable, list[tuple[Path, Any, list[Word]]]]:
+    ) -> tuple[Hashable, list[tuple[PartPath, Any, list[Scalar]]]]:
         """Return the name of what a message lies about, and each such part with its words.
 
         Fields with one name are one thing in all classes, so that a story is consistent.
         """
-        spared = {path for path, _ in self._repertoire.index_fields(kind, fields)}
-        found: dict[Hashable, list[tuple[Path, Any, list[Word]]]] = {}
-        for place, path, value in places_of(kind, fields):
-            words = self._words.words_for(place, value, self._model.plausible_lies)
+        spared = {path for path, _ in self._repertoire.address_fields(kind, fields)}
+        found: dict[Hashable, list[tuple[PartPath, Any, list[Scalar]]]] = {}
+        for place, path, value in iter_keyed_parts(kind, fields):
+            words = self._words.candidates_for(place, value, self._model.plausible_lies)
             if len(words) > 1 and path not in spared:
                 found.setdefault(place[1:], []).append((path, value, words))
-                self._ranks.setdefault(place[1:], self.luck.random())
+                self._ranks.setdefault(place[1:], self.rng.random())
         name = max(found, key=self._ranks.__getitem__, default=None)
         return name, found.get(name, [])
 
-    def _word(self, name: Hashable, story: int, value: Word, words: list[Word]) -> Word:
+    def _word(self, name: Hashable, story: int, value: Scalar, words: list[Scalar]) -> Scalar:
         """Return what a story has in a place: always the same word, or the truth and another."""
         if name not in self._stories:
-            self._stories[name] = self.luck.sample(words, len(words))
-            if self.luck.random() < 0.6:
+            self._stories[name] = self.rng.sample(words, len(words))
+            if self.rng.random() < 0.6:
                 self._stories[name].sort(key=lambda word: word != value)
         told = self._stories[name]
         if not self._is_fixed:
@@ -171,50 +179,50 @@ class Conspiracy:
 
     # -- out of turn
 
-    def first_inventions(self, run: Simulation) -> Iterator[Invention]:
+    def first_inventions(self, run: Simulation) -> Iterator[ForgedMessage]:
         """Return what the liars say before anybody has sent a message."""
-        for pattern in self._repertoire.patterns.values() if self.at_first else ():
+        for pattern in self._repertoire.patterns.values() if self.sends_first else ():
             yield from self._like(
                 pattern, {str(path[0]): word for path, word in pattern.parts}, run
             )
 
-    def hear(self, envelope: RawEnvelope, run: Simulation) -> list[Invention]:
+    def react_to(self, envelope: RawEnvelope, run: Simulation) -> list[ForgedMessage]:
         """Learn from the message of an honest device; return what the liars say out of turn."""
         self._words.learn(envelope)
-        if self.after is None or len(self._occasions) >= _MOST_OCCASIONS:
+        if self.reaction_delay_share is None or len(self._occasions) >= _MOST_OCCASIONS:
             return []
         kind, fields = envelope[4].__name__, envelope[5]
-        varying = {path for path, _ in self._repertoire.index_fields(kind, fields)}
+        varying = {path for path, _ in self._repertoire.address_fields(kind, fields)}
         content = [
             value
-            for path, value in parts_of(fields)
+            for path, value in iter_message_parts(fields)
             if type(value) in (int, str) and len(path) == 1 and path not in varying
         ]
-        topic = topic_of(kind, parts_of(fields))
+        topic = message_topic(kind, iter_message_parts(fields))
         occasion = (topic, run.number_of_rounds) if run.in_rounds else (topic, *content)
         if occasion in self._occasions:
             return []
         self._occasions.add(occasion)
-        return [*self._like(Inventor.of(run).invention_of(envelope), fields, run)]
+        return [*self._like(MessageForger.of(run).forged_message_of(envelope), fields, run)]
 
     def _like(
-        self, pattern: Invention, fields: dict[str, Any], run: Simulation
-    ) -> Iterator[Invention]:
+        self, pattern: ForgedMessage, fields: dict[str, Any], run: Simulation
+    ) -> Iterator[ForgedMessage]:
         """Return a message as each liar sends it to each honest device, by the strategy."""
         kind, repertoire = pattern.kind, self._repertoire
-        if not self._is_chosen.setdefault(kind, self.luck.random() < self._share):
+        if not self._is_chosen.setdefault(kind, self.rng.random() < self._share):
             return
-        indices = [*repertoire.index_fields(kind, fields)]
-        for liar in self.liars:
-            role = role_of(run, liar) * self._model.plausible_lies
+        indices = [*repertoire.address_fields(kind, fields)]
+        for liar in self.byzantine_devices:
+            role = device_class_name(run, liar) * self._model.plausible_lies
             for destination in sorted(self._order):
-                if repertoire.has_route(kind, role, role_of(run, destination)):
+                if repertoire.has_route(kind, role, device_class_name(run, destination)):
                     own = {path: (liar, destination)[end] for path, end in indices}
                     sent = pattern._replace(sender=liar, destination=destination)
-                    for version in self.versions(kind, fields, destination):
-                        yield changed(sent, {**own, **version})
+                    for version in self.versions_for(kind, fields, destination):
+                        yield apply_field_changes(sent, {**own, **version})
 
 
-def changed(invention: Invention, version: Version) -> Invention:
+def apply_field_changes(invention: ForgedMessage, version: FieldChanges) -> ForgedMessage:
     """Return an invention with other words in some of its parts."""
     return invention._replace(parts=tuple({**dict(invention.parts), **version}.items()))

@@ -23,7 +23,7 @@ class Bookmarking:
 
     def keep_bookmark(self, bookmark: Bookmark, text: str, answer: str) -> None:
         """Add a bookmark, or change its caption."""
-        self._walk.stepper.bookmarks.put(bookmark.saying(text, answer))
+        self._walk.stepper.bookmarks.put(bookmark.with_caption(text, answer))
 
     def remove_bookmark(self, bookmark: Bookmark) -> None:
         """Remove a bookmark."""
@@ -43,7 +43,7 @@ class Bookmarking:
         It stays at the last bookmark. Beyond that, the run goes on step by step.
         """
         walk, stepper = self._walk, self._walk.stepper
-        now, bookmarks = stepper.position, stepper.bookmarks.on(stepper.branch)
+        now, bookmarks = stepper.position, stepper.bookmarks.on_branch(stepper.branch)
         here = stepper.bookmarks.at(stepper.branch, now)
         walk.pause()
         if here is not None and here.answer and (self._answered != here) == forwards:
@@ -61,7 +61,7 @@ class Bookmarking:
     def completed(self, snapshot: Snapshot) -> Snapshot:
         """Return a snapshot with the captions and landmarks of its branch."""
         stepper = self._walk.stepper
-        bookmarks, own = stepper.bookmarks, stepper.bookmarks.on(stepper.branch)
+        bookmarks, own = stepper.bookmarks, stepper.bookmarks.on_branch(stepper.branch)
         here = bookmarks.at(stepper.branch, snapshot.position)
         others = tuple(bookmark for bookmark in bookmarks if bookmark not in own)
         if left := len(self._seen.intersection(others)):

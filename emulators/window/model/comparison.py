@@ -11,11 +11,11 @@ from emulators.picture.description import EventRow
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.sentences import names_of, plain, with_devices
 from emulators.runs.run import RunConfig, in_steps
-from emulators.runs.stepping.breakpoints import violated
+from emulators.runs.stepping.breakpoints import violated_property_names
 from emulators.runs.stepping.stepper import Stepper
-from emulators.runs.verdict import is_stuck
-from emulators.stdlib.output_capture import without_output
-from emulators.trace.events import is_step
+from emulators.runs.verdict import is_deadlock
+from emulators.stdlib.output_capture import suppress_output
+from emulators.trace.events import is_step_event
 from emulators.window.model.walk import Walk
 
 _UNAVOIDABLE = "no such run found: delaying any one of the last messages does not avoid it"
@@ -82,7 +82,7 @@ def _later_message(walk: Walk, broken: set[str], last: int) -> str:
     stepper = walk.stepper
     branch = stepper.branch
     until = sys.maxsize if stepper.ended else stepper.position + _MARGIN
-    steps = [event for event in stepper.trace if is_step(event)][:last]
+    steps = [event for event in stepper.trace if is_step_event(event)][:last]
     received = [(at, event.envelope) for at, event in enumerate(steps) if event.kind == "receive"]
     for before, envelope in received[: -_MOST_TRIED - 1 : -1]:
         assert envelope is not None
@@ -109,19 +109,19 @@ def _other_order(walk: Walk, broken: set[str]) -> tuple[str, list[tuple[EventRow
 
     Such a run has no clock by which to delay a message, so the model checker finds the order.
     """
-    from emulators.explore.counterexample.shrink import prevention_of_saved
+    from emulators.explore.counterexample.shrink import find_prevention_for_recording
 
     if walk.stepper.branch.actions:
         raise UsageError("first go to the end of the branch that `explore` saved")
-    found = prevention_of_saved(walk.config, tuple(sorted(broken)))
+    found = find_prevention_for_recording(walk.config, tuple(sorted(broken)))
     if found is None:
         raise UsageError(_UNAVOIDABLE)
-    with without_output(), contextlib.closing(in_steps(found.config, operations=True)[1]) as other:
+    with suppress_output(), contextlib.closing(in_steps(found.config, operations=True)[1]) as other:
         other.go_to(walk.stepper.position + _MARGIN)
-        return found.change, [_rows_of(walk.config, run) for run in (walk.stepper, other)]
+        return found.description, [_rows_of(walk.config, run) for run in (walk.stepper, other)]
 
 
 def _broken(walk: Walk) -> set[str]:
     """Return the properties that are violated so far; a deadlock is one."""
-    stuck = walk.stepper.ended and is_stuck(walk.result())
-    return {*violated(walk.stepper.emulator), *(["deadlock"] if stuck else [])}
+    stuck = walk.stepper.ended and is_deadlock(walk.result())
+    return {*violated_property_names(walk.stepper.emulator), *(["deadlock"] if stuck else [])}

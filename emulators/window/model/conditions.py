@@ -6,7 +6,7 @@ import time
 
 from emulators.kernel.time_units import seconds
 from emulators.picture.mark_search import coming_steps, new_marks
-from emulators.runs.stepping.breakpoints import mark_named
+from emulators.runs.stepping.breakpoints import parse_mark_name
 from emulators.window.model.walk import Walk
 
 _MOST_STEPS, _MOST_SECONDS = 200, 0.6
@@ -26,7 +26,7 @@ def offer_conditions(walk: Walk) -> None:
             if step.number >= stepper.position + _MOST_STEPS or time.perf_counter() > until:
                 break
     run = stepper.emulator
-    offers = {word: meaning for word, meaning in marks.items() if mark_named(word)}
+    offers = {word: meaning for word, meaning in marks.items() if parse_mark_name(word)}
     for name in sorted(types - {""}):
         text = name if name[0].isupper() else f"message.type == {name!r}"
         offers[text] = "a message of this type is sent or received"

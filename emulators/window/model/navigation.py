@@ -16,7 +16,7 @@ from emulators.picture.sentences import names_of
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.results import print_results
 from emulators.runs.run import Result, RunConfig
-from emulators.runs.stepping.breakpoints import BreakCondition, mark_named, parse_condition
+from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition, parse_mark_name
 from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.runs.verdict import verdict_of
 from emulators.trace.events import Event
@@ -165,7 +165,7 @@ class Navigation:
         """Run to the end, which a live run has from now on."""
         self.rebuild_if_closed()
         with self.output.capture():
-            self.stepper.let_end()
+            self.stepper.end_live_run()
         self._set_goal(Goal(is_end=True))
         self._report_end()
 
@@ -175,7 +175,7 @@ class Navigation:
 
     def run_until(self, text: str) -> None:
         """Run until a condition is true."""
-        if word := mark_named(text):
+        if word := parse_mark_name(text):
             self.rebuild_if_closed()
             self.goal = Goal(search=seek_mark(self.config, self.stepper, word))
             return
@@ -183,8 +183,8 @@ class Navigation:
 
     def _until(self, condition: BreakCondition, at_end: str) -> None:
         self.rebuild_if_closed()
-        condition.check(self.stepper.emulator)
-        if not condition.momentary and condition(self.stepper.emulator, self._last):
+        condition.validate(self.stepper.emulator)
+        if not condition.depends_on_event and condition(self.stepper.emulator, self._last):
             self.report("noted", f"`{condition.text}` is already true")
             return
         self._set_goal(Goal(condition=condition, at_end=at_end))
@@ -203,11 +203,11 @@ class Navigation:
 
     def add_breakpoint(self, text: str) -> None:
         """Add a condition at which running stops."""
-        if word := mark_named(text):
+        if word := parse_mark_name(text):
             self._marks += [word] * (word not in self._marks)
         else:
             condition = parse_condition(text)
-            condition.check(self.stepper.emulator)
+            condition.validate(self.stepper.emulator)
             self.breakpoints[text] = condition
         self.report("breakpoints_changed", (*self.breakpoints, *self._marks))
 
@@ -229,7 +229,7 @@ class Navigation:
         self.goal = goal
         run = self.stepper.emulator
         self._held = {
-            text: not condition.momentary and condition(run, self._last)
+            text: not condition.depends_on_event and condition(run, self._last)
             for text, condition in self.breakpoints.items()
         }
 
@@ -337,7 +337,7 @@ class Navigation:
         run = self.stepper.emulator
         if goal.condition is not None and goal.condition(run, event):
             return True
-        if goal.message and run.picked != goal.message:
+        if goal.message and run.picked_serial != goal.message:
             return True
         if not goal.breakpoints:
             return False
@@ -345,7 +345,7 @@ class Navigation:
             return True
         for text, condition in self.breakpoints.items():
             before, now = self._held.get(text, False), condition(run, event)
-            self._held[text] = now and not condition.momentary
+            self._held[text] = now and not condition.depends_on_event
             if now and not before:
                 self.report("noted", f"Breakpoint: {text}")
                 return True
@@ -353,7 +353,7 @@ class Navigation:
 
     def _ended(self, goal: Goal) -> None:
         if goal.condition is not None and goal.at_end:
-            why = goal.condition.trouble(self.stepper.emulator)
+            why = goal.condition.describe_error(self.stepper.emulator)
             self.report("noted", goal.at_end + (f" ({why})" if why else ""))
         self._report_end()
 
@@ -404,7 +404,7 @@ class Navigation:
         self.stepper.close()
         self.output.clear()
         with self.output.capture():
-            self.stepper.travel(branch, position)
+            self.stepper.go_to_branch(branch, position)
         self._report_end()
 
     def _leave(self) -> None:

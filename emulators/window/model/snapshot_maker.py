@@ -12,7 +12,7 @@ from emulators.picture.description import EventRow
 from emulators.picture.failure.chain_focus import with_chain
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.sentences import names_of, with_names
-from emulators.runs.config import OWN_CLOCKS
+from emulators.runs.config import OWN_CLOCKS_LABEL
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.stepper import Branch, Stepper
@@ -67,7 +67,7 @@ class SnapshotMaker:
             failure_step=-1 if failure is None else failure.step,
             end=self.ends.get(stepper.branch.number, -1),
             last_action=with_names(describe_action(done[-1]), names) if done else "",
-            has_work=bool(workload.requests or workload.waived),
+            has_work=bool(workload.requests or workload.waived_properties),
             by_hand=any(action.kind == "live" for action in done),
             is_live=stepper.is_live and not stepper.ended,
             is_waiting=stepper.is_waiting,
@@ -106,9 +106,9 @@ class SnapshotMaker:
 
 def _about(config: RunConfig, stepper: Stepper) -> str:
     kind = "sync" if stepper.emulator.synchronous else "async"
-    kind = OWN_CLOCKS if config.has_own_clocks else kind
+    kind = OWN_CLOCKS_LABEL if config.has_own_clocks else kind
     devices = len(stepper.emulator.ports)
-    about = f"{devices} devices, {kind}, seed {stepper.branch.seed} · {config.declaration.title}"
+    about = f"{devices} devices, {kind}, seed {stepper.branch.seed} · {config.declared_lecture.title}"
     return f"live · {about}" if stepper.is_live and not stepper.ended else about
 
 
@@ -124,7 +124,7 @@ def _branches(
         BranchView(
             branch.number,
             0 if branch.parent is None else branch.parent.number,
-            branch.at,
+            branch.fork_step,
             branch.steps,
             with_names(branch.title, names),
             branch.number in undone and branch is not stepper.branch,

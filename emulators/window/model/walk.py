@@ -7,20 +7,20 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import UsageError
-from emulators.network.actions import LINK, Action
+from emulators.network.actions import LINK_BASE, Action
 from emulators.page.export_formats import FORMATS, SLIDES, check_path, write
 from emulators.page.repeated_run import run_again
 from emulators.page.run_data import data_of
 from emulators.page.saved_run import left_out_of_watch, save_run, story_of_branch
 from emulators.picture.sentences import names_of, with_names
-from emulators.runs.default_checks import with_promises
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.recording_header import UnnamedFile
-from emulators.runs.recording_reader import program_of
+from emulators.runs.recording_reader import locate_recorded_program
 from emulators.runs.run import in_steps, open_recording
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
-from emulators.runs.unpromised import beyond_model
+from emulators.runs.unpromised import describe_untolerated_action
 from emulators.window.model.navigation import Goal, Navigation
 
 _BY_HAND = "The run is live: press Play, and right-click a device whenever you like"
@@ -33,7 +33,7 @@ class Walk(Navigation):
 
     def act(self, kind: str, subject: int = 0) -> None:
         """Carry out an action on a message, a device or the network."""
-        numbers = divmod(subject, LINK) if kind == "cut" else (subject,) * (kind != "swap")
+        numbers = divmod(subject, LINK_BASE) if kind == "cut" else (subject,) * (kind != "swap")
         self._do(" ".join([kind, *map(str, numbers)]))
 
     def deliver(self, serial: int) -> None:
@@ -65,7 +65,7 @@ class Walk(Navigation):
             if stepper.position < position:
                 self._reported = False
                 self.output.truncate(stepper.emulator.steps)
-        remarks = [stepper.remark, beyond_model(self.config, action)]
+        remarks = [stepper.action_note, describe_untolerated_action(self.config, action)]
         with self.output.capture():
             stepper.follow()
         self._report_end()
@@ -118,7 +118,7 @@ class Walk(Navigation):
         if ending in SLIDES:
             self.report("slides_wanted", (story_of_branch(self.config, stepper), Path(path)))
             return
-        if ending == ".html" and stepper.bookmarks.on(stepper.branch):
+        if ending == ".html" and stepper.bookmarks.on_branch(stepper.branch):
             data = data_of(story_of_branch(self.config, stepper))
         else:
             data, _ = run_again(config_of_branch(self.config, stepper))
@@ -130,13 +130,17 @@ class Walk(Navigation):
         If that cannot be done, the present run stays. A recording whose `program` is not named, and
         cannot be found, is reported as `program_missing`.
         """
-        config = with_promises(replace(self.config, finding=None))
+        config = with_default_checks(replace(self.config, finding=None))
         try:
             with self.output.capture():
                 if path is None:
                     config, stepper = in_steps(config, source_lines=False, operations=True)
                 else:
-                    found = Path(program) if program else program_of(Path(path), config.exercises)
+                    found = (
+                        Path(program)
+                        if program
+                        else locate_recorded_program(Path(path), config.exercises)
+                    )
                     config, stepper = open_recording(
                         Path(path), found, checks=config.checks, source_lines=False, operations=True
                     )
@@ -157,7 +161,7 @@ class Walk(Navigation):
         failure = None if path is None else self.step_at(stepper.position).failure
         if step is not None:
             self.go_to(step)
-        elif stepper.bookmarks.on(stepper.branch):
+        elif stepper.bookmarks.on_branch(stepper.branch):
             self.go_to(0)
         elif failure is not None:
             self.go_to(failure.step)

@@ -14,8 +14,8 @@ from emulators.feedback.job import Concluded, Explanation, News, PassedAhead
 from emulators.feedback.lecture_version import lecture_digest
 from emulators.feedback.program_version import ProgramVersion
 from emulators.feedback.results import CaseNews, CaseResult, Place, Verdict
-from emulators.start.bootstrap import calling_main
-from emulators.stdlib.loader import PROJECT
+from emulators.start.bootstrap import child_main_code
+from emulators.stdlib.loader import PROJECT_ROOT
 from emulators.window.start.job_process import WHAT_ENDS_PYTHON, JobProcess, sudden_end
 from emulators.window.start.student_work import Origin, StudentWork
 from emulators.window.widgets.basic import signal
@@ -105,7 +105,7 @@ class Checker(QObject):
             self._preloaded = {}
             self._spare = JobProcess(self)
             self._spare.start(
-                ["-c", calling_main("emulators.feedback.check_process"), str(PROJECT)]
+                ["-c", child_main_code("emulators.feedback.check_process"), str(PROJECT_ROOT)]
             )
         return self._spare
 

@@ -15,9 +15,9 @@ from PyQt6.QtWidgets import QCheckBox, QComboBox, QGridLayout, QLabel, QLineEdit
 from emulators.base.errors import UsageError
 from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import current_course
-from emulators.course.roles import algorithms_and_parts, roles_in, usual_algorithm
-from emulators.runs.program import usual_type
-from emulators.runs.run import RunConfig, check
+from emulators.course.roles import algorithms_and_parts, default_algorithm, roles_in
+from emulators.runs.program import default_network_type
+from emulators.runs.run import RunConfig, validate_config
 from emulators.window.start.student_work import StudentWork
 from emulators.window.start.style import button, with_tip
 from emulators.window.widgets.basic import signal
@@ -123,7 +123,12 @@ class RunForm(QWidget):
             found = algorithms_and_parts(work.lecture, work.file)[0]
             of_task = work.task.algorithm
             whole = roles_in(work.lecture, work.file).get(of_task, "")
-            wanted = (self._chosen_algorithm, of_task, whole, usual_algorithm(work.lecture, found))
+            wanted = (
+                self._chosen_algorithm,
+                of_task,
+                whole,
+                default_algorithm(work.lecture, found),
+            )
             self.algorithm.clear()
             self.algorithm.addItems(found)
             self.algorithm.setCurrentText(next((name for name in wanted if name in found), ""))
@@ -135,8 +140,8 @@ class RunForm(QWidget):
             kind = work.outline.timing(work.lecture.number, work.task, self.algorithm.currentText())
             with contextlib.suppress(UsageError, SyntaxError, OSError):  # the run says so
                 config = self._config(work)
-                self._usual_type = usual_type(config)
-                if config.declared.in_rounds or config.declared.needs_clocks:
+                self._usual_type = default_network_type(config)
+                if config.declared_algorithm.in_rounds or config.declared_algorithm.needs_clocks:
                     kind = ""
         with QSignalBlocker(self.type):
             kind = self._chosen_type or kind or self._usual_type
@@ -170,7 +175,10 @@ class RunForm(QWidget):
     def has_clients(self) -> bool:
         """Whether the lecture declares requests that a person can make of the algorithm."""
         with contextlib.suppress(UsageError, SyntaxError, OSError):
-            return self._work is not None and self._config(self._work).declared.workload is not None
+            return (
+                self._work is not None
+                and self._config(self._work).declared_algorithm.workload is not None
+            )
         return False
 
     @property
@@ -210,7 +218,7 @@ class RunForm(QWidget):
             raise UsageError("This course has no lectures")
         if seed and not seed.removeprefix("-").isdecimal():
             raise UsageError(f"{seed!r} is not a valid seed: enter a whole number")
-        check(self._config(work))
+        validate_config(self._config(work))
         return {
             "lecture": work.lecture.number,
             "algorithm": self.algorithm.currentText(),
@@ -253,7 +261,7 @@ class RunForm(QWidget):
 
 def other_program(program: Path) -> Path | None:
     """Return a folder or a file of exercises, unless commands use it anyway."""
-    return None if program == current_course().exercises else program
+    return None if program == current_course().exercises_folder else program
 
 
 def number_in(value: object, otherwise: int) -> int:

@@ -12,7 +12,7 @@ from PyQt6.QtWidgets import QScrollArea, QVBoxLayout, QWidget
 from emulators.check.judgement import BAD, OPEN
 from emulators.feedback.job import Concluded, Explanation, Finished, News
 from emulators.feedback.results import ProgressNews, Verdict
-from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
+from emulators.start.file_locations import IS_INSTALLED, PROVIDED_COURSE_DIR, RUNNER_SCRIPT, command
 from emulators.window.start.job_process import INTERRUPTED, WHAT_ENDS_PYTHON, JobProcess, sudden_end
 from emulators.window.start.output_view import OutputView
 from emulators.window.start.result_card import Finding, ResultCard
@@ -114,7 +114,9 @@ class RunView(QWidget):
     def start(self) -> None:
         """Start the process of the command."""
         self.output.add(f"{command(*self.arguments)}\n", self.theme.muted)
-        program = ["-m", "emulators"] if INSTALLED else [str(Path(ORIGINALS, SCRIPT))]
+        program = (
+            ["-m", "emulators"] if IS_INSTALLED else [str(Path(PROVIDED_COURSE_DIR, RUNNER_SCRIPT))]
+        )
         self.dress(self.theme)
         self.process.job.ask(self._options or {}, self.step, self.is_outdated)
         self.process.start([*program, *self._typed])

@@ -10,15 +10,15 @@ from PyQt6.QtCore import QByteArray, QEvent, Qt, QTimer, QUrl
 from PyQt6.QtGui import QCloseEvent, QDesktopServices, QKeyEvent, QKeySequence, QShortcut
 from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu
 
-from emulators.base.errors import UsageError, shown_path
+from emulators.base.errors import UsageError, display_path
 from emulators.commands.configuration import config_for
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RunRequest
 from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.feedback.program_version import ProgramVersion
-from emulators.runs.config import RunConfig, options_for
-from emulators.runs.recording_reader import program_of
-from emulators.stdlib.loader import PROJECT
+from emulators.runs.config import RunConfig, exercise_arguments
+from emulators.runs.recording_reader import locate_recorded_program
+from emulators.stdlib.loader import PROJECT_ROOT
 from emulators.window.start import editor
 from emulators.window.start.file_watcher import FileWatcher
 from emulators.window.start.run_form import number_in, other_program
@@ -42,7 +42,7 @@ class StartWindow(WindowLayout):
 
     def __init__(self) -> None:
         super().__init__()
-        self.folder = self.course.exercises
+        self.folder = self.course.exercises_folder
         self.work: StudentWork | None = None
         self._files: dict[int, Path] = {}
         self._works: dict[tuple[int, Path], StudentWork] = {}
@@ -109,8 +109,10 @@ class StartWindow(WindowLayout):
         menu.addSeparator()
         menu.addAction("Work in another &file…", partial(ask, "Work in", "*.py", self.set_file))
         menu.addAction("Work in another fol&der…", partial(ask, "Work in", "", self.set_folder))
-        menu.addAction("Work in the &exercises", partial(self.set_folder, self.course.exercises))
-        files = (self.course.solution(lecture.number) for lecture in self.lectures.lectures)
+        menu.addAction(
+            "Work in the &exercises", partial(self.set_folder, self.course.exercises_folder)
+        )
+        files = (self.course.solution_path(lecture.number) for lecture in self.lectures.lectures)
         for folder in [file.parent for file in files if file.is_file()][-1:]:  # not in a handout
             menu.addAction("Work in the s&olutions", partial(self.set_folder, folder))
         menu.addSeparator()
@@ -305,7 +307,7 @@ class StartWindow(WindowLayout):
     def replay(self, file: str) -> RunView:
         """Open a recording in steps. Its program is the chosen one, or one of the course."""
         path = Path(file).absolute()
-        program = program_of(path, self.work.program if self.work else self.folder)
+        program = locate_recorded_program(path, self.work.program if self.work else self.folder)
         request = RunRequest(replay=path, exercises=other_program(program))
         return self.tabs.do(path.name, request, ["--gui"])
 
@@ -333,7 +335,7 @@ class StartWindow(WindowLayout):
         ):
             number = number_in([*options, ""][options.index("--lecture") + 1], NO_LECTURE)
             origin = self._origin(number)
-            words = [*words, *options_for(origin.program if origin else self.folder)]
+            words = [*words, *exercise_arguments(origin.program if origin else self.folder)]
         self._shown(self.tabs.do_as_typed(name.capitalize(), words, origin))
 
     def _origin(self, number: int | None = None) -> Origin | None:
@@ -394,7 +396,9 @@ class StartWindow(WindowLayout):
         self._ask("Open a recording", _RUNS, self.replay)
 
     def _toggle_text(self) -> None:
-        is_own = self.work is not None and self.text.file == self.course.text(self.lecture.number)
+        is_own = self.work is not None and self.text.file == self.course.text_path(
+            self.lecture.number
+        )
         if self.pages.currentWidget() is self.text and is_own:
             self.show_page(self.page)
         else:
@@ -403,7 +407,7 @@ class StartWindow(WindowLayout):
 
     def _show_text(self) -> None:
         if self.work is not None:
-            self.text.show_text(self.work.outline.text, self.course.text(self.lecture.number))
+            self.text.show_text(self.work.outline.text, self.course.text_path(self.lecture.number))
             self.show_page(self.text)
 
     def _follow(self, address: QUrl) -> None:
@@ -419,7 +423,7 @@ class StartWindow(WindowLayout):
             try:
                 self.text.show_text(path.read_text("utf-8-sig", "replace"), path)
             except OSError as error:
-                self.say(f"{shown_path(str(path))} cannot be read: {error.strerror}")
+                self.say(f"{display_path(str(path))} cannot be read: {error.strerror}")
                 return
             self.show_page(self.text)
             self.text.scrollToAnchor(address.fragment())
@@ -439,7 +443,7 @@ class StartWindow(WindowLayout):
     def _remember(self) -> None:
         kept = settings()
         number = number_in(kept.value("lecture"), NO_LECTURE)
-        if kept.value("course", PROJECT) == self.course.folder:  # else they are of another one
+        if kept.value("course", PROJECT_ROOT) == self.course.folder:  # else they are of another one
             folder, file = (Path(str(kept.value(key) or self.folder)) for key in ("folder", "file"))
             self.folder = folder if folder.is_dir() else self.folder
             self._files = {number: file} if file.is_file() else {}

@@ -106,7 +106,7 @@ class TaskPage(QScrollArea):
         if work is not self._work or task is not self._task:
             self._chosen, self._follows = None, False
             self._clear()
-            self.text.show_text(_markdown(task), current_course().text(work.lecture.number))
+            self.text.show_text(_markdown(task), current_course().text_path(work.lecture.number))
             self.ensureVisible(0, 0)
         self._work, self._task, self._theme = work, task, theme
         names = [*dict.fromkeys([*_blockers(work), *names_of(task)])]

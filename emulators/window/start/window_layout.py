@@ -48,7 +48,7 @@ class WindowLayout(QWidget):
         self._score: Score | None = None
         self.checker = Checker(self)
         self.banner = Banner(self)
-        self.lectures = LectureList(self.course.usable(), theme)
+        self.lectures = LectureList(self.course.valid_lectures(), theme)
         self.tasks, self.form = TaskBar(theme), RunForm()
         self.page, self.tabs = TaskPage(self.checker, theme), RunTabs(theme)
         self.text = CourseText("The text", theme)

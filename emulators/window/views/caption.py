@@ -9,7 +9,7 @@ from PyQt6.QtCore import QEvent, QObject, Qt
 from PyQt6.QtGui import QKeyEvent, QMouseEvent, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QApplication, QHBoxLayout, QLabel, QWidget
 
-from emulators.base.input_limits import CAPTION_CHARACTERS
+from emulators.base.input_limits import MAX_CAPTION_LENGTH
 from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
@@ -184,7 +184,7 @@ class CaptionEditor(QWidget):
         describe_widget(field, name, hint)
         field.setToolTip(f"{hint}. Return saves it; Escape cancels")
         field.setPlaceholderText(hint)
-        field.setMaxLength(CAPTION_CHARACTERS)
+        field.setMaxLength(MAX_CAPTION_LENGTH)
         field.returnPressed.connect(self.finish)
         field.installEventFilter(self)
         return field
@@ -235,7 +235,11 @@ class CaptionEditor(QWidget):
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         edited, bookmarks = self._edited, snapshot.bookmarks
-        if edited is not None and bookmarks is not None and edited.place != bookmarks.here.place:
+        if (
+            edited is not None
+            and bookmarks is not None
+            and edited.without_caption != bookmarks.here.without_caption
+        ):
             self.finish()
 
     def _on_busy(self, on: bool) -> None:

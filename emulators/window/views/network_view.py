@@ -16,7 +16,7 @@ from PyQt6.QtGui import QContextMenuEvent, QHelpEvent, QKeyEvent, QMouseEvent
 from PyQt6.QtWidgets import QToolTip, QWidget
 
 from emulators.check.subjects import Subject
-from emulators.network.actions import LINK
+from emulators.network.actions import LINK_BASE
 from emulators.picture.asking.questions import question_of, subject_of_mark
 from emulators.picture.drawing import Shape
 from emulators.picture.network.cards import in_words
@@ -24,7 +24,7 @@ from emulators.picture.network.sheet import Piece
 from emulators.picture.network.stroke import SHORTEST, Stroke, preview
 from emulators.picture.partitions import Partition, partition_of
 from emulators.picture.shapes import Box, Point
-from emulators.trace.console_and_log_files import groups_as_text
+from emulators.trace.console_and_log_files import format_groups
 from emulators.window.actions import message_menu
 from emulators.window.model.answers import Question
 from emulators.window.model.session import NONE, Session
@@ -232,7 +232,7 @@ class NetworkView(NetworkCanvas):
 
     def _cut(self, stroke: Stroke) -> None:
         if groups := self._partition(stroke)[0]:
-            self._session.request("act_as_typed", f"partition {groups_as_text(groups)}")
+            self._session.request("act_as_typed", f"partition {format_groups(groups)}")
         elif stroke.length >= SHORTEST:
             self._session.noted.emit(f"That line does not separate any more devices. {_HOW}")
 
@@ -261,7 +261,7 @@ class NetworkView(NetworkCanvas):
             return partial(self._open, index, messages, on_screen)
         link = self.picture.channel_at(self._spot(place)) if self.picture else None
         if link and index == NONE:
-            return partial(session.request, "act", "cut", link[0] * LINK + link[1])
+            return partial(session.request, "act", "cut", link[0] * LINK_BASE + link[1])
         return None
 
     def _hold(self, press: _Press | None) -> None:

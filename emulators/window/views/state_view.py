@@ -20,7 +20,7 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QTextBrowser, QToolTip
 
-from emulators.inspection.source import lines_of
+from emulators.inspection.source import cached_source_lines
 from emulators.picture.asking.questions import question_of, subject_of_line
 from emulators.picture.description import DeviceView, StateLine
 from emulators.window.widgets.basic import describe_widget, signal
@@ -283,7 +283,10 @@ class CodeView(Lines):
         letter, high = metrics.horizontalAdvance("0"), metrics.lineSpacing()
         around = max(_LEAST_AROUND, self.height() // high // 2 + 1)
         first = max(1, here - around)
-        lines = [line.expandtabs(4).rstrip() for line in lines_of(path)[first - 1 : here + around]]
+        lines = [
+            line.expandtabs(4).rstrip()
+            for line in cached_source_lines(path)[first - 1 : here + around]
+        ]
         indents = [len(line) - len(line.lstrip()) for line in lines]
         least = min(
             (indent for indent, line in zip(indents, lines, strict=True) if line), default=0

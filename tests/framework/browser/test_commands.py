@@ -118,7 +118,7 @@ def test_a_long_run_is_judged_whole_and_drawn_in_part(monkeypatch):
 
 @pytest.mark.slow
 def test_explore_shows_what_it_has_found_without_a_further_search(write, monkeypatch):
-    monkeypatch.delattr("emulators.commands.explore.preventing_delay")
+    monkeypatch.delattr("emulators.commands.explore.find_preventing_delay")
     write(*WRONG)
     assert story(do(f"explore {LARGEST} --type async")).steps[-1].tone == "bad"
 
@@ -162,7 +162,7 @@ def test_a_wrong_value_in_the_form_gets_one_sentence():
     ("command", "afterwards"),
     [
         (f"explore {PING_PONG} --losses 1", "explore.Counterexample.trace"),
-        (f"stress {PING_PONG} --faults loss --seed 1 --max-time 12", "stress.shrink_find"),
+        (f"stress {PING_PONG} --faults loss --seed 1 --max-time 12", "stress.shrink_failure"),
     ],
 )
 def test_what_a_search_has_found_is_told_before_stop_can_lose_it(monkeypatch, command, afterwards):

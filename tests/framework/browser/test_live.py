@@ -4,7 +4,7 @@ import pytest
 
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.run_in_steps import in_steps
-from emulators.trace.events import is_step
+from emulators.trace.events import is_step_event
 from tests.framework.browser.page import PING_PONG, act, ask, do, playing, said, story
 from tests.framework.commands import ROOT
 
@@ -67,7 +67,7 @@ def test_operations_are_numbered_as_in_the_window_before_and_after_an_action():
     stepper = in_steps(config, operations=True)[1]
     stepper.go_to(8)
     stepper.close()
-    kinds = [event.kind for event in stepper.trace if is_step(event)]
+    kinds = [event.kind for event in stepper.trace if is_step_event(event)]
     assert "invoke" in kinds
     for told in map(story, (run, act(run, 8, "pause", 0))):
         assert [told.rows[step.event].kind for step in told.steps[1:9]] == kinds

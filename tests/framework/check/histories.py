@@ -12,7 +12,7 @@ from emulators.check.property import Property
 from emulators.course.property_registry import choose_properties
 from emulators.kernel.time_units import ROUND
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import RawEvent, named, named_envelope
+from emulators.trace.events import RawEvent, as_envelope, as_event
 
 Step = tuple[Any, ...]
 
@@ -92,7 +92,7 @@ def told(one: Property, steps: Iterable[Step], devices: int = 3) -> Property:
         made = event(number * ROUND, *step)
         hear = getattr(one, f"on_{made[0]}", None)
         if hear is not None:
-            hear(named(made))
+            hear(as_event(made))
     return one
 
 
@@ -128,7 +128,7 @@ class Over:
 
     def in_transit(self) -> list[Any]:
         """Return what was sent and not received."""
-        return [*map(named_envelope, self.waiting)]
+        return [*map(as_envelope, self.waiting)]
 
     @property
     def time(self) -> int:

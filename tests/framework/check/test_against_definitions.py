@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.check.guard import SafeProperty
+from emulators.check.guard import PropertyGuard
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
@@ -23,7 +23,7 @@ DEVICES = range(3)
 
 def holds(one, steps, devices=None):
     """Tell a property a history as a run does, to the end."""
-    return not verdict(SafeProperty(one), steps, devices or ())
+    return not verdict(PropertyGuard(one), steps, devices or ())
 
 
 def agree(verdicts):

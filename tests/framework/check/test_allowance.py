@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.check.guard import SafeProperty
+from emulators.check.guard import PropertyGuard
 from emulators.check.property import Property
 
 
@@ -31,10 +31,10 @@ class Working(Property):
 
 
 def gives_up(clocks, durations):
-    guard = SafeProperty(Working(clocks), patience=1.0)
+    guard = PropertyGuard(Working(clocks), patience=1.0)
     for duration in durations:
         guard.on_log(("log", 0, 0, duration))
-    return "too large" in str(guard.fault)
+    return "too large" in str(guard.error)
 
 
 @pytest.mark.parametrize("seconds", [1e-4, 1e-2])
@@ -48,7 +48,7 @@ def test_a_busy_machine_costs_no_time(clocks):
 
 
 def test_an_event_that_was_held_up_counts_once(clocks):
-    guard = SafeProperty(Working(clocks), patience=1.0)
+    guard = PropertyGuard(Working(clocks), patience=1.0)
     clocks.real = clocks.worked = 60.0
     guard.on_log(("log", 0, 0, (0.5, 0.5)))
-    assert guard.fault is None
+    assert guard.error is None

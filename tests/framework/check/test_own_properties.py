@@ -5,7 +5,7 @@ import json
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.check.factories import by_name, make_properties
+from emulators.check.factories import factories_by_name, make_properties
 from emulators.check.linearizability.linearizable import Linearizable
 from emulators.check.linearizability.sequential_objects import Queue, SequentialSpecification
 from emulators.check.mistakes import PropertyMistake
@@ -345,7 +345,7 @@ def test_a_declared_function_or_class_gets_its_name_and_sentence():
     class LessTalk(NoTalk):
         pass
 
-    declared = by_name(all_there, NoTalk, LessTalk)
+    declared = factories_by_name(all_there, NoTalk, LessTalk)
     assert {name: factory.kind.sentence for name, factory in declared.items()} == {
         "all_there": "All there.",
         "no_talk": "Nobody says anything.",

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from emulators.check.snapshots.plain_snapshot import Lens, PlainSnapshot
+from emulators.check.snapshots.plain_snapshot import PlainSnapshot, SnapshotCache
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.Medium import Medium
@@ -57,7 +57,7 @@ def changeable(value):
 @settings(max_examples=25, deadline=None, derandomize=True)
 @given(VALUES, st.integers(0, 20))
 def test_a_change_at_any_depth_is_noticed_and_leaves_earlier_snapshots_alone(value, place):
-    lens, device = Lens(), holding(kept=[value])
+    lens, device = SnapshotCache(), holding(kept=[value])
     before, first = copy.deepcopy(device.kept), lens.snapshot(0, device)
     assert isinstance(first, PlainSnapshot)
     assert lens.snapshot(0, device) is first
@@ -70,13 +70,13 @@ def test_a_change_at_any_depth_is_noticed_and_leaves_earlier_snapshots_alone(val
 
 def test_to_change_a_copy_changes_neither_the_device_nor_the_next_copy():
     device = holding(log=[Box([1])])
-    snapshot = Lens().snapshot(0, device)
+    snapshot = SnapshotCache().snapshot(0, device)
     snapshot.copy().log[0].content.append(2)
     assert device.log == snapshot.copy().log == [Box([1])]
 
 
 def test_what_can_change_is_copied_when_it_joins_what_cannot():
-    lens, device = Lens(), holding(log=[(1, 2)], last=None)
+    lens, device = SnapshotCache(), holding(log=[(1, 2)], last=None)
     lens.snapshot(0, device)
     device.last = [4]
     assert lens.snapshot(0, device).copy().last is not device.last
@@ -89,13 +89,13 @@ def test_what_can_change_is_copied_when_it_joins_what_cannot():
 def test_a_device_that_is_no_tree_of_plain_data_is_copied_all_the_same():
     device = holding(lock=threading.Lock(), part=Box(None))
     device.part.content = device
-    copied = Lens().snapshot(0, device).copy()
+    copied = SnapshotCache().snapshot(0, device).copy()
     assert copied.part.content is copied
 
 
 def test_a_device_that_shares_a_part_for_a_moment_is_quick_to_look_at_again():
     entry = Box(1)
-    lens, device = Lens(), holding(outbox=[entry, entry])
+    lens, device = SnapshotCache(), holding(outbox=[entry, entry])
     first, second = lens.snapshot(0, device).copy().outbox
     assert first is second
     device.outbox.clear()
@@ -103,7 +103,7 @@ def test_a_device_that_shares_a_part_for_a_moment_is_quick_to_look_at_again():
 
 
 def test_only_the_named_attributes_count_whatever_the_others_hold():
-    lens = Lens(("log", "vote"))
+    lens = SnapshotCache(("log", "vote"))
     device = holding(log=[Box(1)], lock=threading.Lock(), deadline=0)
     first = lens.snapshot(0, device)
     device.deadline = 1
@@ -116,7 +116,7 @@ def test_only_the_named_attributes_count_whatever_the_others_hold():
 
 
 def test_a_named_attribute_that_is_computed_follows_what_it_is_computed_from():
-    lens, device = Lens(("term",)), holding(disk={"term": 1})
+    lens, device = SnapshotCache(("term",)), holding(disk={"term": 1})
     type(device).term = property(lambda self: self.disk["term"])
     first = lens.snapshot(0, device)
     device.disk["term"] = 2

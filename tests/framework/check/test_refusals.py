@@ -60,7 +60,9 @@ def test_a_refusal_without_an_operation_is_ignored():
     assert judge.looked_at() == "1 of 1 operations answered"
 
 
-@pytest.mark.parametrize("kind", ["sync", "async", pytest.param("process", marks=pytest.mark.slow)])
+@pytest.mark.parametrize(
+    "kind", ["sync", "async", pytest.param("process", marks=pytest.mark.slow)]
+)
 @pytest.mark.parametrize("read", [None, 7])
 def test_a_run_and_its_replay_judge_a_refusal(client, kind, read, tmp_path):
     file = tmp_path / "run.jsonl"

@@ -5,7 +5,7 @@ from collections import Counter
 from emulators.api.lectures import SharingProperty
 from emulators.api.students import Device, MessageStub
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.check.guard import SafeProperty
+from emulators.check.guard import PropertyGuard
 
 
 class Greeter(Device):
@@ -44,7 +44,7 @@ class Wayward(Counting):
 
 
 def judged(*judges, **options):
-    guards = [SafeProperty(judge, **options) for judge in judges]
+    guards = [PropertyGuard(judge, **options) for judge in judges]
     AsyncEmulator(2, Greeter, seed=1, quiet=True, reports=False, properties=guards).run()
     return guards
 
@@ -58,7 +58,7 @@ def test_the_run_is_followed_once_and_each_property_gets_all_calls():
 def test_the_others_go_on_when_the_first_is_violated_or_fails():
     guards = judged(strict := Counting(2), Failing(), last := Counting())
     assert (strict.told, last.told) == ([1, 2, 3], [1, 2, 3, 4, 5, 6])
-    assert [guard.fault is not None for guard in guards] == [False, True, False]
+    assert [guard.error is not None for guard in guards] == [False, True, False]
 
 
 def test_a_property_that_hears_messages_in_its_own_way_shares_nothing():

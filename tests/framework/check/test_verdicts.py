@@ -8,10 +8,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.check.guard import SafeProperty
+from emulators.check.guard import PropertyGuard
 from emulators.check.properties.reliable_multicast import Delivered, Grouped
 from emulators.check.property import Property
-from emulators.course.property_registry import properties_of
+from emulators.course.property_registry import available_properties
 from emulators.kernel.time_units import ROUND
 from tests.framework.check.histories import asked, device, event, guilty, reason, steps_of, verdict
 
@@ -25,7 +25,7 @@ SHORT = {
 
 def kinds(lecture):
     """Return the classes of all properties of a lecture, by their names."""
-    return {offer.kind.__name__: offer.kind for offer in properties_of(lecture).values()}
+    return {offer.kind.__name__: offer.kind for offer in available_properties(lecture).values()}
 
 
 broadcast = SimpleNamespace(**kinds(5))
@@ -47,7 +47,7 @@ def judged(one, history, there=(), **over):
     if not ended:
         return reason(one, steps_of(steps))
     over["now"] = int(rounds or 1000) * ROUND
-    return verdict(SafeProperty(one), steps_of(steps), there, **over)
+    return verdict(PropertyGuard(one), steps_of(steps), there, **over)
 
 
 HOLD = """
@@ -305,15 +305,15 @@ def test_leaders_and_decisions_are_read_from_the_devices(one, history, leaders, 
 
 
 def test_an_election_without_the_attribute_cannot_be_told():
-    guard = SafeProperty(asked("leader_known", 7))
+    guard = PropertyGuard(asked("leader_known", 7))
     verdict(guard, steps_of(ALL), [device(index, chief=2) for index in range(3)])
     assert guard.violation is None
-    assert "has no leader, which the grader reads" in str(guard.fault)
+    assert "has no leader, which the grader reads" in str(guard.error)
 
 
 def test_a_device_that_ends_without_a_word_has_not_failed_unless_it_is_named():
     there = [device(index, _leader=None) for index in range(3)]
-    named = properties_of(7)["leader_known"].make({"FAILED": 2})
+    named = available_properties(7)["leader_known"].make({"FAILED": 2})
     assert judged(named, "end 0; end 1; end 2 |", there).startswith("devices 0 and 1 know no")
     assert named.exempt() == {2: "it is listed as failed"}
 
@@ -349,7 +349,7 @@ def test_a_property_that_holds_says_of_what(one, history, words):
 
 
 def test_a_group_is_found_by_the_messages_that_carry_the_content():
-    one = properties_of(5, "FifoGroupMulticast")["agreement"].make({})
+    one = available_properties(5, "FifoGroupMulticast")["agreement"].make({})
     history = "say 0 a; carry 0 1 a; carry 0 2 a; deliver 1 a |"
     assert judged(one, history) == "device 1 has delivered 'a', but device 2 has not"
 

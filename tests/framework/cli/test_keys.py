@@ -11,7 +11,7 @@ import pytest
 from emulators.cli.stepping.step_commands import KEYS, Walk
 from emulators.cli.stepping.step_input import ByKeys
 from emulators.runs.run import RunConfig, in_steps
-from emulators.stdlib.loader import PROJECT
+from emulators.stdlib.loader import PROJECT_ROOT
 
 
 class Typist:
@@ -131,7 +131,7 @@ def test_keys_act_at_once_in_a_terminal_and_it_is_left_as_it_was():
         stdin=theirs,
         stdout=theirs,
         stderr=theirs,
-        cwd=PROJECT,
+        cwd=PROJECT_ROOT,
         env={**os.environ, "TERM": "xterm-256color"},
     )
     try:

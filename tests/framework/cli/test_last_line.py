@@ -90,7 +90,7 @@ def test_a_fault_that_need_not_be_survived_is_named_beside_the_violation():
 
 
 def test_a_promise_that_takes_too_long_cannot_tell(monkeypatch):
-    monkeypatch.setattr("emulators.runs.loaded_run.PATIENCE", 0.0)
+    monkeypatch.setattr("emulators.runs.loaded_run.DEFAULT_CHECK_TIMEOUT", 0.0)
     status, line = last(*SOLVED, *GOSSIP)
     assert (status, "cannot tell: the run is too large" in line) == (0, True)
 

@@ -5,14 +5,14 @@ import sys
 
 import pytest
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from tests.framework.commands import ROOT, command, course_on_paper
 
 
 def test_every_lecture_is_listed_with_its_title_and_classes():
     status, out, err = command("--list")
     assert (status, err) == (0, "")
-    for lecture in LECTURES.values():
+    for lecture in BUILTIN_COURSE.values():
         assert f"Lecture {lecture.number}: {lecture.title}\n" in out
     assert "py: ChordNetwork\n        roles in ChordNetwork: ChordNode, ChordClient\n" in out
 
@@ -58,6 +58,6 @@ def test_a_class_that_extends_a_role_is_no_algorithm(tmp_path):
 
 def test_every_declared_role_and_base_is_a_class_of_its_exercise():
     listed = command("--list").out.replace(",", "").split()
-    for lecture in LECTURES.values():
+    for lecture in BUILTIN_COURSE.values():
         for name, known in lecture.algorithms.items():
             assert {*known.roles, *[name] * known.only_extended} <= {*listed}

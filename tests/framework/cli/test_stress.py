@@ -9,7 +9,7 @@ import signal
 import pytest
 
 from emulators.processes import child_process
-from emulators.stress.series import Attacker
+from emulators.stress.series import SeriesRunner
 from emulators.why.answer import Why, WhyStep
 from tests.framework.commands import ROOT, command, refusal
 
@@ -163,14 +163,16 @@ def test_json_has_the_steps_of_a_find():
 @pytest.mark.slow
 def test_the_faults_that_a_chain_lacks_are_listed(monkeypatch):
     monkeypatch.setattr(
-        "emulators.stress.finds.Find.trace", lambda find: Why(steps=(WhyStep("x"),))
+        "emulators.stress.finds.StressCounterexample.trace", lambda find: Why(steps=(WhyStep("x"),))
     )
     told = stress("Ballot --faults delay,restart --runs 500").out
     assert re.findall(r"\n +\d+  device \d (\w+)", told) == ["crashes", "restarts"]
 
 
 def test_the_long_story_of_a_run_that_cannot_be_traced_is_folded(monkeypatch):
-    monkeypatch.setattr("emulators.stress.finds.Find.trace", lambda find: Why(problem="no"))
+    monkeypatch.setattr(
+        "emulators.stress.finds.StressCounterexample.trace", lambda find: Why(problem="no")
+    )
     folded, whole = (stress("Late --runs 1", *more).out for more in ([], ["--show-all"]))
     assert re.search(r"\n +20 .*\n +\.\.\. \d+ more steps", folded)
     assert folded.splitlines()[-10:-2] == whole.splitlines()[-10:-2]
@@ -185,8 +187,8 @@ def test_a_find_that_does_not_come_again_is_blamed_on_the_program():
 
 @pytest.mark.slow
 def test_an_endless_loop_is_a_find(monkeypatch):
-    monkeypatch.setattr("emulators.simulation.watchdog.PATIENCE", 0.3)
-    monkeypatch.setattr("emulators.simulation.watchdog._LEAST_CPU", 0.1)
+    monkeypatch.setattr("emulators.simulation.watchdog.STALL_TIMEOUT", 0.3)
+    monkeypatch.setattr("emulators.simulation.watchdog._MIN_CPU_SECONDS", 0.1)
     answer = stress("Endless --faults loss --runs 5")
     assert answer.status == 1
     assert "endless loop" in last(answer)
@@ -298,14 +300,14 @@ def interrupted(function):
 
 
 def test_ctrl_c_gives_the_answer_so_far(monkeypatch):
-    monkeypatch.setattr(Attacker, "do", interrupted(Attacker.do))
+    monkeypatch.setattr(SeriesRunner, "run_series", interrupted(SeriesRunner.run_series))
     answer = stress("StableBallot --faults loss --runs 100000")
     assert answer.status == 130
     assert last(answer).startswith("Not broken in 16 runs")
 
 
 def test_ctrl_c_while_a_find_is_shrunk_gives_the_find(monkeypatch):
-    monkeypatch.setattr("emulators.commands.stress.Attacker", interrupted(Attacker))
+    monkeypatch.setattr("emulators.commands.stress.SeriesRunner", interrupted(SeriesRunner))
     answer = stress("Toggling --faults duplicate --runs 500")
     assert answer.status == 1
     assert "The run has" in last(answer)
@@ -322,12 +324,12 @@ SPREAD = (
 @pytest.fixture
 def workers(monkeypatch):
     """The new interpreters that a search starts, which it does at once."""
-    started, start = [], child_process.start
-    monkeypatch.setattr("emulators.stress.search.HEAD_START", 0)
-    monkeypatch.setattr("emulators.workers.local.FORKS", False)
+    started, start = [], child_process.start_process
+    monkeypatch.setattr("emulators.stress.search.WORKER_DELAY_SECONDS", 0)
+    monkeypatch.setattr("emulators.workers.local.CAN_FORK", False)
     monkeypatch.setattr("emulators.workers.local._COST_OF_START", 1e-9)
     monkeypatch.setattr(
-        child_process, "start", lambda name: started.append(start(name)) or started[-1]
+        child_process, "start_process", lambda name: started.append(start(name)) or started[-1]
     )
     return started
 
@@ -349,7 +351,7 @@ def test_the_runs_within_a_budget_are_those_of_their_number(workers):
 
 @pytest.mark.slow
 def test_workers_that_cannot_start_change_nothing(workers, monkeypatch):
-    monkeypatch.setattr("emulators.start.bootstrap.CHILD", "import os; os._exit(9);")
+    monkeypatch.setattr("emulators.start.bootstrap.CHILD_PREAMBLE", "import os; os._exit(9);")
     words = "StableBallot --faults loss --runs 50"
     assert stress(words, "--jobs", 2) == stress(words)
     assert 9 in [worker.returncode for worker in workers]

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.base.cannot_tell import Missing
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import copied_envelope, named
+from emulators.trace.events import as_event, duplicate_envelope
 from lectures.lecture11_chord import original
 from tests.framework.check.histories import asked, device, event, guilty, reason, verdict
 
@@ -159,8 +159,8 @@ def test_a_request_that_takes_too_many_hops_is_found_at_the_hop():
 def test_a_duplicate_that_arrives_alone_is_a_hop_of_its_request():
     one = asked("few_hops", 11, address_size=1)
     sent = event(0, *put(0, 1)[0])
-    copy = copied_envelope(sent[3], 9)
-    one.on_send(named(sent))
-    one.on_duplicate(named(("duplicate", 0, 1, copy)))
-    one.on_receive(named(("receive", 1, 1, copy)))
+    copy = duplicate_envelope(sent[3], 9)
+    one.on_send(as_event(sent))
+    one.on_duplicate(as_event(("duplicate", 0, 1, copy)))
+    one.on_receive(as_event(("receive", 1, 1, copy)))
     assert one.hops == {(1, ("PutMessage", 4)): 1}

@@ -3,9 +3,9 @@
 import pytest
 
 from emulators.base.cannot_tell import Missing
-from emulators.course.property_registry import properties_of
+from emulators.course.property_registry import available_properties
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import named
+from emulators.trace.events import as_event
 from tests.framework.check.histories import asked, device, event, guilty, reason, verdict
 
 
@@ -136,13 +136,13 @@ def test_ok_without_a_confirmation_is_wrong():
 
 @pytest.mark.parametrize("template", ["ours", "original"])
 def test_silence_excuses_a_replica_on_the_original_template_only(template):
-    judge = properties_of(8, template=template)["acknowledged_stored"].make({})
+    judge = available_properties(8, template=template)["acknowledged_stored"].make({})
     allocated = both(MASTER, REPLICA, 8, CHUNK, AllocateChunkReqMessage)
     history = [*ALLOCATED, *allocated, *BEATS, *ASKED, *OK]
     judge.begin(4)
     for time, step in enumerate(history):
         for name in ("on_event", f"on_{step[0]}"):
-            getattr(judge, name, lambda event: None)(named(event(time, *step)))
+            getattr(judge, name, lambda event: None)(as_event(event(time, *step)))
     is_excused = template == "original"
     assert (judge.violation is None, REPLICA in judge.exempt()) == (is_excused, is_excused)
 

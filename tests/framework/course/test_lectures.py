@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.inspection.device_classes import find_algorithms
 from tests.framework.commands import ROOT, refusal
 from tests.untouched import published
@@ -10,13 +10,13 @@ from tests.untouched import published
 
 def test_lectures_are_listed_in_the_order_of_their_numbers_and_have_all_files():
     files = {name.removesuffix(".py") for name in published()} - {"__init__", "server", "emulators"}
-    assert list(LECTURES) == sorted(LECTURES)
-    assert files == {lecture.file for lecture in LECTURES.values()} - {""}
+    assert list(BUILTIN_COURSE) == sorted(BUILTIN_COURSE)
+    assert files == {lecture.file for lecture in BUILTIN_COURSE.values()} - {""}
 
 
-@pytest.mark.parametrize("number", LECTURES)
+@pytest.mark.parametrize("number", BUILTIN_COURSE)
 def test_every_lecture_has_a_text_its_file_its_limits_and_its_networks(number):
-    lecture = LECTURES[number]
+    lecture = BUILTIN_COURSE[number]
     assert lecture.number == number
     assert (ROOT / "docs" / "lectures" / f"{number:02}.md").is_file()
     assert lecture.limits.rounds
@@ -24,7 +24,7 @@ def test_every_lecture_has_a_text_its_file_its_limits_and_its_networks(number):
     assert lecture.limits.messages
     if lecture.file:
         there = find_algorithms(ROOT / "exercises" / f"{lecture.file}.py")
-        assert set(lecture.networks) <= set(there)
+        assert set(lecture.fixed_size_algorithms) <= set(there)
 
 
 def test_a_requirement_follows_the_settings_of_the_run():

@@ -1,7 +1,7 @@
 """Liars say 0 or 1 where an honest device names a value, and leave the rest of a message alone."""
 
 from emulators.MessageStub import MessageStub
-from emulators.network.byzantine import Pretender, put
+from emulators.network.byzantine import Pretender, set_payload
 from emulators.network.scenario import Network
 from tests.running import run
 
@@ -14,9 +14,9 @@ class Vote(MessageStub):
 
 
 def test_only_the_value_is_replaced():
-    assert vars(put(Vote(5), 1)) == vars(Vote(1))
-    assert vars(put(Vote((3, "king", 5)), 1)) == vars(Vote((3, "king", 1)))
-    assert vars(put(Vote("a text"), 1)) == vars(Vote("a text"))
+    assert vars(set_payload(Vote(5), 1)) == vars(Vote(1))
+    assert vars(set_payload(Vote((3, "king", 5)), 1)) == vars(Vote((3, "king", 1)))
+    assert vars(set_payload(Vote("a text"), 1)) == vars(Vote("a text"))
 
 
 def test_a_pretender_speaks_in_rounds_that_are_not_its_own_and_comes_to_an_end():

@@ -5,7 +5,7 @@ import os
 import pytest
 
 from emulators.base.cannot_tell import Missing
-from emulators.course.property_registry import properties_of
+from emulators.course.property_registry import available_properties
 from emulators.MessageStub import MessageStub
 from tests.framework.check.histories import Step, asked, device, verdict
 
@@ -18,7 +18,7 @@ JOB: list[Step] = [("send", 0, 1, 1, {"filenames": ["a.txt", "b.txt"]}, ClientJo
 
 
 def of_original(folders):
-    return properties_of(9, template="original")["word_counts"].make(folders)
+    return available_properties(9, template="original")["word_counts"].make(folders)
 
 
 @pytest.fixture

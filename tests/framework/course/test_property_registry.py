@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.check.factories import make_properties
-from emulators.course.catalog import LECTURES
-from emulators.course.property_registry import choose_properties, promised, properties_of
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.property_registry import available_properties, choose_properties, promised
 from tests.running import run
 
 KEPT = [
@@ -38,17 +38,17 @@ def test_the_reference_solutions_keep_what_they_promise(lecture, algorithm, devi
     assert run(lecture, algorithm, network, devices, **asked).violations == []
 
 
-@pytest.mark.parametrize("lecture", LECTURES)
+@pytest.mark.parametrize("lecture", BUILTIN_COURSE)
 def test_whatever_is_promised_can_be_asked_for(lecture):
-    for algorithm in ("Other", *LECTURES[lecture].algorithms):
+    for algorithm in ("Other", *BUILTIN_COURSE[lecture].algorithms):
         names = promised(lecture, algorithm)
         assert len(set(names)) == len(names)
         assert len(make_properties(choose_properties(names, lecture, algorithm))) == len(names)
 
 
-@pytest.mark.parametrize("lecture", LECTURES)
+@pytest.mark.parametrize("lecture", BUILTIN_COURSE)
 def test_names_and_sentences_are_there(lecture):
-    for name, offer in properties_of(lecture).items():
+    for name, offer in available_properties(lecture).items():
         assert name == offer.kind.name
         assert offer.kind.sentence.endswith(".")
 

@@ -1,7 +1,7 @@
 """What a run of a replicated object is worth."""
 
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import named
+from emulators.trace.events import as_event
 from lectures.lecture15_game.score import Score
 
 
@@ -34,5 +34,5 @@ def test_messages_of_ignored_types_are_not_counted():
     score = Score(ignored=(int,))
     score.invoke(1, "read")
     for kind in (int, str, str):
-        score.on_send(named(("send", 0, 1, (0, 1, 1, 2, kind, {}, True, 0))))
+        score.on_send(as_event(("send", 0, 1, (0, 1, 1, 2, kind, {}, True, 0))))
     assert score.points().messages_each == 2.0

@@ -9,9 +9,9 @@ from dataclasses import replace
 import pytest
 
 from emulators.course.declaration import NO_LECTURE
-from emulators.course.used_files import changed, fingerprint
+from emulators.course.used_files import changed_paths, path_fingerprint
 from emulators.runs.config import RunConfig
-from emulators.workers.file_bundle import FileBundle, Sender
+from emulators.workers.file_bundle import BundleSender, FileBundle
 from tests.framework.commands import ROOT, command, process
 from tests.framework.handout.courses import SUITE, append, hand_out, own_course
 
@@ -49,12 +49,12 @@ def test_a_process_uses_what_it_imports_reads_lists_and_misses(tmp_path):
     write(tmp_path, {"parts/compiled.py": "", "read.txt": "1"})
     uses = json.loads(process("-c", OBSERVED, str(tmp_path)).stdout)
     names = sorted(os.path.basename(path) for path, _ in uses)
-    assert (names, changed(uses)) == (
+    assert (names, changed_paths(uses)) == (
         ["compiled.py", "missing.txt", "optional.txt", "parts", "read.txt"],
         [],
     )
     write(tmp_path, {"parts/new.py": "", "read.txt": "2", "missing.txt": "", "log.txt": "more"})
-    assert [*map(os.path.basename, changed(uses))] == ["missing.txt", "parts", "read.txt"]
+    assert [*map(os.path.basename, changed_paths(uses))] == ["missing.txt", "parts", "read.txt"]
 
 
 @pytest.mark.slow
@@ -105,25 +105,25 @@ def config_of(program):
 
 
 def test_a_worker_with_the_same_files_runs_them_in_their_place(program):
-    bundle = FileBundle.packed(config_of(program))
+    bundle = FileBundle.pack(config_of(program))
     with bundle.unpacked() as places:
-        assert places.of(program) == program
+        assert places.to_local(program) == program
     shutil.rmtree(program.parent)
     with bundle.unpacked() as places:
-        assert places.of(program).read_text() == PROGRAM
-        assert places.of(program.with_name("parts") / "unit.py").exists()
+        assert places.to_local(program).read_text() == PROGRAM
+        assert places.to_local(program.with_name("parts") / "unit.py").exists()
 
 
 def test_a_file_that_a_worker_has_in_another_version_is_sent(program):
     sender, file = (
-        Sender(config_of(program)),
+        BundleSender(config_of(program)),
         program.parent / "costs/a.txt",
     )
-    assert sender.accepts(sender.bundle, [(str(file), fingerprint(file))])
-    assert not sender.accepts(sender.bundle, [(str(file), "stale")])
+    assert sender.verify_or_extend(sender.bundle, [(str(file), path_fingerprint(file))])
+    assert not sender.verify_or_extend(sender.bundle, [(str(file), "stale")])
     with sender.bundle.unpacked() as places:
-        assert places.of(file) != file
-        assert places.of(file).read_text() == "1"
+        assert places.to_local(file) != file
+        assert places.to_local(file).read_text() == "1"
 
 
 @pytest.mark.slow
@@ -131,10 +131,10 @@ def test_a_file_that_a_worker_has_in_another_version_is_sent(program):
 def test_workers_without_any_of_its_files_give_the_same_answers(program, tmp_path, monkeypatch):
     from distributed import LocalCluster
 
-    def elsewhere(config, packed=FileBundle.packed):  # a worker that is sent anything runs copies
+    def elsewhere(config, packed=FileBundle.pack):  # a worker that is sent anything runs copies
         return replace(packed(config), added=frozenset([program]))
 
-    monkeypatch.setattr(FileBundle, "packed", elsewhere)
+    monkeypatch.setattr(FileBundle, "pack", elsewhere)
     words = ("--file", "mine/a.py", "--algorithm", "Reads", "--devices", "2,3", "--seed", 1)
     sweep = ("sweep", *words, "--seeds", 2, "--measures", "max:cost", "--quiet")
     stress = (

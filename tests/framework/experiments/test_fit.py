@@ -20,12 +20,14 @@ LAWS = {
 
 
 def clean(cost, sizes=SIZES, variable="n"):
-    return fit.fit(sizes, [[cost(n)] * 2 for n in sizes], variable)
+    return fit.fit_growth_rate(sizes, [[cost(n)] * 2 for n in sizes], variable)
 
 
 def noisy(cost, sizes=SIZES, noise=0.05, seeds=20, seed=1):
     draws = random.Random(seed)
-    return fit.fit(sizes, [[cost(n) * draws.gauss(1, noise) for _ in range(seeds)] for n in sizes])
+    return fit.fit_growth_rate(
+        sizes, [[cost(n) * draws.gauss(1, noise) for _ in range(seeds)] for n in sizes]
+    )
 
 
 def maekawa(n, draws):
@@ -67,7 +69,7 @@ def test_each_law_is_mostly_named_through_noise_and_never_another(growth, sizes)
 @pytest.mark.parametrize(("sizes", "seeds"), [(SIZES, 20), ([4, 9, 16, 25, 36, 49], 5)])
 def test_voting_sets_in_a_grid_grow_with_the_square_root(sizes, seeds):
     runs = [[maekawa(n, random.Random(seed)) for seed in range(seeds)] for n in sizes]
-    assert fit.fit(sizes, runs).growth == "square root"
+    assert fit.fit_growth_rate(sizes, runs).growth == "square root"
 
 
 @pytest.mark.sampled(every=4)
@@ -120,7 +122,7 @@ def test_a_term_that_noise_explains_is_left_out():
 
 def test_measuring_as_far_as_advised_settles_a_doubt():
     first = noisy(LAWS["n log n"], range(3, 13), seeds=10, seed=3)
-    assert "n log n" in first.possible
+    assert "n log n" in first.possible_growths
     largest = int(first.doubt.split("measure up to ")[1])
     sizes = range(3, largest + 1, largest // 10)
     assert noisy(LAWS["n log n"], sizes, seeds=10, seed=3).growth == "n log n"
@@ -132,11 +134,14 @@ def test_a_random_walk_of_each_seed_is_not_taken_for_a_bend():
         draws = random.Random(seed)
         steps = [[draws.expovariate(1) for _ in range(30)] for _ in range(5)]
         runs = [[sum(walk[:n]) for walk in steps] for n in SIZES]
-        assert "linear" in fit.fit(SIZES, runs).possible
+        assert "linear" in fit.fit_growth_rate(SIZES, runs).possible_growths
 
 
 def test_failed_runs_are_left_out():
-    assert fit.fit(SIZES, [[None, 2 * n, None if n % 2 else 2 * n] for n in SIZES]).formula == "2n"
+    assert (
+        fit.fit_growth_rate(SIZES, [[None, 2 * n, None if n % 2 else 2 * n] for n in SIZES]).formula
+        == "2n"
+    )
 
 
 def test_a_long_variable_is_set_off_from_its_factor():
@@ -189,5 +194,5 @@ def test_a_line_plus_a_logarithm_is_not_called_a_square_root_without_a_doubt(fac
 def test_a_doubt_names_every_law_that_is_left():
     fits = (noisy(lambda n: n, noise=0.2, seeds=10, seed=seed) for seed in range(12))
     three = ("linear", "n log n", "quadratic")
-    doubts = {found.doubt.partition(":")[0] for found in fits if found.possible == three}
+    doubts = {found.doubt.partition(":")[0] for found in fits if found.possible_growths == three}
     assert doubts == {"cannot tell n from n log n or n²"}

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from emulators.base.errors import UsageError
 from emulators.Device import Device
-from emulators.experiments.labels import short_labels
+from emulators.experiments.labels import shorten_labels
 from emulators.MessageStub import MessageStub
 from emulators.sweep import sweep as measure
 from tests.framework.commands import process
@@ -149,14 +149,14 @@ def test_measures_and_constants_keep_clear_of_the_other_columns(tmp_path):
 
 @given(st.sets(st.text("ab", max_size=12), max_size=6))
 def test_different_values_have_different_short_labels(names):
-    labels = short_labels([*names], 6)
+    labels = shorten_labels([*names], 6)
     assert len(set(labels)) == len(names)
     assert all(len(label.partition(" ")[0]) <= 6 for label in labels)
 
 
 def test_a_label_shows_where_its_value_differs():
     names = [f"handed-in/week1/{name}/solutions/exercise1.py" for name in ("anna", "ben")]
-    assert short_labels(names, 16) == ["…n/week1/anna/s…", "…n/week1/ben/so…"]
+    assert shorten_labels(names, 16) == ["…n/week1/anna/s…", "…n/week1/ben/so…"]
 
 
 @pytest.mark.slow

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.cli.commands.sweep import parser, request_of
 from emulators.commands.sweep_plan import plan_for
-from emulators.experiments.journal import Journal
+from emulators.experiments.journal import ExperimentJournal
 from emulators.experiments.sampler import Sample
 from emulators.start import bootstrap
 from tests.framework.commands import ROOT, command, process
@@ -51,7 +51,7 @@ def test_a_run_that_ends_its_process_stops_nothing(program):
 @pytest.mark.slow
 def test_a_fault_of_ours_in_a_worker_is_said_without_a_traceback(monkeypatch):
     broken = "import emulators.experiments.meters as meters; meters.seconds = None;"
-    monkeypatch.setattr(bootstrap, "CHILD", bootstrap.CHILD + broken)
+    monkeypatch.setattr(bootstrap, "CHILD_PREAMBLE", bootstrap.CHILD_PREAMBLE + broken)
     words = ("--lecture", 4, "--algorithm", "TokenRing", "--measures", "waiting_time")
     status, out, err = command("sweep", *words, "--jobs", 1)
     assert (status, out) == (1, "")
@@ -124,7 +124,7 @@ def test_a_journal_ends_with_a_change_of_a_file_that_its_scenario_names(program,
     def resumed(edges):
         (tmp_path / "edges.txt").write_text(edges)
         options = parser().read([*words, "--devices", "3"])
-        journal = Journal(plan_for(request_of(options)))
+        journal = ExperimentJournal(plan_for(request_of(options)))
         finished = journal.begin(anew=False)
         journal.add((0, 1, Sample(uses=[(str(tmp_path / "none"), "")])))
         return len(finished)

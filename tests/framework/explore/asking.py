@@ -6,7 +6,7 @@ from pathlib import Path
 from textwrap import indent
 from typing import Any
 
-from emulators.explore.answer import Answer
+from emulators.explore.answer import ExploreAnswer
 from emulators.explore.fault_model import Faults
 from emulators.explore.whole_answer import explore
 from emulators.network.scenario import Network
@@ -29,7 +29,7 @@ def ask(
     network: Network | None = None,
     kind: str = "async",
     **asked: Any,
-) -> Answer:
+) -> ExploreAnswer:
     """Ask about an algorithm of a lecture."""
     config = RunConfig(
         *(lecture, algorithm, kind, devices, seed, exercises),
@@ -62,6 +62,6 @@ def written(folder: Path, source: str) -> Path:
     return folder
 
 
-def ask_about(folder: Path, source: str, devices: int = 2, **asked: Any) -> Answer:
+def ask_about(folder: Path, source: str, devices: int = 2, **asked: Any) -> ExploreAnswer:
     """Ask about the class `Program` of a source text."""
     return ask("Program", devices, 0, written(folder, source), **asked)

@@ -16,7 +16,7 @@ from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler
 from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig
-from emulators.simulation.timing.untimed import Bounds, UntimedScheduler, scheduled_emulator
+from emulators.simulation.timing.untimed import Bounds, UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import loaded
 
@@ -91,11 +91,11 @@ def seen_in_runs(
     look = noting(seen)
 
     def run(choices: DecisionSource) -> None:
-        emulator = scheduled_emulator(
+        emulator = create_untimed_emulator(
             devices,
             kind,
             scheduler=UntimedScheduler(choices),
-            plan=model.plan(Bounds()),
+            plan=model.schedule_options(Bounds()),
             network=channels,
             quiet=True,
             reports=False,

@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Literal
 
-from emulators.course.catalog import LECTURES
-from emulators.explore.answer import Answer
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.explore.answer import ExploreAnswer
 from emulators.explore.whole_answer import explore
 from emulators.grading.mutants import SOLUTIONS, mutants
 from emulators.runs.run import EXERCISES, RunConfig
@@ -52,7 +52,7 @@ class Planted:
 
     def write(self, folder: Path) -> Path:
         """Write the exercise file with the mistake into a folder; return the folder."""
-        file = folder / f"{LECTURES[self.lecture].file}.py"
+        file = folder / f"{BUILTIN_COURSE[self.lecture].file}.py"
         if not self.lecture:
             file.write_text("", encoding="utf-8")
         elif self.mutant:
@@ -66,7 +66,7 @@ class Planted:
             file.write_text(file.read_text(encoding="utf-8") + more, encoding="utf-8")
         return folder
 
-    def answer(self, folder: Path, seconds: float = 60) -> Answer:
+    def answer(self, folder: Path, seconds: float = 60) -> ExploreAnswer:
         """Ask about the file in a folder."""
         config = RunConfig(
             self.lecture,

@@ -113,7 +113,7 @@ def test_what_a_scenario_may_lose_may_be_lost_once(given, asked, faults):
 
 def test_a_partition_loses_only_what_crosses_it():
     split = {"groups": [[0, 1], [2]], "start": "2r"}
-    where = fault_model_of(Network.parse({"partition": [split]}), Faults(), 3, 1).where
+    where = fault_model_of(Network.parse({"partition": [split]}), Faults(), 3, 1).scope
     assert where.losses == ((0, 2), (1, 2), (2, 0), (2, 1))
 
 

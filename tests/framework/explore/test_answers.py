@@ -423,15 +423,15 @@ def test_invariants_and_goals_may_be_functions():
 
 def test_an_event_names_the_line_of_the_student_and_a_loss_has_none(tmp_path):
     lines = ask_about(tmp_path, SOURCES["BOTH_ENTER"]).counterexample.lines
-    assert {line.place.source for line in lines} == {"if self.has_work:", "self.do_work()"}
+    assert {line.location.source for line in lines} == {"if self.has_work:", "self.do_work()"}
     lines = ask("TokenRing", checks=("can_finish",), faults=LOSS).counterexample.lines
-    assert [line.place is None for line in lines] == [False, True]
+    assert [line.location is None for line in lines] == [False, True]
 
 
 @pytest.mark.slow
 def test_in_an_unknown_python_states_are_told_apart_by_their_history(tmp_path, monkeypatch):
-    monkeypatch.setattr(stack, "version", lambda: (3, 99))
-    monkeypatch.setattr(search, "MOST_HISTORIES", 200)
+    monkeypatch.setattr(stack, "python_version", lambda: (3, 99))
+    monkeypatch.setattr(search, "MAX_OPAQUE_STATES", 200)
     answer = ask("TokenRing")
     unknown = "devices 0, 1 and 2 cannot be inspected (the stack of Python 3.99)"
     assert answer.verdict == HOLDS
@@ -478,7 +478,7 @@ def test_a_device_that_draws_numbers_in_a_constructor_can_be_looked_into(tmp_pat
 def test_the_budget_ends_a_search_with_more_draws_than_it_can_try(tmp_path, old, new, devices):
     source = DRAWS_IN_A_CONSTRUCTOR.replace(old, new)
     answer = ask_about(tmp_path, source, devices=devices, strategy="bfs", seconds=0.2)
-    assert (answer.verdict, answer.ended) == (verdicts.UNKNOWN, "time")
+    assert (answer.verdict, answer.stop_reason) == (verdicts.UNKNOWN, "time")
 
 
 def test_no_device_stays_active_after_a_search(tmp_path):

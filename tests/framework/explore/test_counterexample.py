@@ -39,7 +39,7 @@ def test_what_does_not_matter_is_left_out_and_the_events_of_a_device_stand_toget
     assert sum(one != other for one, other in pairwise(devices)) <= 3
     for strategy in ("dfs", "random", "pct"):
         found = ask_about(tmp_path, FOUR_SENDERS, 4, strategy=strategy).counterexample
-        assert found.events <= best.events + 1
+        assert found.message_event_count <= best.message_event_count + 1
 
 
 def explored(folder, source, *more):

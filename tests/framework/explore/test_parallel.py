@@ -31,7 +31,7 @@ def test_a_violation_has_the_same_length_and_is_found_again(checks):
     one, two, again = (ask("Maekawa", 2, jobs=jobs, **asked) for jobs in (1, 2, 2))
     assert one.verdict == two.verdict == VIOLATED
     assert one.counterexample.violation.property == two.counterexample.violation.property
-    assert one.counterexample.events == two.counterexample.events
+    assert one.counterexample.message_event_count == two.counterexample.message_event_count
     assert two.counterexample.lines == again.counterexample.lines
 
 

@@ -171,8 +171,8 @@ def test_a_suspended_device_comes_out_as_in_every_single_run(name, monkeypatch, 
     source = SUSPENDED + indent(BY_NAME[name], "    ")
     kind = loaded(tmp_path, "demo", demo=source).Program
     expected = seen_in_runs(kind, 2, NONE, None, fifo=False, most=30_000)
-    for version, reduced in product((stack.version(), (3, 99)), (True, False)):
-        monkeypatch.setattr(stack, "version", lambda version=version: version)
+    for version, reduced in product((stack.python_version(), (3, 99)), (True, False)):
+        monkeypatch.setattr(stack, "python_version", lambda version=version: version)
         found, answer = searched(tmp_path, source, 2, reduced=reduced)
         assert found == expected, (version, reduced)
         if name in LOOKED_INTO and reduced and version != (3, 99):

@@ -12,7 +12,7 @@ from emulators.explore.fault_model import Faults, fault_model_of
 from emulators.explore.whole_answer import explore
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.run import RunConfig, prepared
-from emulators.simulation.timing.untimed import Bounds, UntimedScheduler, scheduled_emulator
+from emulators.simulation.timing.untimed import Bounds, UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.explore.exhaustive_runs import NONE, TooMany, schedules
 from tests.framework.explore.random_programs import STEPS, WEAVER, planned, program
@@ -74,9 +74,11 @@ def compared(folder, source, names=KINDS, devices=2, faults=NONE, kind="async", 
         if kind == "sync":
             SyncEmulator(devices, device, scheduler=Scheduler(choices), **options).run()
         else:
-            plan = model.plan(Bounds())
+            plan = model.schedule_options(Bounds())
             scheduler = UntimedScheduler(choices)
-            scheduled_emulator(devices, device, scheduler=scheduler, plan=plan, **options).run()
+            create_untimed_emulator(
+                devices, device, scheduler=scheduler, plan=plan, **options
+            ).run()
 
     def search():
         config = RunConfig(0, "Program", kind, devices, 1, folder)

@@ -105,6 +105,6 @@ def test_the_outline_has_every_case_of_the_suite_also_for_a_broken_program(file)
 
 def test_the_outline_of_a_handout_says_what_is_hidden(file):
     hidden = "HIDDEN_CASES = {'cases': 2, 'points': 3}\n"
-    current_course().suite(42).write_text(SUITE + hidden, encoding="utf-8")
+    current_course().suite_path(42).write_text(SUITE + hidden, encoding="utf-8")
     outline = outline_of(current_course()[42], ProgramVersion.of(file))
     assert "2 cases with 3 points are hidden" in outline.remark

@@ -14,7 +14,7 @@ import threading
 from itertools import product
 from string import ascii_lowercase
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.Device import WorkerDevice
 from emulators.grading.suites import suite
 from emulators.Medium import Medium, Timer
@@ -85,7 +85,7 @@ def _defined(tree):
 
 def _published(tree, lecture):
     """What the lecture declares, with the fields and methods of the messages that it reads."""
-    declared = LECTURES[lecture]
+    declared = BUILTIN_COURSE[lecture]
     names = {*declared.reads, *declared.algorithms, *(case.algorithm for case in suite(lecture))}
     names |= {role for algorithm in declared.algorithms.values() for role in algorithm.roles}
     messages = {"MessageStub"}

@@ -125,7 +125,7 @@ def test_a_very_long_run_is_not_repeated_but_has_its_command(tmp_path, done, mon
 
 def test_a_state_that_grows_is_stopped(tmp_path, monkeypatch):
     monkeypatch.setattr(effort, "_LOOK", 0)
-    monkeypatch.setattr(effort, "MOST_GROWTH", 20_000_000)
+    monkeypatch.setattr(effort, "MAX_MEMORY_GROWTH", 20_000_000)
     grows = "self.kept = b'x' * 40_000_000; self.medium.wait_for_next_round()"
     error = failed(submitted(tmp_path, grows).runs(**TEN))
     assert error.happened.startswith("a run takes more than 20 MB of memory")
@@ -134,9 +134,9 @@ def test_a_state_that_grows_is_stopped(tmp_path, monkeypatch):
 @pytest.mark.slow
 def test_a_loop_that_was_endless_once_is_not_waited_for_again(tmp_path, monkeypatch):
     asked = submitted(tmp_path, "for _ in range(10**9): self.index + 1").runs(**TEN)
-    monkeypatch.setattr("emulators.simulation.watchdog._MOST_PATIENCE", 0.3)
+    monkeypatch.setattr("emulators.simulation.watchdog._MAX_STALL_TIMEOUT", 0.3)
     first = failed(asked)
-    for name in ("PATIENCE", "_MOST_PATIENCE"):
+    for name in ("STALL_TIMEOUT", "_MAX_STALL_TIMEOUT"):
         monkeypatch.setattr(f"emulators.simulation.watchdog.{name}", float("inf"))
     assert failed(asked).happened == first.happened
     assert "endless loop" in first.happened
@@ -149,7 +149,7 @@ def test_runs_that_end_by_themselves_are_never_cut_however_much_they_send(tmp_pa
 
 
 def test_a_state_that_grows_without_any_event_is_stopped(tmp_path, monkeypatch):
-    monkeypatch.setattr(effort, "MOST_GROWTH", -sys.maxsize)
+    monkeypatch.setattr(effort, "MAX_MEMORY_GROWTH", -sys.maxsize)
     monkeypatch.setattr(effort, "_LOOK", 1e9)
     asked = submitted(tmp_path, STAYS).runs(types=("async",), devices=(2,), seeds=1, max_time=1e9)
     assert "MB of memory" in failed(asked).happened

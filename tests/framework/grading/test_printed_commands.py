@@ -36,7 +36,8 @@ def failed_with_a_command(lecture, folder):
 
 @pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
-    "lecture", [pytest.param(n, marks=() if n in QUICK else pytest.mark.slow) for n in lectures()]
+    "lecture",
+    [pytest.param(n, marks=() if n in QUICK else pytest.mark.slow) for n in lectures()],
 )
 def test_the_command_of_a_failed_case_shows_its_failure(lecture, tmp_path):
     verdict = failed_with_a_command(lecture, tmp_path)

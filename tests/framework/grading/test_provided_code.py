@@ -5,9 +5,9 @@ import json
 
 import pytest
 
-from emulators.course.catalog import LECTURES, using_course
-from emulators.course.harness import changed_harness, with_provided_harness
-from emulators.course.provided_code import EARLIER_PARTS
+from emulators.course.catalog import BUILTIN_COURSE, using_course
+from emulators.course.harness import changed_harness_parts, tree_with_provided_harness
+from emulators.course.provided_code import EARLIER_PARTS_FILE
 from emulators.feedback.checklist import Checklist
 from emulators.grading import Submission, case
 from emulators.grading.grader import Judging, Report, judged
@@ -16,7 +16,7 @@ from emulators.grading.provided_changes import note_on_changes
 from emulators.grading.reports import html_page
 from emulators.grading.reports.text_and_json import as_json
 from emulators.grading.suites import cases_of, suite
-from emulators.inspection.file_parts import parts_of
+from emulators.inspection.file_parts import split_into_parts
 from tests.contract.make_earlier_parts import fingerprints
 from tests.framework.commands import command
 
@@ -210,8 +210,8 @@ def test_a_patch_of_the_imported_template_is_named(hand_in):
 def test_code_from_an_earlier_release_is_not_noted(hand_in, tmp_path):
     earlier = edited("random.choice([0])", "0").replace("ask(", "request(")
     submission = hand_in(earlier)
-    table = fingerprints([parts_of(earlier.encode(), "exercise42")])
-    (tmp_path / "lectures" / "lecture42" / EARLIER_PARTS).write_text(json.dumps(table))
+    table = fingerprints([split_into_parts(earlier.encode(), "exercise42")])
+    (tmp_path / "lectures" / "lecture42" / EARLIER_PARTS_FILE).write_text(json.dumps(table))
     assert changes(submission) == ""
 
 
@@ -317,28 +317,30 @@ def test_the_gradebook_has_the_note(hand_in, tmp_path):
 
 @pytest.mark.parametrize("lecture", range(1, 21))
 def test_a_reference_solution_gets_no_note_even_where_it_is_not_known(lecture):
-    submission = Submission(lecture, LECTURES.solution(lecture).parent)
+    submission = Submission(lecture, BUILTIN_COURSE.solution_path(lecture).parent)
     assert note_on_changes(submission, suite(lecture), solution_edits=()) == ""
 
 
 @pytest.mark.parametrize("lecture", range(1, 21))
 def test_a_declaration_names_only_parts_that_its_template_has(lecture):
-    template = LECTURES.template(lecture)
-    parts = parts_of(template.read_bytes(), template.stem).bindings
-    declaration = LECTURES[lecture]
+    template = BUILTIN_COURSE.template_path(lecture)
+    parts = split_into_parts(template.read_bytes(), template.stem).bindings
+    declaration = BUILTIN_COURSE[lecture]
     assert [name for name in declaration.harness + declaration.editable if name not in parts] == []
 
 
-@pytest.mark.parametrize("lecture", [number for number in LECTURES if LECTURES[number].harness])
+@pytest.mark.parametrize(
+    "lecture", [number for number in BUILTIN_COURSE if BUILTIN_COURSE[number].harness]
+)
 def test_the_harness_of_each_lecture_is_restored(lecture, tmp_path):
-    template = LECTURES.template(lecture)
+    template = BUILTIN_COURSE.template_path(lecture)
     file = tmp_path / template.name
-    patches = [f"{name}.run = None" for name in LECTURES[lecture].harness if "." not in name]
-    patches += [f"{name} = None" for name in LECTURES[lecture].harness]
+    patches = [f"{name}.run = None" for name in BUILTIN_COURSE[lecture].harness if "." not in name]
+    patches += [f"{name} = None" for name in BUILTIN_COURSE[lecture].harness]
     file.write_text("\n".join([template.read_text("utf-8"), *patches]), encoding="utf-8")
-    assert changed_harness(lecture, file)
-    tree = with_provided_harness(lecture, file)
-    restored = parts_of(ast.unparse(tree).encode(), template.stem)
-    given = parts_of(template.read_bytes(), template.stem)
-    for name in LECTURES[lecture].harness:
+    assert changed_harness_parts(lecture, file)
+    tree = tree_with_provided_harness(lecture, file)
+    restored = split_into_parts(ast.unparse(tree).encode(), template.stem)
+    given = split_into_parts(template.read_bytes(), template.stem)
+    for name in BUILTIN_COURSE[lecture].harness:
         assert restored.bindings[name][-1].fingerprint == given.bindings[name][-1].fingerprint

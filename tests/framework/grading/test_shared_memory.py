@@ -15,7 +15,7 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.suites import cases_of
-from emulators.runs.shared_memory.detection import changed_variables
+from emulators.runs.shared_memory.detection import watch_shared_variables
 from tests.framework.grading.submitting import handed_in, verdicts
 
 PROGRAM = """
@@ -276,7 +276,7 @@ def run(self):
 {algorithm}.run = run
 """
     (tmp_path / file).write_text(source, encoding="utf-8")
-    with changed_variables(lecture) as changed:
+    with watch_shared_variables(lecture) as changed:
         list(Submission(lecture, tmp_path).runs(algorithm, devices=(5,), seeds=1, types=("sync",)))
     assert variable in changed
 
@@ -288,7 +288,7 @@ def test_a_renamed_provided_variable_is_left_alone_but_an_added_one_is_not(tmp_p
     source = source.replace("_some", "_is_decided")
     source += "\nKing.run = lambda self: SimpleRequester().consensus_reached(1)\n"
     (tmp_path / "exercise6.py").write_text(source, encoding="utf-8")
-    with changed_variables(6) as changed:
+    with watch_shared_variables(6) as changed:
         list(Submission(6, tmp_path).runs("King", devices=(5,), seeds=1, types=("sync",)))
     assert changed == {"SimpleRequester.added"}
 
@@ -372,6 +372,6 @@ def test_a_variable_of_an_unknown_class_is_refused(tmp_path):
 @pytest.mark.parametrize("folder", ["tests/solutions", "tests/framework/grading/originals"])
 def test_what_provided_code_shares_is_left_alone(lecture, algorithm, devices, folder, pytestconfig):
     submission = Submission(lecture, pytestconfig.rootpath / folder)
-    with changed_variables(lecture) as changed:
+    with watch_shared_variables(lecture) as changed:
         assert list(submission.runs(algorithm, devices=(devices,), seeds=1, types=("sync",)))
     assert not changed

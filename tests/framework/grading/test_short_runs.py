@@ -13,7 +13,7 @@ from emulators.grading.grader import judged
 from emulators.grading.mutants import mutants
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
-from emulators.runs.recording_header import with_finding
+from emulators.runs.recording_header import with_recorded_violation
 from emulators.runs.run import config_of, prepared
 from emulators.runs.verdict import judgements_of
 from emulators.trace.recording import Recorded
@@ -62,7 +62,9 @@ def replayed(found, folder):
     """Return what the replay of a failed case says is wrong."""
     with closing(Recorded(found.evidence.recording)) as recorded:
         config = replace(config_of(recorded.header, folder), checks=found.evidence.checks)
-        with prepared(with_finding(config, recorded.header), quiet=True, replay=recorded) as run:
+        with prepared(
+            with_recorded_violation(config, recorded.header), quiet=True, replay=recorded
+        ) as run:
             result = run.go()
     assert not result.departure
     violated = [judgement.detail for judgement in judgements_of(result, ()) if judgement.violation]

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.mutants import mutants
@@ -27,7 +27,7 @@ def drawn_mutants(lecture, number=3):
 @each_lecture
 def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
     """It is pasted into its template, calls `self.index()`, and is not taken for tampering."""
-    name = LECTURES[lecture].file
+    name = BUILTIN_COURSE[lecture].file
     text = respelled(pasted(name, calls=True), lecture, lecture)
     entry = Entry("right", ((f"{name}.py", text.encode()),))
     record = judge(Job(lecture, entry, seeds=2, in_turns=True))
@@ -40,7 +40,7 @@ def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
     "mutant", [mutant for lecture in lectures() for mutant in drawn_mutants(lecture)], ids=str
 )
 def test_a_mutant_fails_however_it_is_spelled(mutant, tmp_path):
-    file = mutant.write(tmp_path) / f"{LECTURES[mutant.lecture].file}.py"
+    file = mutant.write(tmp_path) / f"{BUILTIN_COURSE[mutant.lecture].file}.py"
     text = file.read_text("utf-8")
     whole = pasted(file.stem, solution=text) if mutant.edited == "solution" else text
     file.write_text(respelled(whole, mutant.lecture, mutant.seed), "utf-8")
@@ -51,12 +51,12 @@ def test_a_mutant_fails_however_it_is_spelled(mutant, tmp_path):
 
 @each_lecture
 def test_the_template_or_its_given_code_marks_what_the_grader_reads(lecture):
-    template = LECTURES.template(lecture).read_text("utf-8")
+    template = BUILTIN_COURSE.template_path(lecture).read_text("utf-8")
     given = re.findall(r"^from (lectures\S+) import", template, re.MULTILINE)
     files = (ROOT / f"{name.replace('.', '/')}.py" for name in given)
     lines = "\n".join([template, *(file.read_text("utf-8") for file in files)]).splitlines()
     marked = " ".join(line for line in lines if "grader reads" in line)
-    reads = LECTURES[lecture].reads
+    reads = BUILTIN_COURSE[lecture].reads
     assert [name for name in reads if not re.search(rf"\b_?{name}\b", marked)] == []
 
 

@@ -251,9 +251,9 @@ def test_a_recording_calls_nothing_but_public_methods(file, method):
 
 
 def test_an_attack_without_a_story_is_written_as_ever():
-    assert [*Attack().plain()] == ["faults", "steps", "healed", "end"]
+    assert [*Attack().to_json()] == ["faults", "steps", "healed", "end"]
     attack = Attack(cues=(Cue(1, 0, "say", ("A", (1, None))),), alarms=(2,), stays_open=True)
-    assert Attack.parse(json.loads(json.dumps(attack.plain()))) == attack
+    assert Attack.parse(json.loads(json.dumps(attack.to_json()))) == attack
 
 
 def seeking(word, seeds):

@@ -10,9 +10,9 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
 from emulators.simulation.faults.adversary import Adversary
-from emulators.start.file_locations import ORIGINALS
+from emulators.start.file_locations import PROVIDED_COURSE_DIR
 
-SOLUTIONS = Path(ORIGINALS, "tests", "solutions")
+SOLUTIONS = Path(PROVIDED_COURSE_DIR, "tests", "solutions")
 
 
 def verdict(lecture, algorithm, judge, folder=SOLUTIONS, **options):
@@ -33,7 +33,7 @@ def test_a_passed_case_says_against_which_faults():
 
 def test_an_untouched_template_is_not_yet_implemented():
     found = verdict(
-        13, "Bank", lambda it: it.stress(runs=4).satisfy(), Path(ORIGINALS, "exercises")
+        13, "Bank", lambda it: it.stress(runs=4).satisfy(), Path(PROVIDED_COURSE_DIR, "exercises")
     )
     assert found.outcome is Outcome.NOT_YET_IMPLEMENTED
 

@@ -42,8 +42,8 @@ ONE_RUN = {"types": ("async",), "devices": (2,), "seeds": 1}
 @pytest.fixture(autouse=True)
 def short_limits(monkeypatch):
     monkeypatch.setattr(watchdog, "_LOOK", 0.025)
-    monkeypatch.setattr(watchdog, "PATIENCE", 0.3)
-    monkeypatch.setattr(watchdog, "_LEAST_CPU", 0.3)
+    monkeypatch.setattr(watchdog, "STALL_TIMEOUT", 0.3)
+    monkeypatch.setattr(watchdog, "_MIN_CPU_SECONDS", 0.3)
     monkeypatch.setattr(effort, "MOST_CPU", 0.4)
     monkeypatch.setattr(effort, "MOST_CPU_OF_ALL", 0.6)
     monkeypatch.setattr(effort, "CPU_OF_EACH", 0.6)

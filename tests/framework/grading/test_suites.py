@@ -16,7 +16,7 @@ else:
     import tomli as tomllib
 
 from emulators.base.errors import UsageError
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading import Submission
 from emulators.grading.grader import Judging, judged
 from emulators.grading.mutants import MUTANTS, SOLUTIONS, mutants, write_seed
@@ -104,7 +104,7 @@ def test_programs_that_do_nothing_get_no_points(lecture, tmp_path):
     source = "from emulators.Device import WorkerDevice\n" + "".join(
         f"class {name}(WorkerDevice):\n    def run(self): self.done = True\n" for name in classes
     )
-    (tmp_path / f"{LECTURES[lecture].file}.py").write_text(source, encoding="utf-8")
+    (tmp_path / f"{BUILTIN_COURSE[lecture].file}.py").write_text(source, encoding="utf-8")
     verdicts = judging(lecture, tmp_path, seeds=1, in_turns=True).verdicts()
     assert [one.case.name for one in verdicts if one.points] == []
 

@@ -6,27 +6,27 @@ from pathlib import Path
 
 import pytest
 
-from emulators.course.catalog import LECTURES
-from emulators.course.template_choice import has_original, template_of_file
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.template_choice import detect_template, has_original_template
 from emulators.grading.mutants import SOLUTIONS
 from tests.exercises.pasting import pasted
 from tests.framework.commands import command, refusal
 from tests.framework.grading.respelling import respelled
 
 ORIGINALS = Path(__file__).parent / "originals"
-WITH_ORIGINAL = [number for number in LECTURES if has_original(number)]
+WITH_ORIGINAL = [number for number in BUILTIN_COURSE if has_original_template(number)]
 
 
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("lecture", WITH_ORIGINAL)
 def test_our_template_and_our_solution_are_ours(lecture):
-    files = LECTURES.template(lecture), SOLUTIONS / f"exercise{lecture}.py"
-    assert [template_of_file(lecture, file) for file in files] == ["ours", "ours"]
+    files = BUILTIN_COURSE.template_path(lecture), SOLUTIONS / f"exercise{lecture}.py"
+    assert [detect_template(lecture, file) for file in files] == ["ours", "ours"]
 
 
 @pytest.mark.parametrize("lecture", sorted({*WITH_ORIGINAL} - {5}))  # that one is from scratch
 def test_a_file_on_the_original_template_is_known(lecture):
-    assert template_of_file(lecture, ORIGINALS / f"exercise{lecture}.py") == "original"
+    assert detect_template(lecture, ORIGINALS / f"exercise{lecture}.py") == "original"
 
 
 @pytest.mark.slow
@@ -35,11 +35,11 @@ def test_no_spelling_moves_a_file_to_the_other_template(lecture, tmp_path):
     file, original = tmp_path / "file.py", ORIGINALS / f"exercise{lecture}.py"
     texts = {
         "ours": pasted(f"exercise{lecture}"),
-        template_of_file(lecture, original): original.read_text("utf-8"),
+        detect_template(lecture, original): original.read_text("utf-8"),
     }
     for template, text in texts.items():
         file.write_text(respelled(text, lecture, seed=1), "utf-8")
-        assert template_of_file(lecture, file) == template
+        assert detect_template(lecture, file) == template
 
 
 def grade(*options):

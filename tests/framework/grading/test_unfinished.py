@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.course.unfinished import adds_nothing_to, is_given, open_parts
+from emulators.course.unfinished import find_duplicated_class, is_unchanged_class, open_parts
 from emulators.inspection.class_source import used_classes
 from emulators.runs.run import EXERCISES
 from tests.framework.grading.submitting import GREETER, handed_in, verdicts
@@ -150,7 +150,9 @@ def test_an_empty_method_explains_a_failure_only_if_it_was_called(call, outcome,
 )
 def test_an_empty_subclass_of_a_given_class_is_no_solution(tmp_path, source, base):
     (tmp_path / "exercise4.py").write_text(source, encoding="utf-8")
-    assert adds_nothing_to(tmp_path / "exercise4.py", "Mine", EXERCISES / "exercise4.py") == base
+    assert (
+        find_duplicated_class(tmp_path / "exercise4.py", "Mine", EXERCISES / "exercise4.py") == base
+    )
 
 
 def test_a_copy_that_prints_more_is_no_solution(tmp_path):
@@ -160,7 +162,7 @@ def test_a_copy_that_prints_more_is_no_solution(tmp_path):
     file.write_text(
         text.replace("if self._has_token:", "if self._has_token:\n# mine\n                print()")
     )
-    assert adds_nothing_to(file, "Mine", EXERCISES / file.name) == "TokenRing"
+    assert find_duplicated_class(file, "Mine", EXERCISES / file.name) == "TokenRing"
 
 
 @pytest.mark.sampled(every=3)
@@ -180,7 +182,7 @@ def test_a_copy_that_prints_more_is_no_solution(tmp_path):
 def test_a_class_that_is_only_studied_is_still_the_given_one(tmp_path, old, new, given):
     file, template = tmp_path / "exercise4.py", EXERCISES / "exercise4.py"
     file.write_text(template.read_text(encoding="utf-8").replace(old, new), encoding="utf-8")
-    assert is_given(file, "TokenRing", template) is given
+    assert is_unchanged_class(file, "TokenRing", template) is given
 
 
 @pytest.mark.slow

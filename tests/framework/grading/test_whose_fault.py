@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading.suites import lectures
 from tests.exercises.pasting import pasted
 from tests.framework.commands import command
@@ -39,18 +39,18 @@ for _kind in list(globals().values()):
 
 
 def verdicts_on(lecture, text, folder):
-    (folder / LECTURES.solution(lecture).name).write_text(text, encoding="utf-8")
+    (folder / BUILTIN_COURSE.solution_path(lecture).name).write_text(text, encoding="utf-8")
     return list(judging(lecture, folder, seeds=1, in_turns=True, evidence=False).verdicts())
 
 
 def with_field(lecture, name, value):
     """Return a solution whose devices put a value into a field of each message that has it."""
-    return pasted(LECTURES[lecture].file) + DAMAGED_FIELD.format(name=name, value=value)
+    return pasted(BUILTIN_COURSE[lecture].file) + DAMAGED_FIELD.format(name=name, value=value)
 
 
 def with_attributes(lecture, value):
     """Return a solution that works with other names, and has a value in those that are read."""
-    text = pasted(LECTURES[lecture].file)
+    text = pasted(BUILTIN_COURSE[lecture].file)
     names = {*re.findall(r"self\.(\w+)\b.*= .*the grader reads", text)}
     names |= {name for name in re.findall(r"self\.(\w+) *[:=]", text) if is_read(name, lecture)}
     tree = ast.parse(text)
@@ -65,7 +65,7 @@ def with_attributes(lecture, value):
 
 
 def is_read(name, lecture):
-    return name.lstrip("_") in LECTURES[lecture].reads
+    return name.lstrip("_") in BUILTIN_COURSE[lecture].reads
 
 
 def test_a_message_without_its_base_constructor_fails_there(tmp_path):

@@ -120,7 +120,7 @@ def test_a_missing_picture_and_a_run_that_does_not_play_are_named(course, out):
     append(course / "docs/lectures/42.md", "\n![A ring](pictures/ring.png)\n")
     watched = 'algorithm = "Largest"\ndevices = 3\ntype = "async"\nseed = 77\n'
     with using_course(course) as own:
-        own.captioned_run(42)[0].write_text(watched)
+        own.captioned_run_paths(42)[0].write_text(watched)
         picture, run = sorted(student_files([42]).warnings)
     assert "shows docs/lectures/pictures/ring.png, but there is no such file" in picture
     assert "students cannot watch" in run

@@ -12,7 +12,7 @@ from itertools import product
 import pytest
 
 from emulators.cli.commands.site import write_site
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading import Submission
 from emulators.grading.grader import Judging
 from emulators.grading.suites import lectures, suite
@@ -28,12 +28,15 @@ from tests.framework.handout.courses import (
 )
 from tests.untouched import changed
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(bool(changed()), reason="exercises are solved")]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(bool(changed()), reason="exercises are solved"),
+]
 BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$|<pre>(.*?)</pre>", re.MULTILINE | re.DOTALL)
 
 PARTS = 4
 """The programs are divided among this many tests."""
-TEMPLATES = {f"exercises/{LECTURES[lecture].file}.py": lecture for lecture in lectures()}
+TEMPLATES = {f"exercises/{BUILTIN_COURSE[lecture].file}.py": lecture for lecture in lectures()}
 """The lecture of each template that has a suite."""
 GIVEN_ELSEWHERE = {
     ("exercises/exercise4.py", 7): {"the_largest_becomes_the_leader"},
@@ -113,7 +116,7 @@ def given(handout, tmp_path_factory):
         without_python(folder / "python", monkeypatch)
         write_site(folder / "site")
     both = (files_in(handout), files_of_site(folder / "site"))
-    assert len(lectures_of_site(both[1])) == len(LECTURES)
+    assert len(lectures_of_site(both[1])) == len(BUILTIN_COURSE)
     sources = {source for files in both for source in programs(files).items()}
     return with_devices(sorted(sources), folder)
 
@@ -147,7 +150,7 @@ def test_only_templates_that_do_another_task_are_excepted(name, lecture):
 
 
 def test_the_finished_bank_would_be_found_under_any_name(handout, tmp_path):
-    (finished,) = LECTURES.solutions_beside(13)
+    (finished,) = BUILTIN_COURSE.spoiler_paths(13)
     copy = shutil.copytree(handout, tmp_path / "copy")
     shutil.copy(finished / "exercise13.py", copy / "emulators" / "helper.py")
     added = programs(files_in(copy)).items() - programs(files_in(handout)).items()

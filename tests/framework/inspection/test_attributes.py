@@ -9,23 +9,28 @@ import pytest
 
 from emulators.check.property import frozen
 from emulators.check.readers import parts
-from emulators.check.snapshots.plain_snapshot import Lens
-from emulators.check.snapshots.value_snapshot import Snapshot
+from emulators.check.snapshots.plain_snapshot import SnapshotCache
+from emulators.check.snapshots.value_snapshot import ValueSnapshot
 from emulators.course.attributes import kept
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.explore.device.suspended_frame import NotComparable
 from emulators.grading.classes.alike import are_alike
-from emulators.inspection.attributes import UNKNOWN, attribute_of, attributes_of, variables_of
+from emulators.inspection.attributes import (
+    UNKNOWN,
+    attributes_of,
+    get_static_attribute,
+    variables_of,
+)
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.Medium import Medium
-from emulators.network.message_parts import parts_of, with_part
+from emulators.network.message_parts import iter_message_parts, replace_part
 from emulators.processes.codec import ClassRegistry, Codec, NotSerializable
-from emulators.runs.stepping.condition_expressions import attribute
-from emulators.runs.stepping.value_text import fields, format_value
+from emulators.runs.stepping.condition_expressions import read_attribute
+from emulators.runs.stepping.value_text import device_fields, format_value
 from emulators.trace.copies import deep_copy
-from emulators.trace.recording import canonical
+from emulators.trace.recording import to_canonical_json
 from emulators.trace.statistics import estimated_size
 from lectures.lecture10_blockchain.forgers import altered
 from tests.framework.inspection import awkward_values as awkward
@@ -54,7 +59,7 @@ class Holder(Device):
 
 
 def seen_by_a_property(value):
-    return Lens().snapshot(0, Holder(value)).copy().value
+    return SnapshotCache().snapshot(0, Holder(value)).copy().value
 
 
 def assert_is_copy(copy, original):
@@ -82,7 +87,9 @@ def test_what_cannot_arrive_whole_is_not_sent(make):
 
 
 @each(MAKERS)
-@pytest.mark.parametrize("key", [lambda value: fingerprint(value, ()), lambda v: Snapshot(v).key])
+@pytest.mark.parametrize(
+    "key", [lambda value: fingerprint(value, ()), lambda v: ValueSnapshot(v).key]
+)
 def test_a_key_tells_states_apart(key, make):
     assert key(make(1)) == key(make(1)) != key(make(2))
 
@@ -97,7 +104,9 @@ def test_a_summary_of_an_object_tells_states_apart(key, make):
 def test_what_follows_the_protocol_of_pickle_tells_states_apart(make):
     assert not are_alike(make(1), make(2))
     if make in OBJECTS.values():
-        assert canonical(make(1)) == canonical(make(1)) != canonical(make(2))
+        assert (
+            to_canonical_json(make(1)) == to_canonical_json(make(1)) != to_canonical_json(make(2))
+        )
     awkward.calls.clear()  # pickle asks `__getattr__` for a slot that is not set
 
 
@@ -112,8 +121,8 @@ def test_every_reader_finds_the_state_of_an_object(make):
 @each(OBJECTS)
 def test_a_liar_can_change_the_state_of_an_object(make):
     message = {"value": make(NUMBER)}
-    [path] = [path for path, part in parts_of(message) if part == NUMBER]
-    assert with_part(message, path, lambda number: number + 1)["value"].number == NUMBER + 1
+    [path] = [path for path, part in iter_message_parts(message) if part == NUMBER]
+    assert replace_part(message, path, lambda number: number + 1)["value"].number == NUMBER + 1
     assert message["value"].number == NUMBER
 
 
@@ -126,7 +135,7 @@ def test_an_unset_slot_differs_from_none():
     unset, none = awkward.UnsetSlot(1), awkward.UnsetSlot(1)
     none.unset = None
     assert fingerprint(unset, ()) != fingerprint(none, ())
-    assert attribute_of(unset, "unset") is UNKNOWN
+    assert get_static_attribute(unset, "unset") is UNKNOWN
 
 
 @pytest.mark.parametrize(
@@ -146,6 +155,6 @@ def test_the_slots_of_a_device_are_its_variables_but_for_those_of_the_framework(
         __slots__ = ("value",)
 
     device = Slotted(NUMBER)
-    assert variables_of(device) == fields(device) == {"value": NUMBER}
-    assert kept(device, "value") == attribute(device, "value") == NUMBER
+    assert variables_of(device) == device_fields(device) == {"value": NUMBER}
+    assert kept(device, "value") == read_attribute(device, "value") == NUMBER
     assert "_medium" in attributes_of(device)

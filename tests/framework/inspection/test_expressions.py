@@ -8,10 +8,10 @@ from enum import Enum
 import pytest
 
 from emulators.inspection.attributes import UNKNOWN
-from emulators.inspection.expressions import Scope, value_of
+from emulators.inspection.expressions import EvaluationScope, evaluate_in_frame
 from emulators.inspection.legacy_syntax import CallableInt
 from emulators.inspection.source import parse_expression
-from emulators.inspection.syntax import source_of
+from emulators.inspection.syntax import parse_file
 from tests.framework.inspection import awkward_values as awkward
 from tests.framework.inspection.awkward_values import calls
 
@@ -68,8 +68,10 @@ def variables():
 
 
 def value(text, names):
-    scope = Scope(names | {known.__name__: known for known in (len, max, sum)}, value.__code__)
-    return scope.value(parse_expression(text))
+    scope = EvaluationScope(
+        names | {known.__name__: known for known in (len, max, sum)}, value.__code__
+    )
+    return scope.evaluate(parse_expression(text))
 
 
 @pytest.mark.parametrize(
@@ -106,7 +108,7 @@ def test_a_private_name_means_the_attribute_of_the_class_around_it():
 
         def look(self):
             self.__number  # noqa: B018
-            function = source_of(__file__).functions[Private.look.__code__.co_firstlineno]
-            return value_of(function.body[0].value, sys._getframe())
+            function = parse_file(__file__).functions_by_line[Private.look.__code__.co_firstlineno]
+            return evaluate_in_frame(function.body[0].value, sys._getframe())
 
     assert Private().look() == 7

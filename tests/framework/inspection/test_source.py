@@ -2,10 +2,16 @@
 
 import pytest
 
-from emulators.inspection.class_source import classes_in, source_of
+from emulators.inspection.class_source import classes_in, source_with_dependencies
 from emulators.inspection.device_classes import find_algorithms
-from emulators.inspection.lineage import lineage
-from emulators.inspection.source import decoded, parse, symbols_of, text_of, tree_or_empty
+from emulators.inspection.lineage import lineage_names
+from emulators.inspection.source import (
+    current_source_text,
+    decode_source_leniently,
+    parse_source,
+    symbol_table_of,
+    syntax_tree_or_empty,
+)
 
 TEXT = 'from emulators.Device import Device\nclass Größe(Device):\n    pattern = "\\d"\n'
 SPELLINGS = {
@@ -31,24 +37,24 @@ BROKEN = {
 def test_every_reader_finds_the_same_class_without_a_warning(source, tmp_path):
     file = tmp_path / "program.py"
     file.write_bytes(source)
-    assert decoded(source).endswith(TEXT)
-    assert text_of(str(file)).endswith(TEXT)
+    assert decode_source_leniently(source).endswith(TEXT)
+    assert current_source_text(str(file)).endswith(TEXT)
     assert find_algorithms(file) == list(classes_in(file)) == ["Größe"]
-    assert lineage(file, "Größe") == ["Größe", "Device"]
-    assert source_of(file, "Größe").startswith("class Größe(Device):")
+    assert lineage_names(file, "Größe") == ["Größe", "Device"]
+    assert source_with_dependencies(file, "Größe").startswith("class Größe(Device):")
 
 
 @pytest.mark.parametrize("source", BROKEN.values(), ids=list(BROKEN))
 def test_what_does_not_parse_is_a_syntax_error(source):
-    for parser in (parse, symbols_of):
+    for parser in (parse_source, symbol_table_of):
         with pytest.raises(SyntaxError):
             parser(source)
-    assert tree_or_empty(source).body == []
+    assert syntax_tree_or_empty(source).body == []
 
 
 def test_a_wrong_encoding_is_reported_with_its_line():
     with pytest.raises(SyntaxError, match="save the file as UTF-8") as raised:
-        parse(b"\n\n" + BROKEN["undeclared"])
+        parse_source(b"\n\n" + BROKEN["undeclared"])
     assert raised.value.lineno == 4
 
 
@@ -56,4 +62,4 @@ def test_an_edited_file_is_read_anew(tmp_path):
     file = tmp_path / "program.py"
     for text in ("x = 1\n", "x = 22\n"):
         file.write_text(text)
-        assert text_of(str(file)) == text
+        assert current_source_text(str(file)) == text

@@ -57,7 +57,7 @@ def test_tasks_go_on_in_the_order_of_time_and_of_asking_also_in_single_steps(pro
     assert log == expected
     stepped = attached()
     again = sleeping(stepped, *programs)
-    while (due := stepped.peek()) is not None:
+    while (due := stepped.next_due_time()) is not None:
         assert stepped.step()
         assert stepped.now == due
     assert not stepped.step()
@@ -73,12 +73,12 @@ def test_a_stopped_scheduler_resumes_nobody_and_keeps_the_first_reason(scheduler
     scheduler.run()
     scheduler.stop("too late")
     scheduler.run()
-    assert (log, scheduler.stopped) == ([(0, "a"), (1, "a")], "enough")
+    assert (log, scheduler.stop_reason) == ([(0, "a"), (1, "a")], "enough")
 
 
 def test_idle_is_asked_outside_every_task_before_the_clock_moves(scheduler):
     def idle():
-        log.append(("idle", scheduler.now, scheduler.task()))
+        log.append(("idle", scheduler.now, scheduler.current_task()))
         if len(log) == 2:
             scheduler.spawn(lambda: log.append(("late", scheduler.now)), "late")
             return True
@@ -105,7 +105,7 @@ def coroutine_after(scheduler, function):
 
 
 def test_the_coroutine_of_an_ended_task_runs_the_next_one(scheduler):
-    scheduler.most_spare, log = 1, []
+    scheduler.max_spare_coroutines, log = 1, []
     first = coroutine_after(scheduler, lambda: log.append(1))
     assert coroutine_after(scheduler, lambda: log.append(2)) is first
     scheduler.kill_all()
@@ -114,7 +114,7 @@ def test_the_coroutine_of_an_ended_task_runs_the_next_one(scheduler):
 
 
 def test_a_task_in_a_used_coroutine_can_be_killed_before_it_begins(scheduler):
-    scheduler.most_spare, log = 1, []
+    scheduler.max_spare_coroutines, log = 1, []
     coroutine_after(scheduler, int)
     scheduler.kill(scheduler.spawn(lambda: log.append("killed"), "b"))
     coroutine_after(scheduler, lambda: log.append("next"))
@@ -122,7 +122,7 @@ def test_a_task_in_a_used_coroutine_can_be_killed_before_it_begins(scheduler):
 
 
 def test_a_task_does_not_inherit_the_context_of_the_one_before(scheduler):
-    scheduler.most_spare, variable, log = 1, ContextVar("precision", default=28), []
+    scheduler.max_spare_coroutines, variable, log = 1, ContextVar("precision", default=28), []
     coroutine_after(scheduler, lambda: variable.set(2))
     coroutine_after(scheduler, lambda: log.append(variable.get()))
     assert log == [28]

@@ -72,7 +72,7 @@ def test_an_exception_is_raised_and_what_the_task_has_changed_is_undone():
 def test_a_task_may_neither_execute_another_one_nor_make_the_state_too_large(monkeypatch, alone):
     with pytest.raises(MonitorError, match="must not wait for the monitor"):
         alone.execute(None, lambda state: alone.execute(None, values))
-    monkeypatch.setattr("emulators.monitor.distributed_monitor.LARGEST_FRAME", 100)
+    monkeypatch.setattr("emulators.monitor.distributed_monitor.MAX_FRAME_BYTES", 100)
     with pytest.raises(MonitorError, match="a state of 80 bytes; the limit is 50"):
         alone.execute(None, lambda state: state.values.extend(range(20)))
     assert alone.execute(None, values) == []

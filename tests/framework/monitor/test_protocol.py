@@ -6,13 +6,13 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from emulators.monitor.lost_token_recovery import Done, Enter, Note, Send, Timing
+from emulators.monitor.lost_token_recovery import DoneAction, EnterAction, Note, Send, Timing
 from emulators.monitor.mutual_exclusion_messages import (
-    Acknowledgement,
-    Heartbeat,
-    Request,
-    Token,
-    decode,
+    CopyAck,
+    HeartbeatFrame,
+    RequestFrame,
+    TokenFrame,
+    decode_frame,
     encode_control,
 )
 from emulators.monitor.suzuki_kasami import Protocol
@@ -21,7 +21,7 @@ from tests.framework.monitor.wild import Network, World, packed
 
 def of(kind, actions):
     """Return the actions of a kind, or the documented frames of a kind that are to be sent."""
-    frames = [decode(one.frame, 3, 99) for one in actions if isinstance(one, Send)]
+    frames = [decode_frame(one.frame, 3, 99) for one in actions if isinstance(one, Send)]
     return [one for one in [*actions, *frames] if isinstance(one, kind)]
 
 
@@ -46,27 +46,27 @@ def token_for(index, queue=(), ln=(0, 0, 0), state=b""):
 def test_index_0_has_the_token_enters_without_a_frame_and_serves_a_request_at_once():
     holder = ready()
     ticket = holder.want(1.0)
-    assert of(Enter, holder.take())
+    assert of(EnterAction, holder.take())
     holder.executed(ticket, b"x", 1.0)
     actions = holder.take()
-    assert of(Done, actions) == [Done(ticket)]
-    assert of((Request, Token), actions) == []
+    assert of(DoneAction, actions) == [DoneAction(ticket)]
+    assert of((RequestFrame, TokenFrame), actions) == []
     holder.receive(request(1, 1), 1.0)
-    (token,) = of(Token, holder.take())
+    (token,) = of(TokenFrame, holder.take())
     assert (token.recipient, token.body.queue, token.body.state) == (1, (), b"x")
     holder.receive(token_for(0, ln=(0, 1, 0)), 2.0)
     holder.receive(request(1, 1), 3.0)  # it was served
-    assert of(Token, holder.take()) == []
+    assert of(TokenFrame, holder.take()) == []
 
 
 def test_a_task_is_done_when_a_majority_of_ours_has_a_copy():
     holder = ready()
-    holder.handle(Heartbeat(1, 7, 0, False, True), 1.0, 1)
+    holder.handle(HeartbeatFrame(1, 7, 0, False, True), 1.0, 1)
     ticket = holder.want(1.0)
     holder.executed(ticket, b"x", 1.0)
-    assert of(Done, holder.take()) == []
-    holder.handle(Acknowledgement(1, holder.newest.ln[0], -1), 1.1, 1)
-    assert of(Done, holder.take()) == [Done(ticket)]
+    assert of(DoneAction, holder.take()) == []
+    holder.handle(CopyAck(1, holder.newest.ln[0], -1), 1.1, 1)
+    assert of(DoneAction, holder.take()) == [DoneAction(ticket)]
 
 
 @pytest.mark.parametrize(
@@ -89,15 +89,15 @@ def test_a_frame_that_is_malformed_or_under_a_false_name_is_dropped_with_a_note(
 
 def test_a_process_begins_when_all_others_have_answered_or_it_takes_too_long():
     met, alone = Protocol(1, 3, b"", 0.0), Protocol(1, 3, b"", 0.0, timing=Timing(start=5.0))
-    met.handle(Token(1, replace(met.newest, ln=(1, 0, 0))), 0.1, 0)  # comes early, and is kept
+    met.handle(TokenFrame(1, replace(met.newest, ln=(1, 0, 0))), 0.1, 0)  # comes early, and is kept
     for other in (0, 2):
         assert not met.ready
-        met.receive(encode_control(Heartbeat(other, 1, 0, False, True)), 0.1, other)
+        met.receive(encode_control(HeartbeatFrame(other, 1, 0, False, True)), 0.1, other)
     assert (met.ready, met.holds) == (True, True)
     began = [alone.tick(moment) or alone.ready for moment in (4.9, 5.0)]
     assert began == [False, True]
     again = Protocol(0, 2, b"", 0.0)  # the others have seen its first token already
-    again.receive(encode_control(Heartbeat(1, 5, 0, False, True)), 0.1, 1)
+    again.receive(encode_control(HeartbeatFrame(1, 5, 0, False, True)), 0.1, 1)
     assert (again.ready, again.holds) == (True, False)
 
 
@@ -115,7 +115,7 @@ def test_a_token_at_the_other_make_is_made_again_only_when_that_has_died():
     assert not waiting.holds
     waiting.take()
     waiting.lost(1, 61.0)
-    assert [one.state for one in of(Enter, waiting.take())] == [b"known"]
+    assert [one.state for one in of(EnterAction, waiting.take())] == [b"known"]
 
 
 # -- several processes
@@ -145,7 +145,7 @@ def test_producers_and_consumers_wait_for_each_other_without_asking_in_vain_all_
 
 
 def test_nobody_asks_while_the_state_stays_as_it_is():
-    world = World(4, 5, predicate=lambda index, state: False, timing=Timing(patience=1e9))
+    world = World(4, 5, predicate=lambda index, state: False, timing=Timing(predicate_retry=1e9))
     world.run(5.0)
     asked = world.asked_in_vain
     world.run(60.0)
@@ -171,6 +171,6 @@ def test_a_predicate_that_was_false_is_asked_again_when_the_state_has_changed():
     ticket = asker.want(1.0)
     asker.receive(request(0, 1), 1.0)
     asker.refused(ticket, 1.0)
-    assert of(Request, asker.take()) == []
+    assert of(RequestFrame, asker.take()) == []
     asker.receive(token_for(2, ln=(1, 0, 0), state=b"changed"), 1.1)
-    assert of(Request, asker.take()) == [Request(1, 2)]
+    assert of(RequestFrame, asker.take()) == [RequestFrame(1, 2)]

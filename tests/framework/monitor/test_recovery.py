@@ -5,7 +5,12 @@ import random
 import pytest
 
 from emulators.monitor.lost_token_recovery import Note, Timing
-from emulators.monitor.mutual_exclusion_messages import Goodbye, Heartbeat, Token, TokenState
+from emulators.monitor.mutual_exclusion_messages import (
+    GoodbyeFrame,
+    HeartbeatFrame,
+    TokenFrame,
+    TokenState,
+)
 from emulators.monitor.suzuki_kasami import Protocol
 from tests.framework.monitor.wild import Network, World
 
@@ -101,11 +106,11 @@ def test_nothing_done_is_undone_whatever_happens(misfortune, wild):
 @pytest.mark.parametrize("in_order", [True, False])
 def test_a_token_that_came_too_late_for_who_has_left_is_no_reason_to_warn(in_order):
     one = Protocol(1, 2, b"", 0.0, timing=Timing(start=0.0))
-    one.handle(Heartbeat(0, 7, 0, True, True), 1.0, 0)
+    one.handle(HeartbeatFrame(0, 7, 0, True, True), 1.0, 0)
     if in_order:
-        one.handle(Goodbye(0, False), 2.0, 0)
+        one.handle(GoodbyeFrame(0, False), 2.0, 0)
     else:
-        one.lost(0, 2.0)
+        one.on_process_died(0, 2.0)
     one.tick(60.0)
     assert one.holds
     notes = [note for note in one.take() if isinstance(note, Note) and "regenerated" in note.text]
@@ -114,11 +119,11 @@ def test_a_token_that_came_too_late_for_who_has_left_is_no_reason_to_warn(in_ord
 
 def test_a_token_sent_to_who_has_left_meanwhile_is_no_reason_to_warn():
     third = Protocol(2, 3, b"", 0.0, timing=Timing(start=0.0))
-    third.handle(Heartbeat(0, 7, 0, True, True), 1.0, 0)
-    third.handle(Heartbeat(1, 8, 0, False, True), 1.0, 1)
-    third.handle(Goodbye(1, False), 2.0, 1)
-    third.handle(Token(1, TokenState((), (1, 0, 0), b"done")), 2.1, 0)
-    third.handle(Goodbye(0, False), 2.2, 0)
+    third.handle(HeartbeatFrame(0, 7, 0, True, True), 1.0, 0)
+    third.handle(HeartbeatFrame(1, 8, 0, False, True), 1.0, 1)
+    third.handle(GoodbyeFrame(1, False), 2.0, 1)
+    third.handle(TokenFrame(1, TokenState((), (1, 0, 0), b"done")), 2.1, 0)
+    third.handle(GoodbyeFrame(0, False), 2.2, 0)
     third.tick(60.0)
     notes = [one for one in third.take() if isinstance(one, Note) and "regenerated" in one.text]
     assert third.newest.state == b"done"

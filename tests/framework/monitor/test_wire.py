@@ -5,59 +5,59 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from emulators.monitor.mutual_exclusion_messages import (
-    Acknowledgement,
-    Copy,
+    CopyAck,
     CopyRequest,
-    Election,
-    Goodbye,
-    Grant,
-    Heartbeat,
-    Hello,
-    Malformed,
-    Request,
-    Token,
+    GoodbyeFrame,
+    HeartbeatFrame,
+    HelloFrame,
+    MalformedFrame,
+    RecoveryGrant,
+    RecoveryReply,
+    RecoveryRequest,
+    RequestFrame,
+    TokenCopy,
+    TokenFrame,
     TokenState,
-    Vote,
-    decode,
+    decode_frame,
     encode_control,
     encode_request,
     encode_token,
 )
 
 GOLDEN = [
-    (Request(0, 1), "00000000 00000001 00000001"),
-    (Request(2, 258), "00000000 00000003 00000102"),
-    (Token(1, TokenState((), (1, 0, 0), bytes.fromhex("00000007"))),
+    (RequestFrame(0, 1), "00000000 00000001 00000001"),
+    (RequestFrame(2, 258), "00000000 00000003 00000102"),
+    (TokenFrame(1, TokenState((), (1, 0, 0), bytes.fromhex("00000007"))),
      "00000002 00000000 00000001 00000000 00000000 00000007"),
-    (Token(0, TokenState((2, 1), (5, 6, 70000), b"xyz")),
+    (TokenFrame(0, TokenState((2, 1), (5, 6, 70000), b"xyz")),
      "00000001 00000002 00000003 00000002 00000005 00000006 00011170 78797a"),
-    (Token(2, TokenState((), (0, 0, 2**31 - 1), b"")),
+    (TokenFrame(2, TokenState((), (0, 0, 2**31 - 1), b"")),
      "00000003 00000000 00000000 00000000 7fffffff"),
 ]  # fmt: skip
 BODY = TokenState((2, 0), (1, 2, 3), b"state")
 CONTROLS = [
-    Hello(1, 2**31 - 1),
-    Heartbeat(2, 5, 2**40, True, False),
-    Copy(1, True, BODY),
-    Acknowledgement(1, 2**31 - 1, -1),
+    HelloFrame(1, 2**31 - 1),
+    HeartbeatFrame(2, 5, 2**40, True, False),
+    TokenCopy(1, True, BODY),
+    CopyAck(1, 2**31 - 1, -1),
     CopyRequest(2),
-    Election(1, 77),
-    Vote(2, 77, 78, False, None, (0, 1), (4, 5, 6), BODY),
-    Vote(2, 77, 78, True, 1, (), (4, 5, 6), BODY),
-    Grant(1, 77),
-    Goodbye(1, True),
+    RecoveryRequest(1, 77),
+    RecoveryReply(2, 77, 78, False, None, (0, 1), (4, 5, 6), BODY),
+    RecoveryReply(2, 77, 78, True, 1, (), (4, 5, 6), BODY),
+    RecoveryGrant(1, 77),
+    GoodbyeFrame(1, True),
 ]
 
 
 def encoded(frame):
-    return encode_request(frame) if isinstance(frame, Request) else encode_token(frame)
+    return encode_request(frame) if isinstance(frame, RequestFrame) else encode_token(frame)
 
 
 @pytest.mark.parametrize(("frame", "golden"), GOLDEN, ids=[golden[:26] for _, golden in GOLDEN])
 def test_a_documented_frame_has_the_documented_bytes(frame, golden):
     data = bytes.fromhex(golden)
     assert encoded(frame) == data
-    assert decode(data, 3, 0) == frame
+    assert decode_frame(data, 3, 0) == frame
 
 
 indices = st.integers(0, 4)
@@ -70,16 +70,16 @@ bodies = st.builds(
 )
 
 
-@given(st.one_of(st.builds(Request, indices, numbers), st.builds(Token, indices, bodies)))
+@given(st.one_of(st.builds(RequestFrame, indices, numbers), st.builds(TokenFrame, indices, bodies)))
 def test_a_frame_comes_back_as_it_was(frame):
-    assert decode(encoded(frame), 5, 0) == frame
+    assert decode_frame(encoded(frame), 5, 0) == frame
 
 
 @pytest.mark.parametrize("control", CONTROLS, ids=lambda one: type(one).__name__)
 def test_a_frame_of_ours_comes_back_for_the_one_it_is_for(control):
     for to, expected in ((None, control), (0, control), (1, None)):
         frame = encode_control(control, to)
-        assert decode(frame, 3, 0) == expected
+        assert decode_frame(frame, 3, 0) == expected
         assert frame[0] >= 0x80  # negative: neither a request nor a token of the documented format
 
 
@@ -101,8 +101,8 @@ def test_a_frame_of_ours_comes_back_for_the_one_it_is_for(control):
     ],
 )
 def test_what_is_no_frame_is_refused_with_the_reason(frame, reason):
-    with pytest.raises(Malformed, match=reason):
-        decode(bytes.fromhex(frame), 3, 0)
+    with pytest.raises(MalformedFrame, match=reason):
+        decode_frame(bytes.fromhex(frame), 3, 0)
 
 
 beginnings = st.builds(
@@ -115,6 +115,6 @@ beginnings = st.builds(
 @given(st.binary(max_size=80) | beginnings, st.integers(1, 5))
 def test_any_bytes_are_a_frame_or_malformed(noise, processes):
     try:
-        decode(noise, processes, 0)
-    except Malformed as error:
+        decode_frame(noise, processes, 0)
+    except MalformedFrame as error:
         assert str(error)  # noqa: PT017

@@ -11,7 +11,15 @@ import struct
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from emulators.monitor.lost_token_recovery import Action, Done, Enter, Note, Send, Ticket, Timing
+from emulators.monitor.lost_token_recovery import (
+    DoneAction,
+    EnterAction,
+    Note,
+    ProtocolAction,
+    Send,
+    Ticket,
+    Timing,
+)
 from emulators.monitor.suzuki_kasami import Protocol
 
 
@@ -124,14 +132,14 @@ class World:
         process.protocol.tick(self.now)
         self._carry_out(index)
         delay = max(process.protocol.deadline() - self.now, 0.001)
-        self.later(min(delay, self.timing.beat / 10), index, lambda: self._wake(index))
+        self.later(min(delay, self.timing.heartbeat / 10), index, lambda: self._wake(index))
 
     def _want(self, index: int) -> None:
         process = self.processes[index]
         if process.wanted:
             process.turns[process.protocol.want(self.now)] = 0
 
-    def _enter(self, index: int, enter: Enter) -> None:
+    def _enter(self, index: int, enter: EnterAction) -> None:
         process = self.processes[index]
         state = unpacked(enter.state)
         self.overlaps += any(one.inside is not None and not one.dead for one in self.processes)
@@ -153,7 +161,7 @@ class World:
         process.inside = None
         process.protocol.executed(ticket, packed(state), self.now)
 
-    def _finish(self, index: int, done: Done) -> None:
+    def _finish(self, index: int, done: DoneAction) -> None:
         process = self.processes[index]
         identity = process.turns.pop(done.ticket)
         (self.lost if done.lost else self.done).append(identity)
@@ -165,14 +173,14 @@ class World:
             for action in actions:
                 self._do(index, action)
 
-    def _do(self, index: int, action: Action) -> None:
+    def _do(self, index: int, action: ProtocolAction) -> None:
         if isinstance(action, Send):
             for receiver in range(len(self.processes)):
                 if receiver != index and action.to in (None, receiver):
                     self._send(index, receiver, action.frame)
-        elif isinstance(action, Enter):
+        elif isinstance(action, EnterAction):
             self._enter(index, action)
-        elif isinstance(action, Done):
+        elif isinstance(action, DoneAction):
             self._finish(index, action)
         elif isinstance(action, Note):
             self.renewed += "regenerated" in action.text
@@ -194,7 +202,7 @@ class World:
 
         def hear(other: int) -> None:
             if self.processes[index] is dead:  # not started again in the meantime
-                self.processes[other].protocol.lost(index, self.now)
+                self.processes[other].protocol.on_process_died(index, self.now)
 
         for other in range(len(self.processes)):
             if other != index and self.certain:

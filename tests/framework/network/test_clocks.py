@@ -122,7 +122,9 @@ def test_a_property_knows_what_a_clock_shows():
     assert looking.seen[0] == looking.seen[1] > 10
 
 
-@pytest.mark.parametrize("kind", ["async", "sync", pytest.param("process", marks=pytest.mark.slow)])
+@pytest.mark.parametrize(
+    "kind", ["async", "sync", pytest.param("process", marks=pytest.mark.slow)]
+)
 def test_a_replay_has_the_clocks_of_its_run(kind, tmp_path):
     scenario, file = tmp_path / "clocks.toml", tmp_path / "run.jsonl"
     scenario.write_text("[[clock]]\noffset = [100, 900]\ndrift = 0.9\n", encoding="utf-8")
@@ -158,4 +160,4 @@ def test_a_search_says_that_it_leaves_clocks_out():
 )
 def test_a_bad_clock_is_refused(table, words):
     with pytest.raises(UsageError, match=words):
-        Network.parse({"clock": [table]}).check(3)
+        Network.parse({"clock": [table]}).validate(3)

@@ -4,7 +4,7 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.network.byzantine import Liar
-from emulators.network.scenario import SCENARIOS, Network, scenario_names
+from emulators.network.scenario import SCENARIO_FOLDER, Network, scenario_names
 from tests.framework.commands import PING, refusal
 from tests.manual.pages import blocks_of
 
@@ -84,7 +84,7 @@ def test_a_shipped_scenario_has_a_title_does_something_and_survives_being_record
     assert network.title
     assert network
     assert not Network(title=network.title)
-    assert Network.load(SCENARIOS / f"{name}.toml") == network
+    assert Network.load(SCENARIO_FOLDER / f"{name}.toml") == network
     assert Network.parse(network.plain(), "the recording") == network
 
 
@@ -97,7 +97,7 @@ def test_edges_are_read_from_a_file_beside_the_scenario_of_the_document(tmp_path
         Network.parse({"nothing": 0})
     keys = set(str(unknown.value).partition("choose from ")[2].split(", "))
     assert set(network.plain()) == keys - {"fifo", "delay_self"}  # as usual
-    network.check(4)
+    network.validate(4)
     (tmp_path / "edges.txt").write_text("0 1\n1 2\n")
     file.write_text('topology = { file = "edges.txt" }')
     network = Network.load(file)

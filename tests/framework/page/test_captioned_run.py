@@ -6,27 +6,29 @@ from pathlib import Path
 import pytest
 
 from emulators.cli.commands.watch import config_of_watched
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.page.captioned_run import captioned_run, recording_of
 from emulators.page.watch_file import read_watch_file
 from tests.framework.commands import command, refusal
 
-WITH_A_PROGRAM = [number for number in LECTURES if LECTURES[number].file]
+WITH_A_PROGRAM = [number for number in BUILTIN_COURSE if BUILTIN_COURSE[number].file]
 
 
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("number", WITH_A_PROGRAM)
 def test_every_lecture_has_a_run_with_captions_and_a_question_but_no_solution(number):
-    story = captioned_run(LECTURES[number])
+    story = captioned_run(BUILTIN_COURSE[number])
     assert 8 <= len(story.captions) <= 14
     assert any(caption.answer for caption in story.captions)
     views = {view for step in story.steps for view in step.devices}
     assert not any(view.state or view.place or view.changes or view.legend for view in views)
-    stored = LECTURES.captioned_run(number)[1].read_text(encoding="utf-8")
+    stored = BUILTIN_COURSE.captioned_run_paths(number)[1].read_text(encoding="utf-8")
     texts = "\n".join(text for text in json.loads(stored)["story"]["pool"] if type(text) is str)
     assert len(stored) < 150_000
-    if LECTURES.solution(number).is_file():
-        lines = map(str.strip, LECTURES.solution(number).read_text(encoding="utf-8").splitlines())
+    if BUILTIN_COURSE.solution_path(number).is_file():
+        lines = map(
+            str.strip, BUILTIN_COURSE.solution_path(number).read_text(encoding="utf-8").splitlines()
+        )
         assert [line for line in lines if len(line) > 15 and line.strip('"#. ') in texts] == []
 
 
@@ -34,9 +36,9 @@ def test_every_lecture_has_a_run_with_captions_and_a_question_but_no_solution(nu
 @pytest.mark.parametrize("number", WITH_A_PROGRAM)
 def test_a_stored_run_is_what_the_solution_does_today(number):
     """If it is not: exercise_runner.py watch --lecture N --record"""
-    path, stored = LECTURES.captioned_run(number)
+    path, stored = BUILTIN_COURSE.captioned_run_paths(number)
     watched = read_watch_file(path)
-    again = recording_of(config_of_watched(LECTURES[number], watched, path), watched, path)
+    again = recording_of(config_of_watched(BUILTIN_COURSE[number], watched, path), watched, path)
     assert json.loads(again)["story"]["pool"] == json.loads(stored.read_bytes())["story"]["pool"]
 
 

@@ -46,7 +46,7 @@ def saved(run, tmp_path):
 
 
 def steps_of(stepper):
-    return [bookmark.step for bookmark in stepper.bookmarks.on(stepper.branch)]
+    return [bookmark.step for bookmark in stepper.bookmarks.on_branch(stepper.branch)]
 
 
 def test_a_fork_keeps_the_bookmarks_before_it_and_the_old_branch_the_others(run):
@@ -75,7 +75,7 @@ def test_the_bookmarks_of_another_branch_are_saved_and_can_be_reached_again(run,
     save_run(*run, tmp_path / "run.jsonl")
     with closing(open_recording(tmp_path / "run.jsonl", tmp_path)[1]) as again:
         assert (list(again.bookmarks), steps_of(again)) == (list(stepper.bookmarks), [2, 6])
-        again.travel(again.branch_of(late), late.step)
+        again.go_to_branch(again.branch_of(late), late.step)
         assert again.bookmarks.at(again.branch, again.position) == late
         assert "crash" in [event.kind for event in again.trace]
 

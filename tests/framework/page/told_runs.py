@@ -20,7 +20,7 @@ from emulators.picture.failure.wording import headed_by_failure, heading_of, is_
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.packing import unpacked
 from emulators.picture.step_filter import StepFilter
-from emulators.runs.default_checks import with_promises
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, in_steps
 from tests.framework.commands import ROOT
 
@@ -42,12 +42,12 @@ def story_in(html):
 
 
 def page_of(config):
-    return page(run_again(with_promises(config))[0])
+    return page(run_again(with_default_checks(config))[0])
 
 
 def in_window(config):
     """Return the steps and the events of a run, for who walks through it in the window."""
-    config, stepper = in_steps(with_promises(config))
+    config, stepper = in_steps(with_default_checks(config))
     with closing(stepper), closing(Lookahead()) as lookahead:
         steps = [lookahead.step(config, stepper, 0)]
         while not steps[-1].is_end:

@@ -10,7 +10,7 @@ from msgspec import to_builtins
 from msgspec.structs import replace
 
 from emulators.course.declaration import Picture
-from emulators.course.layout import Layout, column, row
+from emulators.course.layout import LectureLayout, column, row
 from emulators.network.topology import circle
 from emulators.picture.block_tree import blocks
 from emulators.picture.description import DeviceView, EventRow, Failure, Focus, Network, Step
@@ -30,9 +30,11 @@ WORDS = ["A", "x=17", "leader", "candidate", "4: blue", "a rather long text, wit
 def network(arrangement, count, dice=random):
     if arrangement == "ring":
         addresses = [None, *dice.sample(range(64), count - 1)]
-        layout = Layout(Picture(address=lambda device: device.id, addresses=lambda device: 64))
+        layout = LectureLayout(
+            Picture(address=lambda device: device.id, addresses=lambda device: 64)
+        )
         devices = [SimpleNamespace(id=address) for address in addresses]
-        return Network(layout.places(devices), ring=tuple(layout.turns(devices)))
+        return Network(layout.positions(devices), ring=tuple(layout.ring_fractions(devices)))
     places = {
         "circle": lambda: circle(count),
         "row": lambda: row(range(count)),

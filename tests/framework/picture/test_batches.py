@@ -88,7 +88,7 @@ def program(tmp_path):
 def story(config, explains=True):
     recorder = RunRecorder(explains=explains)
     with prepared(config, observers=[recorder], quiet=True) as run:
-        recorder.watch(run.emulator, config.declaration.picture)
+        recorder.watch(run.emulator, config.declared_lecture.picture)
         return recorder.story(run.go())
 
 

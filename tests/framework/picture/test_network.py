@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from benchmarks.stress_raft import DATA, NO_LECTURE
 from emulators.course.declaration import Picture
-from emulators.course.layout import Layout
+from emulators.course.layout import LectureLayout
 from emulators.page.run_data import RunRecorder
 from emulators.picture.description import EventRow, Failure, Focus
 from emulators.picture.drawing import text_width
@@ -213,8 +213,8 @@ def test_a_token_is_seen_on_its_way():
 
 
 def test_close_nodes_of_a_ring_move_just_enough():
-    layout = Layout(Picture(address=lambda device: device.id, addresses=lambda device: 64))
-    places = layout.places([SimpleNamespace(id=address) for address in (63, 1, 16, None)])
+    layout = LectureLayout(Picture(address=lambda device: device.id, addresses=lambda device: 64))
+    places = layout.positions([SimpleNamespace(id=address) for address in (63, 1, 16, None)])
     assert places[2] == pytest.approx((1, 0.5))
     assert places[0] == pytest.approx((1 - places[1][0], places[1][1]))
     assert math.dist(*places[:2]) == pytest.approx(math.sin(math.pi / 14))

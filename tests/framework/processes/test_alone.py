@@ -11,7 +11,7 @@ from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
 from emulators.processes.codec import ClassRegistry, Codec
 from emulators.processes.real_timing import ProcessSetup
-from emulators.processes.separate_memory import IsolatedDevices, LoadedExercise
+from emulators.processes.separate_memory import IsolatedDeviceFactory, LoadedExercise
 
 MODULE = ModuleType("exercise1")
 Note = type("Note", (MessageStub,), {"__module__": "exercise1", "__qualname__": "Note"})
@@ -57,7 +57,7 @@ def run(work, *arriving, **options):
     """Run device 0 of two, with something on its way to it."""
     wire = Wire([*arriving])
     kind = type("Kind", (Device,), {"run": work, "__module__": "exercise1"})
-    apart = IsolatedDevices(lambda: LoadedExercise(kind, lambda: [MODULE]), 1)
+    apart = IsolatedDeviceFactory(lambda: LoadedExercise(kind, lambda: [MODULE]), 1)
     setup = ProcessSetup(0, wire, 1, on_end=lambda: made.scheduler.stop("ended"), **options)
     made = setup.build(2, apart, quiet=True).simulation
     made.run()

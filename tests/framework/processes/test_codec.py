@@ -14,7 +14,7 @@ from msgspec.msgpack import encode as pack
 from emulators.base.errors import StudentError
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
-from emulators.processes.codec import ClassRegistry, Codec, Malformed
+from emulators.processes.codec import ClassRegistry, Codec, MalformedMessage
 from lectures.lecture18_raft import given as raft
 from tests.framework.trace import test_envelope as contents
 
@@ -98,7 +98,7 @@ MALFORMED = {
 
 @pytest.mark.parametrize("frame", MALFORMED.values(), ids=MALFORMED.keys())
 def test_bytes_that_are_no_message_are_refused(frame):
-    with pytest.raises(Malformed):
+    with pytest.raises(MalformedMessage):
         CODEC.decode(frame)
 
 
@@ -111,5 +111,5 @@ def test_any_bytes_and_a_message_with_a_wrong_byte_are_a_message_or_refused(
     frame = bytearray(CODEC.encode(contents.Note, {"text": content}))
     frame[at % len(frame)] = byte
     for one in (noise, bytes(frame)):
-        with contextlib.suppress(Malformed):
+        with contextlib.suppress(MalformedMessage):
             CODEC.decode(one)

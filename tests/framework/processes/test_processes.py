@@ -200,8 +200,10 @@ def test_a_process_that_was_held_and_answers_everything_at_once_is_not_taken_for
 ):
     child = child_process.ChildProcess(0, 0, process=None, orders=None)
     for number in (1, 2):
-        child.update(child_process.Pong(number, {}, idle=True, standing="", at=number * seconds))
-    assert child.stands_still(2, 0.5) is stands
+        child.update(
+            child_process.Pong(number, {}, idle=True, status="", timestamp=number * seconds)
+        )
+    assert child.is_quiescent(2, 0.5) is stands
 
 
 @posix

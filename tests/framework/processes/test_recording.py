@@ -11,9 +11,9 @@ import sys
 import msgspec
 import pytest
 
-from emulators.processes.history import DeviceHistory, GlobalHistory, Journal, RecordKind
+from emulators.processes.history import DeviceHistory, GlobalHistory, HistoryJournal, RecordKind
 from emulators.runs.run import open_recording, save_recording
-from emulators.trace.recording import Header, Recorded
+from emulators.trace.recording import Recorded, RecordingHeader
 from tests.framework.commands import FAILURES, ROOT, command, write_exercise
 from tests.framework.processes.real import TALKERS, real, started
 
@@ -227,8 +227,8 @@ def test_a_recording_ends_before_a_message_whose_sender_was_killed_too_early():
     told.on_event(("receive", 11, 1, (10, 1, 0, 1, object, {}, True, 10)))
     told.publish()
     history = GlobalHistory(histories, 2, [])
-    assert history.end_before_gap().startswith("0.00 s: what device 0 did last is lost")
-    assert [line.e for line in history.lines("interrupted")] == ["log", "finish"]
+    assert history.truncate_at_missing_send().startswith("0.00 s: what device 0 did last is lost")
+    assert [line.e for line in history.recording_lines("interrupted")] == ["log", "finish"]
 
 
 def test_what_a_full_disk_holds_of_a_run_at_work_makes_room_for_its_recording(file):
@@ -239,7 +239,9 @@ def test_what_a_full_disk_holds_of_a_run_at_work_makes_room_for_its_recording(fi
             return super().write(data)
 
     with io.BufferedWriter(Full(file, "wb")) as disk:
-        Journal(disk, Header(0, "Talker", "process", 2, 1, "")).add(0, 0, bytes(2000))
+        HistoryJournal(disk, RecordingHeader(0, "Talker", "process", 2, 1, "")).add(
+            0, 0, bytes(2000)
+        )
         disk.seek(0)
         disk.truncate()
         disk.write(b"the recording")

@@ -118,7 +118,7 @@ def test_a_frame_over_the_limit_or_to_nobody_is_dropped_and_counted(pair, monkey
 
 
 def test_a_slow_device_gets_everything_and_one_that_never_reads_holds_nobody_up(pair, monkeypatch):
-    monkeypatch.setattr(sockets, "MOST_WAITING", 1 << 20)
+    monkeypatch.setattr(sockets, "MAX_BUFFERED_BYTES", 1 << 20)
     one, other = pair
     reader = threading.Thread(target=lambda: found.extend(taken(other, 100)))
     found: list[object] = []
@@ -129,7 +129,7 @@ def test_a_slow_device_gets_everything_and_one_that_never_reads_holds_nobody_up(
     reader.join()
     assert found == [(0, large)] * 100
     if isinstance(one, sockets.SocketTransport):
-        monkeypatch.setattr(sockets, "PATIENCE", 0.1)
+        monkeypatch.setattr(sockets, "SEND_TIMEOUT", 0.1)
         sent = [one.send(1, large) for _ in range(100)]
         assert one.dropped == {"messages to a device that does not read": sent.count(False)}
 

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.picture.lookahead import result_so_far
 from emulators.runs.config import RunConfig
-from emulators.runs.default_checks import with_promises
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.stepping.run_in_steps import config_of_branch, in_steps
 from emulators.runs.verdict import verdict_of
 from tests.framework.commands import ROOT
@@ -15,7 +15,7 @@ RAFT = RunConfig(18, "Election", "async", 3, 1, ROOT / "tests/solutions", max_ti
 
 
 def verdict_after(*lines):
-    config, stepper = in_steps(with_promises(RAFT))
+    config, stepper = in_steps(with_default_checks(RAFT))
     with closing(stepper):
         for line in lines:
             stepper.do(line)

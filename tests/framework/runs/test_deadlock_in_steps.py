@@ -65,7 +65,7 @@ def test_a_recorded_deadlock_that_reached_its_limit_still_does(config, tmp_path)
     file = tmp_path / "run.jsonl"
     config = replace(config, type="stepping", synchronous=config.type == "sync")
     with prepared(config, quiet=True, record=file) as run:
-        run.emulator.looks_for_deadlock = False  # as in the releases
+        run.emulator.detects_deadlock = False  # as in the releases
         ended = run.go().ended
     with closing(Recorded(file)) as recorded, prepared(config, quiet=True, replay=recorded) as run:
         again = run.go()

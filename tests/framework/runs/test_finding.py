@@ -9,9 +9,9 @@ import pytest
 
 from emulators.check import subjects
 from emulators.check.violation import Violation
-from emulators.runs.recorded_violation import RecordedViolation, finding_of
+from emulators.runs.recorded_violation import RecordedViolation, serialize_violation
 from emulators.trace.events import Event
-from emulators.trace.header_shape import Finding
+from emulators.trace.header_shape import StoredViolation
 
 Role = Enum("Role", "LEADER")
 
@@ -23,8 +23,8 @@ class Address(NamedTuple):
 
 def replayed(violation, *events):
     """The violation as a replay with some events has it."""
-    stored = msgspec.json.encode(finding_of(violation, "program"))
-    judge = RecordedViolation(msgspec.json.decode(stored, type=Finding), "program")
+    stored = msgspec.json.encode(serialize_violation(violation, "program"))
+    judge = RecordedViolation(msgspec.json.decode(stored, type=StoredViolation), "program")
     for event in events:
         judge.on_event(event)
     judge.end(SimpleNamespace(is_altered=False))
@@ -52,6 +52,6 @@ def test_calls_at_one_time_are_told_apart():
 
 
 def test_a_finding_without_subjects_has_the_keys_of_earlier_releases():
-    stored = msgspec.to_builtins(finding_of(Violation("name", "", "wrong"), "program"))
+    stored = msgspec.to_builtins(serialize_violation(Violation("name", "", "wrong"), "program"))
     assert [*stored] == ["name", "sentence", "reason", "hint", "events", "at_end", "program"]
-    assert msgspec.convert(stored, Finding).about == ()
+    assert msgspec.convert(stored, StoredViolation).about == ()

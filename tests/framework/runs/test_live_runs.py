@@ -10,18 +10,18 @@ from hypothesis import strategies as st
 from emulators.api.lectures import ClientRequest, Workload
 from emulators.api.scripts import RunConfig, UsageError, in_steps, run
 from emulators.course.declaration import Algorithm
-from emulators.course.workloads import workload_of
+from emulators.course.workloads import load_workload
 from emulators.picture.device_menu import offers, with_values
 from emulators.picture.lookahead import Lookahead, NoChange, result_so_far
 from emulators.picture.sentences import plain
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.stepping.run_in_steps import open_recording, save_recording
 from emulators.runs.verdict import verdict_of
-from emulators.stdlib.loader import PROJECT
+from emulators.stdlib.loader import PROJECT_ROOT
 from tests.framework.commands import PING, refusal
 from tests.framework.walking import picture
 
-SOLUTIONS = PROJECT / "tests" / "solutions"
+SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 RAFT = RunConfig(18, "Replication", "async", 6, 1, SOLUTIONS, checks=("all",))
 STORE = replace(RAFT, algorithm="Store", devices=5)
 TOKEN = RunConfig(4, "SuzukiKasami", "sync", 4, 1, checks=("all",))
@@ -268,7 +268,7 @@ def test_any_live_run_replays_from_its_file(tmp_path_factory, config, lines):
 )
 def test_a_mistake_in_a_declaration_is_named(workload, error):
     with pytest.raises(UsageError, match=error):
-        workload_of(Algorithm(workload=workload))
+        load_workload(Algorithm(workload=workload))
 
 
 def test_the_flag_is_for_a_run_in_steps():

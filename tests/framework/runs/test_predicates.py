@@ -188,8 +188,8 @@ def test_a_slip_in_a_name_is_said_before_anything_runs(walked):
     slips |= {"device[2].leadr == 2": "did you mean leader"}
     for text, told in slips.items():
         with pytest.raises(UsageError, match=told):
-            parse_condition(text).check(walked.emulator)
-    parse_condition("device[2].x == 1").check(walked.emulator)
+            parse_condition(text).validate(walked.emulator)
+    parse_condition("device[2].x == 1").validate(walked.emulator)
 
 
 @pytest.mark.parametrize(
@@ -209,7 +209,7 @@ def test_a_slip_in_a_name_is_said_before_anything_runs(walked):
 def test_trouble_tells_what_kept_a_condition_from_being_worked_out(walked, text, trouble):
     predicate = parse_condition(text)
     predicate(walked.emulator, walked.last)
-    found = predicate.trouble(walked.emulator)
+    found = predicate.describe_error(walked.emulator)
     assert re.search(trouble, found), found
 
 
@@ -230,8 +230,8 @@ def test_what_costs_too_much_stops_the_run_and_says_so(walked):
     walked.emulator.devices[0].many = list(range(500_000))
     predicate = parse_condition("any(x < 0 for x in device[0].many)")
     assert predicate(walked.emulator, walked.last)
-    assert predicate.broken
-    assert predicate.trouble(walked.emulator) == "it takes too long to evaluate"
+    assert predicate.is_broken
+    assert predicate.describe_error(walked.emulator) == "it takes too long to evaluate"
 
 
 KEPT = stepper(Member)
@@ -246,5 +246,5 @@ def test_whatever_is_written_is_read_or_refused(text):
 def test_a_field_of_events_is_no_slip_of_a_students_attribute():
     walked = stepper(type("Counting", (Member,), {"devices": 3}))
     condition = parse_condition("device 1")
-    condition.check(walked.emulator)
-    assert condition.momentary
+    condition.validate(walked.emulator)
+    assert condition.depends_on_event

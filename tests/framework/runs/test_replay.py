@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.runs.run import RunConfig, config_of, header_of, prepared
-from emulators.trace.recording import Header, Recorded
+from emulators.runs.run import RunConfig, build_header, config_of, prepared
+from emulators.trace.recording import Recorded, RecordingHeader
 from tests.framework.commands import command, refusal, write_exercise
 from tests.framework.recordings import FOLDERS, cases, main_cases, record
 
@@ -307,9 +307,9 @@ def test_a_recording_of_another_program_says_so(recording, tmp_path):
 
 @pytest.mark.parametrize(("written", "fifo"), [(True, False), ("kept", True), (False, False)])
 def test_only_newer_stepped_recordings_have_channels_in_order(written, fifo):
-    header = Header(0, "PingPong", "stepping", 3, 1, "", {"fifo": written})
+    header = RecordingHeader(0, "PingPong", "stepping", 3, 1, "", {"fifo": written})
     assert config_of(header).fifo is fifo
-    assert header_of(replace(config_of(header), fifo=fifo)).options["fifo"] == (fifo and "kept")
+    assert build_header(replace(config_of(header), fifo=fifo)).options["fifo"] == (fifo and "kept")
 
 
 @pytest.mark.parametrize("short", [True, False], ids=["earlier", "now"])
@@ -320,10 +320,12 @@ def test_a_run_in_steps_with_timeouts_replays_whichever_release_has_recorded_it(
     write_exercise(tmp_path, PATIENT.format(timeout))
     file = tmp_path / "run.jsonl"
     swaps = [(0, "swap", 0)] if timeout < 1 else []
-    header = Header(0, "Patient", "stepping", 3, 1, "", {"first_release": short}, {}, swaps)
+    header = RecordingHeader(
+        0, "Patient", "stepping", 3, 1, "", {"first_release": short}, {}, swaps
+    )
     config = config_of(header, tmp_path)
     with prepared(config, quiet=True, record=file) as run:
-        run.save()
+        run.run_and_record()
     file.write_bytes(file.read_bytes().replace(b',"first_release":true', b""))
     again = command("--exercises", tmp_path, "--replay", file)
     assert (again.status, again.err) == (0, "")
@@ -380,7 +382,7 @@ def test_a_deadlock_that_a_release_took_from_the_name_of_a_class_replays(tmp_pat
     (tmp_path / "exercise6.py").write_text(POLLING_KING)
     as_released = RunConfig(6, "MyKing", seed=1, exercises=tmp_path, must_end=True)
     with prepared(as_released, quiet=True, record=tmp_path / "run") as run:
-        run.save()
+        run.run_and_record()
     _, _, err = command("--replay", tmp_path / "run", "--exercises", tmp_path)
     assert "Stopped: all 3 devices wait" in err
     assert "Replay" not in err

@@ -19,7 +19,7 @@ from emulators.runs.run import (
     save_recording,
 )
 from emulators.runs.stepping.value_text import format_value
-from emulators.trace.recording import Recorded, encode_lines, line_of_event
+from emulators.trace.recording import Recorded, encode_lines, event_to_line
 from tests.framework.making import Note
 from tests.framework.walking import accounts, picture, stepper
 from tests.running import SOLUTIONS
@@ -216,7 +216,7 @@ def test_a_saved_run_is_exactly_the_one_that_was_walked(file, network, seed, mov
 
 
 def lines(trace):
-    return [encode_lines([line_of_event(event)]) for event in trace]
+    return [encode_lines([event_to_line(event)]) for event in trace]
 
 
 def test_acting_where_the_run_went_on_before_opens_a_branch():
@@ -226,8 +226,8 @@ def test_acting_where_the_run_went_on_before_opens_a_branch():
     walked.go_to(4)
     walked.act("crash", 2)
     made = walked.branch
-    assert (made.parent, made.at, made.title) == (first, 4, "crash device 2")
+    assert (made.parent, made.fork_step, made.title) == (first, 4, "crash device 2")
     walked.finish()
-    walked.travel(first, 10)
+    walked.go_to_branch(first, 10)
     assert picture(walked) == far
     assert walked.branches() == [first, made]

@@ -9,7 +9,7 @@ from emulators.Device import Device
 from emulators.kernel.time_units import seconds
 from emulators.picture.lookahead import Lookahead, result_so_far
 from emulators.runs.verdict import verdict_of
-from emulators.stdlib.loader import PROJECT
+from emulators.stdlib.loader import PROJECT_ROOT
 from tests.framework.walking import stepper
 
 PROGRAM = """
@@ -38,7 +38,7 @@ WAYS_TO_WAIT = {
     "the clock of Python": "while time.monotonic() < seconds: self.medium.wait_for_next_round()",
     "rounds": "for _ in range(20 * seconds): self.medium.wait_for_next_round()",
 }
-SOLUTIONS = PROJECT / "tests" / "solutions"
+SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 
 
 @pytest.fixture

@@ -10,11 +10,11 @@ from emulators.Device import Device
 from emulators.grading.stories.stage import Stage
 from emulators.grading.stories.story_runner import StoryRunner
 from emulators.MessageStub import MessageStub
-from emulators.network.actions import ACTIONS, Action
-from emulators.network.fault_kinds import FAULT_KINDS, FAULTS
+from emulators.network.actions import ACTION_KINDS, Action
+from emulators.network.fault_kinds import FAULT_KINDS, MODEL_FAULTS
 from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig, in_steps, open_recording, save_recording
-from emulators.runs.stepping.action_syntax import SYNTAX, parse_action
+from emulators.runs.stepping.action_syntax import ACTION_SYNTAX, parse_action
 from emulators.runs.stepping.stepper import Stepper
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
@@ -189,7 +189,7 @@ SAME = {
 }
 CASES = [
     pytest.param(story, moves, id=f"{fault}-{number}")
-    for fault in (*FAULTS, "none")
+    for fault in (*MODEL_FAULTS, "none")
     for number, (story, moves) in enumerate(SAME[fault])
 ]
 
@@ -249,15 +249,15 @@ def test_a_paused_device_goes_on_when_it_is_resumed_also_after_a_swap():
 
 
 def test_a_person_has_the_word_of_a_story_for_each_fault():
-    words = {FAULT_KINDS[name].attacks[0] for name in FAULTS}
-    assert {*words, "heal", "release", "cue"} <= {*ACTIONS} == {*SYNTAX}
+    words = {FAULT_KINDS[name].attacks[0] for name in MODEL_FAULTS}
+    assert {*words, "heal", "release", "cue"} <= {*ACTION_KINDS} == {*ACTION_SYNTAX}
     assert all(hasattr(StoryRunner, word) for word in words)
 
 
-@pytest.mark.parametrize("syntax", SYNTAX.values(), ids=SYNTAX)
+@pytest.mark.parametrize("syntax", ACTION_SYNTAX.values(), ids=ACTION_SYNTAX)
 def test_an_action_comes_out_of_its_stored_form_as_it_went_in(syntax):
     action = parse_action(syntax.example, 3)
-    assert Action.parse(json.loads(json.dumps(action.plain()))) == action
+    assert Action.parse(json.loads(json.dumps(action.to_json()))) == action
 
 
 @pytest.mark.parametrize(
@@ -270,7 +270,7 @@ def test_an_action_comes_out_of_its_stored_form_as_it_went_in(syntax):
     ],
 )
 def test_an_action_that_a_release_has_is_stored_as_that_release_did(line, stored):
-    assert parse_action(line).plain() == stored
+    assert parse_action(line).to_json() == stored
 
 
 def test_a_held_message_that_is_lost_holds_up_no_other():

@@ -15,7 +15,7 @@ from emulators.runs.run import RunConfig, prepared
 from emulators.simulation.timing.untimed import (
     ScheduleOptions,
     UntimedScheduler,
-    scheduled_emulator,
+    create_untimed_emulator,
 )
 from emulators.SyncEmulator import SyncEmulator
 from emulators.trace.events import Trace
@@ -287,7 +287,7 @@ def scheduled(seed):
 
     trace, scheduler = Trace(), UntimedScheduler(Seeded(seed))
     options = {"scheduler": scheduler, "observers": [trace], "quiet": True}
-    return scheduled_emulator(3, device(work), plan=ScheduleOptions(), **options), trace
+    return create_untimed_emulator(3, device(work), plan=ScheduleOptions(), **options), trace
 
 
 @pytest.mark.parametrize("seed", range(10))
@@ -313,7 +313,7 @@ def test_a_picked_message_comes_next_in_a_schedule_too_and_a_swap_is_refused(see
 def test_a_timeout_on_a_fast_clock_ends_in_steps_as_in_the_plain_run():
     config = RunConfig(3, "LamportClocks", "async", 3, 2, SOLUTIONS)
     times = []
-    for way in (config, config.in_steps()):
+    for way in (config, config.for_stepping()):
         with prepared(way, quiet=True, trace=True) as made:
             made.go()
             times.append([event.time for event in made.trace])

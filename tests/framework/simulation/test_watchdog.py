@@ -14,7 +14,7 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import Unresponsive
-from emulators.runs.stuck_code import OutputOfOneThread, last_words
+from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code
 from emulators.simulation import watchdog
 from emulators.stdlib.output_capture import capture_output
 from tests.framework import making
@@ -28,7 +28,7 @@ def impatience():
     began = time.perf_counter()
     run("Greeter")
     seconds = max(0.05, 3 * (time.perf_counter() - began))
-    return {"PATIENCE": seconds, "_LEAST_CPU": 0.4 * seconds, "_LOOK": 0.2 * seconds}
+    return {"STALL_TIMEOUT": seconds, "_MIN_CPU_SECONDS": 0.4 * seconds, "_LOOK": 0.2 * seconds}
 
 
 @pytest.fixture
@@ -99,7 +99,7 @@ def test_a_message_taken_out_of_a_full_inbox_is_progress(monkeypatch, emulator):
             while PROCESSOR_TIME[0]() < begin + 0.01:
                 pass
 
-    monkeypatch.setattr(watchdog, "_LEAST_CPU", 0.1)
+    monkeypatch.setattr(watchdog, "_MIN_CPU_SECONDS", 0.1)
     assert making.run(emulator, reader).problems == []
 
 
@@ -117,8 +117,8 @@ def test_a_person_at_a_debugger_may_take_his_time():
 
 
 def test_a_loop_is_named_within_5_seconds_and_no_student_code_catches_that():
-    until_named = watchdog.PATIENCE + watchdog._LOOK
-    assert until_named + watchdog.MOST_INTERRUPTS * watchdog._LOOK < 5
+    until_named = watchdog.STALL_TIMEOUT + watchdog._LOOK
+    assert until_named + watchdog.MAX_INTERRUPTS * watchdog._LOOK < 5
     assert not issubclass(Unresponsive, Exception)
 
 
@@ -179,13 +179,13 @@ def test_a_loop_that_prints_and_cannot_be_interrupted_is_reported_in_valid_json(
 
 
 def test_last_words_are_heard_though_the_output_is_captured(capsys):
-    with last_words(print), capture_output():
+    with on_stuck_code(print), capture_output():
         watchdog.on_unresponsive("stuck")
     assert capsys.readouterr().out == "stuck\n"
 
 
 def test_a_stream_that_stuck_code_may_be_printing_to_is_never_freed():
-    stream = weakref.ref(OutputOfOneThread(io.StringIO()))
+    stream = weakref.ref(SingleThreadOutput(io.StringIO()))
     assert stream() is not None
 
 
@@ -204,7 +204,7 @@ def test_outside_a_command_line_the_process_goes_on():
     def stubborn(self):
         """Swallow more interrupts than the watchdog would send before it gives up."""
         swallowed = 0
-        while swallowed < 2 * watchdog.MOST_INTERRUPTS:
+        while swallowed < 2 * watchdog.MAX_INTERRUPTS:
             try:
                 while True:
                     str(swallowed)

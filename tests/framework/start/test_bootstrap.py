@@ -17,7 +17,7 @@ from types import SimpleNamespace
 import pytest
 
 from emulators.start import virtualenv
-from emulators.start.required_packages import MAY_FAIL
+from emulators.start.required_packages import OPTIONAL_REQUIREMENTS
 
 if sys.version_info >= (3, 11):
     import tomllib
@@ -25,7 +25,7 @@ else:
     import tomli as tomllib
 
 from emulators.start import bootstrap
-from emulators.start.required_packages import GROUPS, KNOWN, PACKAGES
+from emulators.start.required_packages import ALL_PACKAGES, AUTO_INSTALLED_PACKAGES, PACKAGE_GROUPS
 from tests.framework.commands import PING
 from tests.framework.commands import process as run_python
 
@@ -112,7 +112,9 @@ def project(tmp_path):
 
 
 RUN = " ".join(
-    PACKAGES[name][0] for name in GROUPS["run"] if sys.version_info < (3, 11) or name != "tomli"
+    AUTO_INSTALLED_PACKAGES[name][0]
+    for name in PACKAGE_GROUPS["run"]
+    if sys.version_info < (3, 11) or name != "tomli"
 )
 
 
@@ -140,7 +142,7 @@ def test_an_optional_package_is_installed_when_it_is_first_imported(project):
 
 def test_an_environment_that_has_what_a_run_needs_is_used(project):
     site = next((project.root / "own").glob("[Ll]ib/**/site-packages"))
-    for name in GROUPS["run"]:
+    for name in PACKAGE_GROUPS["run"]:
         (site / f"{name}.py").touch()
     assert project.start("zmq") == (
         0,
@@ -256,7 +258,7 @@ def test_starts_at_the_same_time_install_once(project):
 
 
 def test_an_old_python_is_told_so_in_one_line(monkeypatch, capsys):
-    monkeypatch.setattr(bootstrap, "OLDEST", (9, 8))
+    monkeypatch.setattr(bootstrap, "MIN_PYTHON_VERSION", (9, 8))
     monkeypatch.setattr(sys, "argv", ["exercise_runner.py", "--lecture", "0"])
     with pytest.raises(SystemExit) as exit_:
         bootstrap.ensure()
@@ -300,7 +302,9 @@ def test_all_lists_of_packages_say_the_same():
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     lines = (ROOT / "requirements.txt").read_text(encoding="utf-8").splitlines()
     extras = project["optional-dependencies"]
-    groups = {name: {KNOWN[one][0] for one in modules} for name, modules in GROUPS.items()}
+    groups = {
+        name: {ALL_PACKAGES[one][0] for one in modules} for name, modules in PACKAGE_GROUPS.items()
+    }
     assert bare(lines) == groups["all"]
     assert bare(project["dependencies"]) == groups["run"]
     rest = groups["all"] - groups["run"]
@@ -327,7 +331,7 @@ def test_one_package_that_cannot_be_built_costs_no_other(monkeypatch, tmp_path, 
 
     monkeypatch.setattr(virtualenv, "_pip", pip)
     monkeypatch.setattr(sys, "prefix", str(tmp_path))
-    virtualenv._install(sys.executable, ["pyzmq>=26.2", *MAY_FAIL, "tqdm>=4.66"])
+    virtualenv._install(sys.executable, ["pyzmq>=26.2", *OPTIONAL_REQUIREMENTS, "tqdm>=4.66"])
     assert installed == ["pyzmq>=26.2", "tqdm>=4.66"]
     assert "pynput could not be installed: error: no compiler" in capsys.readouterr().err
 
@@ -335,9 +339,9 @@ def test_one_package_that_cannot_be_built_costs_no_other(monkeypatch, tmp_path, 
 def test_where_nothing_may_be_installed_the_command_that_does_it_is_named(
     monkeypatch,
 ):
-    monkeypatch.setattr(virtualenv, "INSTALLED", True)
+    monkeypatch.setattr(virtualenv, "IS_INSTALLED", True)
     monkeypatch.setattr(virtualenv, "_is_managed", lambda: True)
     monkeypatch.setattr(virtualenv, "VENV", Path("elsewhere"))
     with pytest.raises(bootstrap.SetupError) as caught:
-        virtualenv.provide(["PyQt6>=6.7"])
+        virtualenv.install_packages(["PyQt6>=6.7"])
     assert str(caught.value).endswith("-m pip install --break-system-packages PyQt6")

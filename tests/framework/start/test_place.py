@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from emulators.start.file_locations import command_line
+from emulators.start.file_locations import format_command_line
 from tests.framework.commands import ROOT, refusal
 from tests.manual.pages import LINK
 
@@ -62,7 +62,9 @@ def test_new_gives_lectures_exercises_books_and_networks_but_no_answers(installe
 def test_a_command_in_a_hint_names_the_script_where_it_is(monkeypatch, tmp_path):
     for folder, script in ((tmp_path, ROOT / "exercise_runner.py"), (ROOT, "exercise_runner.py")):
         monkeypatch.chdir(folder)
-        assert f" {command_line([script])} --lecture 0 --algorithm" in refusal("--lecture", 0)
+        assert f" {format_command_line([script])} --lecture 0 --algorithm" in refusal(
+            "--lecture", 0
+        )
 
 
 def test_a_copy_of_the_project_has_its_exercises_already():

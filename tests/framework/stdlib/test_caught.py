@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.kernel.scheduler import _begun
+from emulators.kernel.scheduler import _started_coroutines
 from emulators.kernel.time_units import Limits
 from tests.framework.commands import command
 from tests.framework.making import both, loaded, run
@@ -43,9 +43,9 @@ LOOPS = {
 @pytest.mark.parametrize("lines", LOOPS.values(), ids=LOOPS)
 def test_a_loop_that_catches_everything_ends_with_its_run(tmp_path, emulator, lines):
     kind = loaded(tmp_path, exercise1=program(*lines, above=ABOVE)).Kind
-    suspended = set(_begun)
+    suspended = set(_started_coroutines)
     assert run(emulator, kind, limits=Limits(rounds=20, time=2)).problems == []
-    assert _begun == suspended  # what is in there is never freed, nor is its run
+    assert _started_coroutines == suspended  # what is in there is never freed, nor is its run
 
 
 CAUGHT = {

@@ -18,12 +18,12 @@ from hypothesis import strategies as st
 from emulators import stdlib
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.stdlib.loader import Loader
-from emulators.stdlib.refusals import REFUSED
+from emulators.stdlib.refusals import REFUSED_BY_MODULE
 from tests.framework.making import loaded, run
 from tests.framework.stdlib.within import program
 
 MODULES = [
-    *(*stdlib._REPLACED, *REFUSED, "importlib", "queue", "sched", "concurrent.futures"),
+    *(*stdlib._REPLACED, *REFUSED_BY_MODULE, "importlib", "queue", "sched", "concurrent.futures"),
     *("logging", "logging.handlers", "logging.config"),
 ]
 PRELUDE = """
@@ -277,7 +277,7 @@ def test_a_star_imports_the_same_names(modules, tmp_path):
 def replaced(modules):
     """Return the functions and classes that have a stand-in, which refuses nothing, with that."""
     real, own = modules
-    refused = REFUSED.get(real.__name__, [()])[0]
+    refused = REFUSED_BY_MODULE.get(real.__name__, [()])[0]
     pairs = (
         (value, getattr(own, name)) for name, value in public(real).items() if name not in refused
     )

@@ -8,10 +8,10 @@ from emulators.check.mistakes import PropertyMistake
 from emulators.course.declaration import NO_LECTURE
 from emulators.kernel.time_units import seconds
 from emulators.runs.run import RunConfig
-from emulators.stdlib.loader import Program
+from emulators.stdlib.loader import ProgramCode
 from emulators.stress import series, traits
 from emulators.stress.model import models_of
-from emulators.stress.series import Attacker, Series, Tally
+from emulators.stress.series import Series, SeriesRunner, StressTally
 from emulators.stress.trial import Trial
 
 PROGRAMS = Path(__file__).with_name("heartbeat_programs.py")
@@ -20,8 +20,10 @@ LINGERS = 6
 
 @pytest.fixture(autouse=True)
 def _plain_timed_runs(monkeypatch):
-    monkeypatch.setattr(series, "_share_of_walks", lambda *_: 0)
-    monkeypatch.setattr(traits, "_SHARES", dict.fromkeys(traits._SHARES, 0))
+    monkeypatch.setattr(series, "_step_adversary_probability", lambda *_: 0)
+    monkeypatch.setattr(
+        traits, "_FEATURE_PROBABILITIES", dict.fromkeys(traits._FEATURE_PROBABILITIES, 0)
+    )
 
 
 def runs(judge, tally=None, full_length=False, **settings):
@@ -30,7 +32,9 @@ def runs(judge, tally=None, full_length=False, **settings):
         NO_LECTURE, "Beating", exercises=PROGRAMS, max_time=20, checks=checks, settings=settings
     )
     models = models_of(config, faults=["duplicate"], devices=[3])
-    done = Attacker(models, full_length).runs(Series(models, 0, 1, 3), tally or Tally())
+    done = SeriesRunner(models, full_length).iter_trials(
+        Series(models, 0, 1, 3), tally or StressTally()
+    )
     return [(trial, flaw) for _, _, trial, flaw in done]
 
 
@@ -39,14 +43,14 @@ def lengths(*arguments, **options):
 
 
 def test_a_run_at_rest_ends_and_counts_for_the_properties_of_its_end():
-    tally = Tally()
+    tally = StressTally()
     assert max(lengths("AdoptedSoon", tally)) < LINGERS / 2
     assert [*tally.judged.values()] == [3, 3]
 
 
 def test_a_run_that_has_ended_at_rest_is_repeated_exactly():
     (trial, _), *_ = runs("AdoptedSoon")
-    again = Trial(trial.config, Program()).build()
+    again = Trial(trial.config, ProgramCode()).build()
     assert again.run() is None
     assert again.size == trial.size
 

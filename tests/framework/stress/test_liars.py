@@ -7,14 +7,14 @@ import pytest
 
 from emulators.api.scripts import run
 from emulators.course.declaration import NO_LECTURE
-from emulators.network.attack import Attack, Fault, Invention, Step
+from emulators.network.attack import Attack, AttackStep, Fault, ForgedMessage
 from emulators.runs.config import RunConfig
-from emulators.stdlib.loader import Program
-from emulators.stress.byzantine.conspiracy import Conspiracy, with_liars
+from emulators.stdlib.loader import ProgramCode
+from emulators.stress.byzantine.conspiracy import CollusionStrategy, add_byzantine_devices
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
-from emulators.stress.series import Attacker, Series, Tally
-from emulators.stress.story import save, story_of
+from emulators.stress.series import Series, SeriesRunner, StressTally
+from emulators.stress.story import narrate_run, record_to_file
 from emulators.stress.trial import Trial
 from tests.framework.commands import in_one_process
 
@@ -41,7 +41,7 @@ def find_of(algorithm):
 def test_a_message_that_the_code_of_a_liar_never_sends_is_made_up(algorithm):
     find = find_of(algorithm)
     assert find.run.size.faults == {"byzantine": 1}
-    assert "(a lie: made up)" in story_of(find.run.config).faults()[0]
+    assert "(a lie: made up)" in narrate_run(find.run.config).format_fault_lines()[0]
 
 
 def test_the_chain_says_who_has_made_a_message_up():
@@ -49,19 +49,19 @@ def test_the_chain_says_who_has_made_a_message_up():
 
 
 def test_a_made_up_message_is_replayed(tmp_path):
-    save(find_of("Obedient").run.config, file := tmp_path / "find.jsonl")
+    record_to_file(find_of("Obedient").run.config, file := tmp_path / "find.jsonl")
     assert run(file=PROGRAMS, replay=file, checks=[CHECK]).properties[0].violation
 
 
 def test_a_page_says_that_a_message_is_made_up(tmp_path):
-    save(find_of("Obedient").run.config, file := tmp_path / "find.jsonl")
+    record_to_file(find_of("Obedient").run.config, file := tmp_path / "find.jsonl")
     in_one_process("--file", PROGRAMS, "--replay", file, "--html", page := tmp_path / "find.html")
     assert "is made up" in page.read_text(encoding="utf-8")
 
 
 def test_liars_in_walks_make_up_messages_too():
     attacked = models("Obedient")
-    runs = Attacker(attacked).runs(Series(attacked, 0, 0, 30), Tally())
+    runs = SeriesRunner(attacked).iter_trials(Series(attacked, 0, 0, 30), StressTally())
     assert any(flaw and trial.emulator.timing.has_own_clocks for _, _, trial, flaw in runs)
 
 
@@ -78,28 +78,32 @@ def test_a_liar_takes_no_seal_from_another_run():
 @pytest.mark.parametrize("has_own_clocks", [False, True])
 @pytest.mark.parametrize(("sender", "kind"), [(0, "Order"), (1, "Device"), (1, "Missing")])
 def test_only_a_liar_makes_up_only_a_message(sender, kind, has_own_clocks):
-    invention = Invention(sender, 2, kind, ((("bit",), 1), (("seal",), None)))
+    invention = ForgedMessage(sender, 2, kind, ((("bit",), 1), (("seal",), None)))
     attack = Attack((Fault("invent", 1, invention=invention),))
     if has_own_clocks:
-        attack = Attack(steps=(Step("receive", 2, invention=invention),))
-    attacked = with_liars(config("Obedient", type="async", max_time=3, attack=attack), [1])
-    trial = Trial(attacked, Program()).build()
+        attack = Attack(steps=(AttackStep("receive", 2, invention=invention),))
+    attacked = add_byzantine_devices(
+        config("Obedient", type="async", max_time=3, attack=attack), [1]
+    )
+    trial = Trial(attacked, ProgramCode()).build()
     assert trial.run() is None
     assert not trial.size.faults["byzantine"]
 
 
 def test_an_attack_without_inventions_is_stored_without_their_fields():
-    plain = Attack((Fault("crash", 1),), (Step("wake", 0),)).plain()
+    plain = Attack((Fault("crash", 1),), (AttackStep("wake", 0),)).to_json()
     assert (len(plain["faults"][0]), len(plain["steps"][0])) == (8, 5)
 
 
 def test_a_conspiracy_tells_a_device_the_same_each_time():
     (model,) = models("Kings", **IN_ROUNDS | {"devices": [7], "most_liars": 2})
-    survey, vote = Attacker([model]).survey_of(model), {"tag": "vote", "bit": 1}
+    survey, vote = SeriesRunner([model]).calibration_for(model), {"tag": "vote", "bit": 1}
     for seed in range(10):
-        conspiracy = Conspiracy.drawn(model, survey, seed, 1)
-        first, again = ([conspiracy.versions("Note", vote, to) for to in range(7)] for _ in "12")
-        assert (len(conspiracy.liars), first) == (2, again)
+        conspiracy = CollusionStrategy.from_seed(model, survey, seed, 1)
+        first, again = (
+            [conspiracy.versions_for("Note", vote, to) for to in range(7)] for _ in "12"
+        )
+        assert (len(conspiracy.byzantine_devices), first) == (2, again)
 
 
 @pytest.mark.slow

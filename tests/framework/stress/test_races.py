@@ -9,7 +9,7 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.runs.config import RunConfig
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
-from emulators.stress.story import save, story_of
+from emulators.stress.story import narrate_run, record_to_file
 
 PROGRAMS = Path(__file__).with_name("threaded_programs.py")
 GUARDS = ["Lock", "RLock", "Condition", "Semaphore", "Executor", "Queue", "Listener"]
@@ -24,7 +24,7 @@ def search(guard, right=False, runs=150, **options):
 def test_a_lost_update_is_found_and_replayed(guard, tmp_path):
     find = search(guard).find
     assert {*find.run.size.faults} == {"switch"}
-    save(find.run.config, file := tmp_path / "find.jsonl")
+    record_to_file(find.run.config, file := tmp_path / "find.jsonl")
     assert run(file=PROGRAMS, replay=file).failures
 
 
@@ -40,7 +40,7 @@ def test_threads_of_an_executor_switch_where_none_may_stand_still():
 @pytest.mark.parametrize("options", [{"types": ["sync"]}, {"faults": ["delay"]}], ids=str)
 def test_a_find_has_only_the_switch_that_it_needs(options):
     find = search("Lock", **options).find
-    (line,) = story_of(find.run.config).faults()
+    (line,) = narrate_run(find.run.config).format_fault_lines()
     assert find.run.size.faults == {"switch": 1}
     assert "switches threads: thread 1 runs before the main thread" in line
 

@@ -11,11 +11,11 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.network.scenario import Network
 from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, config_of, open_recording, prepared
-from emulators.stdlib.loader import Program
-from emulators.stress.finds import shrink_run, up_to_repetition
+from emulators.stdlib.loader import ProgramCode
+from emulators.stress.finds import shrink_run, truncate_at_repetition
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
-from emulators.stress.series import Attacker, Series, Tally
+from emulators.stress.series import Series, SeriesRunner, StressTally
 from emulators.stress.trial import Trial
 from emulators.trace.events import Trace
 
@@ -37,8 +37,10 @@ def search(run, faults, runs=60, effort=QUICK, **bounds):
 def traces(run, faults, runs=25, **bounds):
     """The events of the first runs of a search, each repeated from its configuration."""
     models = models_of(run, faults=faults, **{"devices": [4], **bounds})
-    for _, _, trial, _ in Attacker(models).runs(Series(models, 0, 0, runs), Tally()):
-        Trial(trial.config, Program(), observers=[trace := Trace()]).build().run()
+    for _, _, trial, _ in SeriesRunner(models).iter_trials(
+        Series(models, 0, 0, runs), StressTally()
+    ):
+        Trial(trial.config, ProgramCode(), observers=[trace := Trace()]).build().run()
         yield trace
 
 
@@ -61,7 +63,7 @@ def test_a_run_of_threads_and_polling_loops_is_shrunk():
     network = Network.parse({"latency": seldom_late})
     long = config("Stream", "never_backwards", seed=2, network=network)
     find = shrink_run(replace(long, devices=4), QUICK, faults=["delay"])
-    assert find.before.messages > 10
+    assert find.original_size.messages > 10
     assert (find.run.size.messages, find.run.config.has_own_clocks) == (2, True)
 
 
@@ -169,7 +171,7 @@ def test_only_the_lie_that_matters_is_left():
 def test_a_find_is_a_recording_that_replays_and_steps_to_the_same_violation(faults, tmp_path):
     short = search(config("Tickets", "tickets_differ"), faults, victims=[0]).find.run
     with prepared(short.config, quiet=True, record=tmp_path / "run") as run:
-        run.save()
+        run.run_and_record()
     recorded = read_recording(tmp_path / "run", PROGRAMS)
     again = replace(config_of(recorded.header, PROGRAMS), checks=short.config.checks)
     with prepared(again, quiet=True, replay=recorded) as run:
@@ -178,8 +180,8 @@ def test_a_find_is_a_recording_that_replays_and_steps_to_the_same_violation(faul
     _, stepper = open_recording(tmp_path / "run", PROGRAMS, checks=again.checks)
     stepped = stepper.emulator.properties[0].violation
     stepper.emulator.close()
-    assert (result.departure, result.violations) == ("", [short.flaw.violation])
-    assert stepped.reason == short.flaw.violation.reason
+    assert (result.departure, result.violations) == ("", [short.defect.violation])
+    assert stepped.reason == short.defect.violation.reason
 
 
 def test_an_unknown_fault_is_refused_with_what_was_meant():
@@ -202,17 +204,17 @@ def test_figure_8_is_made_as_short_as_in_the_paper(tmp_path):
 @pytest.mark.slow
 def test_the_right_raft_is_not_broken_also_by_walks_that_go_on_from_others(tmp_path):
     models = raft_models(tmp_path)
-    assert Attacker(models).do(Series(models, 0, 192, 80)).found is None
+    assert SeriesRunner(models).run_series(Series(models, 0, 192, 80)).failure is None
 
 
 @pytest.mark.slow
 def test_a_failure_of_progress_ends_where_it_repeats_itself():
     nagging = config("Nagging", "Answered", seed=1, max_time=20)
-    find = up_to_repetition(shrink_run(nagging, QUICK, faults=[]))
-    assert find.repeats
-    assert find.run.size.messages < 12 < find.before.messages
-    assert find.run.config.finding.reason == find.run.flaw.violation.reason
-    assert shrink_run(find.run.config, QUICK, faults=[]).before == find.before
+    find = truncate_at_repetition(shrink_run(nagging, QUICK, faults=[]))
+    assert find.is_truncated
+    assert find.run.size.messages < 12 < find.original_size.messages
+    assert find.run.config.finding.reason == find.run.defect.violation.reason
+    assert shrink_run(find.run.config, QUICK, faults=[]).original_size == find.original_size
 
 
 def test_a_corner_that_a_flaw_does_not_need_is_left_out():

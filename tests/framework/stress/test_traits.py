@@ -12,14 +12,14 @@ from emulators.kernel.time_units import ticks
 from emulators.network.attack import Attack
 from emulators.runs.run import RunConfig, config_of, prepared
 from emulators.simulation.faults.adversary import Adversary
-from emulators.stdlib.loader import Program
+from emulators.stdlib.loader import ProgramCode
 from emulators.stress import easing, series, traits
-from emulators.stress.answer import tried_lines
+from emulators.stress.answer import describe_coverage
 from emulators.stress.finds import shrink_run
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
-from emulators.stress.series import Attacker, Series, Tally
-from emulators.stress.story import save, story_of
+from emulators.stress.series import Series, SeriesRunner, StressTally
+from emulators.stress.story import narrate_run, record_to_file
 from emulators.stress.trial import Trial
 from emulators.trace.events import Trace
 from emulators.trace.recording import Recorded
@@ -33,8 +33,14 @@ def only(monkeypatch):
     """Let all runs have one trait, and no other."""
 
     def give(trait):
-        monkeypatch.setattr(series, "_share_of_walks", lambda *_: trait == "random walk")
-        monkeypatch.setattr(traits, "_SHARES", {name: name == trait for name in traits._SHARES})
+        monkeypatch.setattr(
+            series, "_step_adversary_probability", lambda *_: trait == "random walk"
+        )
+        monkeypatch.setattr(
+            traits,
+            "_FEATURE_PROBABILITIES",
+            {name: name == trait for name in traits._FEATURE_PROBABILITIES},
+        )
 
     return give
 
@@ -46,7 +52,9 @@ def config(algorithm, checks=("none",), **settings):
 
 def runs(run, faults, count=20, devices=2, **bounds):
     models = models_of(run, faults=faults, devices=[devices], **bounds)
-    for _, _, trial, flaw in Attacker(models).runs(Series(models, 0, 1, count), Tally()):
+    for _, _, trial, flaw in SeriesRunner(models).iter_trials(
+        Series(models, 0, 1, count), StressTally()
+    ):
         yield trial, flaw
 
 
@@ -66,7 +74,7 @@ def test_a_long_outage_shows_a_back_off_without_a_cap_and_a_retry_that_gives_up(
     only("long outage")
     run, must_cap = config("Caller", ANSWERED, **mistake), "LONGEST_PAUSE" in mistake
     found = failing(run, [fault], 40, victims=[1], capped_back_off=must_cap)
-    assert Trial(found, Program()).build().run().violation.reason == "device 0 has no answer"
+    assert Trial(found, ProgramCode()).build().run().violation.reason == "device 0 has no answer"
 
 
 def test_a_back_off_needs_no_cap_unless_that_is_assumed(only):
@@ -91,7 +99,7 @@ def test_a_long_outage_keeps_to_the_longest_that_is_assumed(only):
     only("long outage")
     run, longest = config("Caller", ANSWERED, LONGEST_PAUSE=1e9), 0
     for trial, _ in runs(run, ["partition"], longest_outage=20):
-        Trial(trial.config, Program(), observers=[trace := Trace()]).build().run()
+        Trial(trial.config, ProgramCode(), observers=[trace := Trace()]).build().run()
         times = [event.time for event in trace.of("partition", "heal")]
         longest = max(longest, 0, *map(int.__sub__, times[1::2], times[::2]))
     assert ticks(10) < longest <= ticks(20)
@@ -105,7 +113,7 @@ def test_a_run_with_a_long_outage_replays_up_to_its_lowered_limit(only, tmp_path
         victims=[1],
         capped_back_off=True,
     )
-    save(found, tmp_path / "run.jsonl")
+    record_to_file(found, tmp_path / "run.jsonl")
     with closing(Recorded(tmp_path / "run.jsonl")) as recorded:
         read = config_of(recorded.header, PROGRAMS)
         with prepared(read, quiet=True, replay=recorded) as again:
@@ -120,7 +128,9 @@ def test_an_early_timeout_ends_any_kind_of_wait_and_is_told(only, style):
     found = next(
         trial.config for trial, flaw in tried if flaw and {*trial.size.faults} == {"timeout"}
     )
-    assert any("device 1 times out early" in line for line in story_of(found).faults())
+    assert any(
+        "device 1 times out early" in line for line in narrate_run(found).format_fault_lines()
+    )
 
 
 @pytest.mark.parametrize(
@@ -152,22 +162,22 @@ def test_the_console_tells_the_early_timeout_of_an_adversary(capsys):
 
 def test_an_adversary_lets_a_device_time_out_and_the_shrinker_keeps_only_what_matters():
     run = RunConfig(NO_LECTURE, "Hasty", exercises=PROGRAMS, type="async", devices=2, seed=1)
-    trial = Trial(run, Program(), adversary=Hurry()).build()
+    trial = Trial(run, ProgramCode(), adversary=Hurry()).build()
     assert trial.run()
-    assert Attack.parse(trial.config.attack.plain()) == trial.config.attack
+    assert Attack.parse(trial.config.attack.to_json()) == trial.config.attack
     assert str(shrink_run(trial.config, 2_000).run.size) == "1 message and an early timeout"
 
 
 def test_with_equal_times_messages_arrive_at_the_same_instant(only):
     only("equal times")
     found = failing(config("Stamps"), [], 1, devices=3)
-    assert Trial(found, Program()).build().run()
+    assert Trial(found, ProgramCode()).build().run()
 
 
 def test_times_are_equal_only_until_the_faults_end(only):
     only("equal times")
     found = next(trial.config for trial, _ in runs(config("Chatter"), []) if _heals_soon(trial))
-    Trial(found, Program(), observers=[trace := Trace()]).build().run()
+    Trial(found, ProgramCode(), observers=[trace := Trace()]).build().run()
     ways = {False: set(), True: set()}
     for event in trace.of("send"):
         ways[event.time > found.attack.healed].add(event.envelope.arrives - event.time)
@@ -240,8 +250,8 @@ def searched(algorithm, runs=32):
 @pytest.mark.slow
 def test_where_few_runs_have_something_to_judge_the_adversary_eases_off_and_says_so(monkeypatch):
     answer = searched("Client")
-    assert any("the adversary eased off" in line for line in tried_lines(answer))
-    monkeypatch.setattr(easing, "_EVIDENCE", 99)
+    assert any("the adversary eased off" in line for line in describe_coverage(answer))
+    monkeypatch.setattr(easing, "_UNCHECKED_RUNS_THRESHOLD", 99)
     assert answer.tally.judged.total() > max(16, 2 * searched("Client").tally.judged.total())
 
 

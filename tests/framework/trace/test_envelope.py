@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 from emulators.MessageStub import MessageStub
 from emulators.processes.codec import ClassRegistry, Codec
-from emulators.trace.copies import copy_message_fields, restore
+from emulators.trace.copies import copy_message_fields, restore_fields
 from emulators.trace.events import Envelope
 
 CODEC = Codec(ClassRegistry(lambda: [sys.modules[__name__]]))
@@ -235,5 +235,5 @@ class Secretive(MessageStub):
 
 def test_a_private_slot_of_a_message_is_copied_and_shown():
     copy = Secretive(None)
-    restore(copy, copy_message_fields(Secretive(7)))
+    restore_fields(copy, copy_message_fields(Secretive(7)))
     assert (copy.value(), str(copy)) == (7, "Secretive 0 -> 1: value=7")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.trace.events import KINDS, Event, Observer, Trace
+from emulators.trace.events import EVENT_KINDS, Event, Observer, Trace
 from tests.framework.making import Note, both, device, run
 
 
@@ -20,7 +20,7 @@ def test_a_trace_is_a_sequence_of_events_in_the_order_of_time(emulator):
     assert len(trace) == len(events) > 0
     assert [trace[place] for place in range(len(trace))] == events
     assert trace[-1] == events[-1]
-    assert all(isinstance(event, Event) and event.kind in KINDS for event in events)
+    assert all(isinstance(event, Event) and event.kind in EVENT_KINDS for event in events)
     assert events == sorted(events, key=lambda event: event.time)
     assert list(trace.of("log", "end")) == [e for e in events if e.kind in ("log", "end")]
     with pytest.raises(IndexError):

@@ -17,12 +17,12 @@ from emulators.kernel.scheduler import Scheduler
 from emulators.trace import recording as log
 from emulators.trace.events import Trace
 from emulators.trace.recording import (
-    Header,
-    Line,
     Recorded,
     Recorder,
-    canonical,
+    RecordingHeader,
+    RecordingLine,
     encode_lines,
+    to_canonical_json,
 )
 from tests.framework.making import Note, device
 
@@ -50,7 +50,7 @@ class Number(int):
 
 def text(value):
     """Return the canonical form of a value as JSON."""
-    return encode_lines([Line("log", 0, s=canonical(value))]).decode()
+    return encode_lines([RecordingLine("log", 0, s=to_canonical_json(value))]).decode()
 
 
 FORMS = [
@@ -80,7 +80,7 @@ FORMS = [
 
 @pytest.mark.parametrize(("value", "form"), FORMS, ids=lambda value: type(value).__name__)
 def test_a_value_has_one_form_also_in_a_message(value, form):
-    assert canonical(value) == form
+    assert to_canonical_json(value) == form
     assert json.loads(text(value))["s"] == form
     lines = map(json.loads, recorded_run((value,))[0].splitlines())
     assert [line["f"]["text"] for line in lines if line.get("e") == "send"] == [form] * 2
@@ -112,7 +112,7 @@ def recorded_run(contents=(1, 2, 3), choices=None, observers=()):
 
     recording = choices or Recording(Seeded(1))
     file, trace = io.BytesIO(), Trace()
-    recorder = Recorder(file, Header(0, "Exchange", "async", 2, 1, "digest"), recording)
+    recorder = Recorder(file, RecordingHeader(0, "Exchange", "async", 2, 1, "digest"), recording)
     scheduler = Scheduler(recording)
     watching = [*observers, recorder, trace]
     AsyncEmulator(2, exchange, quiet=True, observers=watching, scheduler=scheduler).run()

@@ -9,9 +9,9 @@ from emulators.grading.grader import prepare_data
 from emulators.grading.suites import suite
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
-from emulators.runs.program import usual_devices, usual_type
+from emulators.runs.program import default_device_count, default_network_type
 from emulators.stdlib.output_capture import capture_output
-from emulators.trace.recording import encode_lines, line_of_event
+from emulators.trace.recording import encode_lines, event_to_line
 from emulators.why.tracer import Tracer
 from tests.framework.why.programs import config_of
 
@@ -156,7 +156,7 @@ def events(config, tracer=None):
         if tracer:
             tracer.watch(run.emulator)
         run.go()
-        return [encode_lines([line_of_event(event)]) for event in run.trace]
+        return [encode_lines([event_to_line(event)]) for event in run.trace]
 
 
 @pytest.mark.parametrize("code", CONSTRUCTS.values(), ids=CONSTRUCTS)
@@ -202,9 +202,14 @@ def test_hooks_change_no_run_of_a_reference_solution(lecture):
     course = current_course()
     prepare_data(lecture)
     algorithm = next(case.algorithm for case in suite(lecture) if not case.given)
-    config = RunConfig(lecture, algorithm, "sync", 3, 1, exercises=course.solution(lecture).parent)
+    config = RunConfig(
+        lecture, algorithm, "sync", 3, 1, exercises=course.solution_path(lecture).parent
+    )
     config = replace(
-        config, type=usual_type(config), devices=usual_devices(config), max_messages=60
+        config,
+        type=default_network_type(config),
+        devices=default_device_count(config),
+        max_messages=60,
     )
     tracer = Tracer(())
     tracer.limit = 5_000

@@ -7,7 +7,7 @@ from PyQt6.QtWidgets import QApplication, QMessageBox
 
 from emulators.cli.stepping.step_walk import Walk
 from emulators.runs.run import in_steps
-from emulators.runs.stepping.breakpoints import mark_named
+from emulators.runs.stepping.breakpoints import parse_mark_name
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 from tests.framework.window.walking import TALK, Heard, config, go_to, press, settled, wait
@@ -38,7 +38,7 @@ def test_what_one_can_do_is_shown_until_the_run_moves(opened):
 
 @pytest.mark.parametrize("text", ["violated", "failure", "Vote", "not message", "round 5", "a.b"])
 def test_a_condition_with_another_meaning_names_no_mark(text):
-    assert not mark_named(text)
+    assert not parse_mark_name(text)
 
 
 def test_window_and_terminal_stop_at_the_step_that_shows_a_role(opened, tmp_path):

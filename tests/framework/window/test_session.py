@@ -73,8 +73,8 @@ def test_selecting_an_event_selects_its_device_and_message(session):
 
 @pytest.fixture
 def impatient(monkeypatch):
-    monkeypatch.setattr(watchdog, "PATIENCE", 0.5)
-    monkeypatch.setattr(watchdog, "_LEAST_CPU", 0.1)
+    monkeypatch.setattr(watchdog, "STALL_TIMEOUT", 0.5)
+    monkeypatch.setattr(watchdog, "_MIN_CPU_SECONDS", 0.1)
 
 
 @pytest.mark.sampled(every=3)

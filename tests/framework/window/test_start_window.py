@@ -209,7 +209,7 @@ def test_nothing_of_a_window_is_left_for_the_end_of_python(app, tmp_path):
 @pytest.mark.parametrize("number", [*current_course()])
 def test_a_run_works_with_the_defaults_of_every_task(start, number, has_solution):
     course = current_course()
-    if has_solution and (solution := course.solution(number)).is_file():
+    if has_solution and (solution := course.solution_path(number)).is_file():
         start.set_folder(solution.parent)
     start.lectures.setCurrentRow([*course].index(number))
     start.seed.setText("1")
@@ -236,7 +236,7 @@ def test_the_algorithm_follows_the_task_as_soon_as_the_file_has_it(start, tmp_pa
 
 def test_a_number_of_devices_is_not_taken_along_to_another_lecture(own):
     own.devices.setValue(2)
-    own.set_folder(current_course().exercises)
+    own.set_folder(current_course().exercises_folder)
     own.lectures.setCurrentRow(8)
     assert "--devices" not in own.arguments()
     assert own.config().devices == 6
@@ -297,7 +297,7 @@ def test_the_timing_follows_the_algorithm_until_the_user_chooses_one(start):
 )
 def test_run_and_step_have_the_timing_of_the_text(start, monkeypatch, lecture, task, timing):
     monkeypatch.setattr("emulators.window.start.run_view.RunView.start", lambda view: None)
-    start.set_folder(current_course().solution(lecture).parent)
+    start.set_folder(current_course().solution_path(lecture).parent)
     start.lectures.setCurrentRow(lecture)
     start.choose_task(task)
     assert start.config().type == timing

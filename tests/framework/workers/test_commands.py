@@ -11,7 +11,10 @@ import pytest
 from tests.framework.commands import ROOT
 from tests.framework.workers.watching import children, state, until
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="reads /proc"),
+]
 MAIN = """
 import sys
 from emulators.processes import child_process

@@ -12,7 +12,7 @@ import pytest
 from emulators.base.usage_error import UsageError
 from emulators.workers.local import ElasticPool, LocalPool
 from emulators.workers.pool import InlinePool, ThreadPool, WorkerLost
-from emulators.workers.worker import this_worker
+from emulators.workers.worker import current_worker
 from tests.framework.workers.watching import state, until
 
 forking = pytest.mark.skipif(sys.platform != "linux", reason="only Linux forks")
@@ -20,7 +20,7 @@ forking = pytest.mark.skipif(sys.platform != "linux", reason="only Linux forks")
 
 def count_until_stopped():
     steps = 1
-    while this_worker().checkpoint():
+    while current_worker().checkpoint():
         steps += 1
         time.sleep(0.001)
     return steps
@@ -49,7 +49,7 @@ def forks():
 
 def test_jobs_are_taken_only_as_there_is_room():
     jobs = iter(range(-5, 0))
-    job, future = next(InlinePool().completed(abs, jobs))
+    job, future = next(InlinePool().run_unordered(abs, jobs))
     assert (job, future.result(), next(jobs)) == (-5, 5, -4)
 
 
@@ -59,8 +59,8 @@ def test_what_is_finished_at_ctrl_c_is_returned():
         raise KeyboardInterrupt
 
     pool = InlinePool()
-    pool.room = lambda: 2
-    done = pool.completed(abs, jobs())
+    pool.capacity = lambda: 2
+    done = pool.run_unordered(abs, jobs())
     assert next(done)[1].result() == 1
     with pytest.raises(KeyboardInterrupt):
         next(done)
@@ -78,7 +78,7 @@ def test_leaving_a_pool_of_threads_aborts_a_job_that_tries_again():
 
 def test_a_pool_of_one_leaves_the_work_to_its_caller():
     with ElasticPool(1, 0) as pool:
-        assert pool.room() == 0
+        assert pool.capacity() == 0
 
 
 @forking
@@ -131,6 +131,6 @@ def test_the_error_of_an_initializer_is_that_of_the_job():
 
 
 def test_a_worker_that_cannot_start_is_not_blamed_on_its_job(monkeypatch):
-    monkeypatch.setattr("emulators.start.bootstrap.CHILD", "import os; os._exit(9);")
+    monkeypatch.setattr("emulators.start.bootstrap.CHILD_PREAMBLE", "import os; os._exit(9);")
     with LocalPool(1) as pool, pytest.raises(UsageError, match="no process can be started"):
         pool.submit(abs, 1).result()

@@ -9,11 +9,11 @@ from typing import Any, NamedTuple
 
 from emulators.kernel.time_units import NEVER, ticks
 from emulators.picture.lookahead import result_so_far
-from emulators.runs.default_checks import with_promises
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.stepping.run_in_steps import config_of_branch
 from emulators.runs.stepping.stepper import Stepper
-from emulators.runs.verdict import Verdict, verdict_of
+from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.stdlib.output_capture import capture_output
 from tests.running import SOLUTIONS
 
@@ -31,7 +31,7 @@ class Played(NamedTuple):
         return self.stepper.emulator.devices
 
     @property
-    def verdict(self) -> Verdict:
+    def verdict(self) -> RunVerdict:
         config = config_of_branch(self.config, self.stepper)
         return verdict_of(result_so_far(config, self.stepper.emulator))
 
@@ -80,7 +80,7 @@ class Case(NamedTuple):
         """Return its run. A setting with the value `SCRATCH` gets that folder."""
         where = self.lecture, self.algorithm, self.type, self.devices, 1, self.exercises
         given = {name: str(scratch) for name, value in self.settings.items() if value == SCRATCH}
-        return with_promises(RunConfig(*where, settings={**self.settings, **given}))
+        return with_default_checks(RunConfig(*where, settings={**self.settings, **given}))
 
 
 @contextlib.contextmanager

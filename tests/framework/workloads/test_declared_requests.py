@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.check.judgement import BAD, UNDECIDED
-from emulators.course.catalog import LECTURES
-from emulators.course.workloads import workload_of
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.workloads import load_workload
 from emulators.runs.run import open_recording, save_recording
 from tests.framework.walking import events
 from tests.framework.workloads import lectures_0_to_12, lectures_13_to_20
@@ -13,9 +13,9 @@ from tests.framework.workloads.cases import played
 CASES = [*lectures_0_to_12.CASES, *lectures_13_to_20.CASES]
 
 
-@pytest.mark.parametrize("number", LECTURES)
+@pytest.mark.parametrize("number", BUILTIN_COURSE)
 def test_every_declared_request_has_a_case(number):
-    lecture = LECTURES[number]
+    lecture = BUILTIN_COURSE[number]
     tested = [
         case.config().workload().requests.get(name)
         for case in CASES
@@ -25,7 +25,7 @@ def test_every_declared_request_has_a_case(number):
     untested = {
         f"{algorithm} {name}"
         for algorithm in ("", *lecture.algorithms)
-        for name, request in workload_of(lecture.algorithm([algorithm])).requests.items()
+        for name, request in load_workload(lecture.algorithm([algorithm])).requests.items()
         if request not in tested
     }
     assert not untested

@@ -5,14 +5,14 @@ import pytest
 from emulators.base.usage_error import UsageError
 from emulators.check.judgement import BAD
 from emulators.grading.mutants import mutants
-from emulators.runs.default_checks import with_promises
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig
-from emulators.stdlib.loader import PROJECT
+from emulators.stdlib.loader import PROJECT_ROOT
 from tests.framework.workloads.cases import played
 from tests.framework.workloads.lectures_13_to_20 import logged, results
 from tests.running import SOLUTIONS
 
-OTHER_STYLES = PROJECT / "benchmarks" / "data" / "other_styles"
+OTHER_STYLES = PROJECT_ROOT / "benchmarks" / "data" / "other_styles"
 BANK, BUFFER, GAME = (13, "Bank", 5), (14, "BoundedBuffer", 3), (15, "ReplicationNetwork", 7)
 SANDERS, CALLS, COMMIT = (16, "Sanders", 4), (17, "ExactlyOnce", 3), (19, "TwoPhaseCommit", 3)
 RAFT, STORE = (18, "Replication", 4), (18, "Store", 5)
@@ -22,7 +22,7 @@ SET, REGISTER, DYNAMO = (20, "SetOnce", 2), (20, "RegisterOnce", 2), (20, "Dynam
 def play(algorithm, script, exercises=SOLUTIONS, **settings):
     lecture, name, devices = algorithm
     config = RunConfig(lecture, name, "async", devices, 1, exercises, settings=settings)
-    return played(with_promises(config), script)
+    return played(with_default_checks(config), script)
 
 
 def verdict_after(algorithm, script, exercises=SOLUTIONS):
@@ -115,7 +115,7 @@ def test_a_client_of_the_store_is_answered_after_its_restart():
 
 
 def test_a_live_bank_drops_its_script():
-    script = (PROJECT / "exercises" / "bank.txt").read_text(encoding="utf-8")
+    script = (PROJECT_ROOT / "exercises" / "bank.txt").read_text(encoding="utf-8")
     with play(BANK, "live; wait; request 0 snapshot; wait", SCRIPT=script) as run:
         assert logged(run) == ["snapshot 1 has 3000 in nodes and 0 in channels, together 3000"]
 

@@ -4,10 +4,10 @@ import warnings
 
 import pytest
 
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading.reports.equal_files import EqualFiles
 
-TEMPLATE = LECTURES.template(1).read_text("utf-8")
+TEMPLATE = BUILTIN_COURSE.template_path(1).read_text("utf-8")
 FIELDS = """
 @dataclass
 class Tally:

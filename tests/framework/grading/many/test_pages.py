@@ -21,7 +21,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Verdict
 from emulators.picture.packing import packed
-from emulators.start.file_locations import command_line
+from emulators.start.file_locations import format_command_line
 from tests.framework.commands import ROOT, command
 
 FIRST = Case("first", "The first holds.", print, "Gossip", points=2, hint="who begins?")
@@ -130,7 +130,7 @@ def test_a_hidden_case_has_no_command():
 @pytest.mark.parametrize("folder", [ROOT, sys.prefix, sys.base_prefix, tempfile.gettempdir()])
 def test_no_path_of_the_grader_is_in_the_page(folder):
     path = Path(folder, "lib", "x.py")
-    options = command_line(["--course", folder, "--gui"])
+    options = format_command_line(["--course", folder, "--gui"])
     said = f"in {folder}, {str(path)!r}, at submission/exercise1.py; {options}"
     verdict = replace(failed(FIRST, said, said), details=(said,))
     page = page_of(report_of(verdict), "mine.py")

@@ -8,7 +8,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.grading.batch.isolated_process import Job, judged
 from emulators.workers.cluster import ClusterPool
-from emulators.workers.pool import Purpose
+from emulators.workers.pool import ClusterErrorText
 from tests.framework.grading.many.attacking import entry
 
 
@@ -64,7 +64,7 @@ def test_a_worker_that_is_killed_costs_no_grade(cluster, expected):
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_cluster_that_has_lost_its_last_worker_says_so(cluster, monkeypatch, capsys):
-    monkeypatch.setattr("emulators.workers.cluster.PATIENCE", 1)
+    monkeypatch.setattr("emulators.workers.cluster.NO_WORKER_TIMEOUT", 1)
     records = judged(jobs(20), 1, cluster.scheduler_address)
     next(records)
     cluster.scale(0)
@@ -93,5 +93,5 @@ def test_a_result_that_dask_spoils_is_computed_again(cluster, tmp_path):
             raise TypeError("cannot unpack non-iterable Record object")
         return "done"
 
-    with ClusterPool(cluster.scheduler_address, Purpose()) as pool:
+    with ClusterPool(cluster.scheduler_address, ClusterErrorText()) as pool:
         assert pool.submit(spoilt_once, tmp_path / "mark").result() == "done"
