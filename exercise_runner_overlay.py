@@ -9,17 +9,17 @@ import sys
 if sys.flags.isolated or getattr(sys.flags, "safe_path", False):  # this folder is left out
     sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
-from emulators.start.bootstrap import ensure, library_first
+from emulators.bootstrap.dependencies import ensure, library_first
 
 if __name__ == "__main__":
     library_first()
 ensure()
 
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.file_locations import command
 from emulators.cli.options.course_option import course_of
 from emulators.cli.terminal.display_check import no_display, no_window
 from emulators.course.catalog import current_course
-from emulators.start.file_locations import command
 
 
 def main():

@@ -8,7 +8,7 @@ from pathlib import Path
 
 sys.path[0] = str(Path(__file__).resolve().parents[1])
 
-from emulators.start.bootstrap import ensure
+from emulators.bootstrap.dependencies import ensure
 
 ensure()
 

@@ -8,7 +8,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
-from emulators.start.bootstrap import ensure
+from emulators.bootstrap.dependencies import ensure
 
 ensure("test")
 

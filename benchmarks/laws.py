@@ -18,8 +18,8 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from benchmarks.measuring import report
-from emulators.experiments.curves import Array
 from emulators.experiments.fit import GrowthFit, fit_growth_rate
+from emulators.experiments.growth_curves import Array
 
 Cost = Callable[[int], float]
 Noise = Callable[[np.random.Generator, Array, float], Array]

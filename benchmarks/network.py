@@ -15,10 +15,10 @@ from benchmarks.measuring import Candidate, rates, report, table
 from benchmarks.throughput import Ping
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
-from emulators.network.scenario import Network
+from emulators.events.model import Trace
+from emulators.scenarios.network import Network
 from emulators.simulation.simulation import Simulation
 from emulators.SyncEmulator import SyncEmulator
-from emulators.trace.events import Trace
 
 MESSAGES = 40_000
 NETWORKS: dict[str, Network | None] = {

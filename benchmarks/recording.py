@@ -17,12 +17,12 @@ from pathlib import Path
 from benchmarks.measuring import Candidate, in_process, rates, report
 from benchmarks.throughput import Exchanger
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.events.model import Trace
+from emulators.events.recording import Recorder, RecordingHeader
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.simulation import Simulation
 from emulators.SyncEmulator import SyncEmulator
-from emulators.trace.events import Trace
-from emulators.trace.recording import Recorder, RecordingHeader
 
 EMULATORS: dict[str, type[Simulation]] = {"async": AsyncEmulator, "sync": SyncEmulator}
 DEVICES = 100

@@ -17,9 +17,9 @@ from benchmarks.measuring import in_process, report
 from benchmarks.throughput import Exchanger, Ping
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
+from emulators.events.model import Trace
 from emulators.simulation.simulation import Simulation
 from emulators.SyncEmulator import SyncEmulator
-from emulators.trace.events import Trace
 
 EMULATORS: dict[str, type[Simulation]] = {"sync": SyncEmulator, "async": AsyncEmulator}
 MANY = 100_000

@@ -24,10 +24,10 @@ from typing import NamedTuple
 
 from benchmarks.measuring import report
 from benchmarks.why import Wrong, planted
+from emulators.events.recording import Recorded
 from emulators.grading.grader import judged
 from emulators.grading.submission import Submission
 from emulators.grading.suites import lectures, suite
-from emulators.trace.recording import Recorded
 
 BAR = 40
 EACH = 3

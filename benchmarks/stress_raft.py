@@ -18,7 +18,7 @@ from emulators.base.input_limits import read_toml
 from emulators.course.declaration import NO_LECTURE
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
-from emulators.stress.finds import shrink_failure
+from emulators.stress.counterexamples import shrink_failure
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
 from emulators.stress.series import SeriesRunner

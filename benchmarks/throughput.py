@@ -18,12 +18,12 @@ from benchmarks.measuring import Candidate, rates, table
 from benchmarks.thread_carrier import ThreadCarrier
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
+from emulators.events.model import Trace
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler
 from emulators.MessageStub import MessageStub
 from emulators.simulation.simulation import Simulation
 from emulators.SyncEmulator import SyncEmulator
-from emulators.trace.events import Trace
 
 MESSAGES = 60_000
 NETWORKS: dict[str, tuple[type[Simulation], float | None]] = {

@@ -23,7 +23,7 @@ from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.verdict import verdict_of
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.output_capture import capture_output
 
 BAR = 1.2
 GOES = 3

@@ -6,7 +6,7 @@ from pathlib import Path
 DOCS = Path(__file__).resolve().parent
 sys.path[:1] = [str(DOCS.parent)]
 
-from emulators.start.bootstrap import ensure
+from emulators.bootstrap.dependencies import ensure
 
 ensure("test")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Any
 
-from emulators.kernel.this_thread import thread_state
+from emulators.kernel.thread_state import thread_state
 
 if TYPE_CHECKING:
     from emulators.kernel.scheduler import Scheduler

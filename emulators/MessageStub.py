@@ -15,7 +15,7 @@ from emulators.inspection.generated_messages import (
 from emulators.inspection.generated_messages import (
     complete_message_classes as complete_message_classes,  # noqa: PLC0414
 )
-from emulators.kernel.this_thread import is_replaying_first_release
+from emulators.kernel.thread_state import is_replaying_first_release
 
 _LONGEST = 60
 

@@ -23,13 +23,13 @@ the folder `lectures`.
 import sys
 
 if sys.version_info < (3, 10):  # noqa: UP036  (it is told so, whatever a script imports)
-    from emulators.start.bootstrap import ensure
+    from emulators.bootstrap.dependencies import ensure
 
     ensure()
 
+from emulators.bootstrap.version import __version__ as __version__
 from emulators.compat import import_hook as import_hook
 from emulators.simulation import notebook_hook
-from emulators.start.version import __version__ as __version__
 
 TYPE_CHECKING = False  # `typing` takes a while to import
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
 
 def _record_for_notebook(run: "EmulatorStub") -> None:
-    from emulators.page.notebook_cell import record_for_notebook
+    from emulators.export.notebook_cell import record_for_notebook
     from emulators.simulation.simulation import Simulation
 
     assert isinstance(run, Simulation)
@@ -45,7 +45,7 @@ def _record_for_notebook(run: "EmulatorStub") -> None:
 
 
 def _notebook_html(run: "EmulatorStub") -> str:
-    from emulators.page.notebook_cell import notebook_html
+    from emulators.export.notebook_cell import notebook_html
     from emulators.simulation.simulation import Simulation
 
     assert isinstance(run, Simulation)

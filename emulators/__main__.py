@@ -7,8 +7,8 @@ emulators/cli/main.py.
 import _signal  # `signal` itself takes a while to import
 import sys
 
-from emulators.start.bootstrap import ensure, library_first
-from emulators.start.hashing import fix_hashes
+from emulators.bootstrap.dependencies import ensure, library_first
+from emulators.bootstrap.hashing import fix_hashes
 
 _WITHOUT_PACKAGES = {"--list", "--help", "-h", "--version"}
 
@@ -33,9 +33,9 @@ def main(arguments=None):  # type: (list[str] | None) -> int
 def run_file(path):  # type: (str) -> int
     """Run the algorithm of an exercise file that was started by itself; return the status."""
     ensure("run")
+    from emulators.bootstrap.file_locations import command
+    from emulators.bootstrap.hashing import fix_hashes
     from emulators.cli.options.suggestions import suggestion
-    from emulators.start.file_locations import command
-    from emulators.start.hashing import fix_hashes
 
     fix_hashes()
     options = suggestion(path, ()).split()

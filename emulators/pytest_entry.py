@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import pytest
 
-from emulators.start.required_packages import ALL_PACKAGES, missing_requirements
+from emulators.bootstrap.required_packages import ALL_PACKAGES, missing_requirements
 
 _OLDEST_PYTEST = (8, 3)
 
@@ -22,7 +22,7 @@ def register(plugins: pytest.PytestPluginManager) -> None:
     """
     is_old = getattr(pytest, "version_tuple", ()) < _OLDEST_PYTEST
     if needed := [*missing_requirements("run"), *[ALL_PACKAGES["pytest"][0]] * is_old]:
-        from emulators.start.virtualenv import advice_for_pytest
+        from emulators.bootstrap.virtualenv import advice_for_pytest
 
         raise pytest.UsageError(advice_for_pytest(needed))
     from emulators.grading import pytest_plugin

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from emulators.base.usage_error import decode_text
-from emulators.start.file_locations import PROVIDED_COURSE_DIR
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from ex9data.unpack import BOOKS, PROJECT, BooksError, ensure_books
 
 

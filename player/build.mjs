@@ -26,7 +26,7 @@ if (process.argv.includes("--tests")) {
   for (const name of readdirSync(`${here}src`).sort()) digest.update(source(name));
   const page = source("page.html").replace("STYLE", () => style.outputFiles[0].text.trim())
     .replace("SCRIPT", () => script.outputFiles[0].text.trim().replaceAll("</script", "<\\/script"));
-  const target = `${here}../emulators/page/player.html`;
+  const target = `${here}../emulators/export/player.html`;
   writeFileSync(target, `${page.trimEnd()}\n<!-- built from player/src: ${digest.digest("hex").slice(0, 16)} -->\n`);
   console.log(`${target}: ${(page.length / 1000).toFixed(0)} kB`);
 }

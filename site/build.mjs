@@ -12,7 +12,7 @@ if (process.argv.includes("--tests")) {
   await build({ entryPoints: tests.map((name) => `${here}tests/${name}`), outdir: `${here}build`, bundle: true,
     platform: "node", format: "esm", outExtension: { ".js": ".mjs" }, external: ["playwright-core", "axe-core"] });
 } else {
-  const target = `${here}../emulators/page/site/`;
+  const target = `${here}../emulators/export/site/`;
   const classic = { format: "iife", define: { "import.meta.url": "location.href" } };
   const bundles = await Promise.all([
     { entryPoints: { site: `${source}main.ts` }, splitting: true },

@@ -14,7 +14,7 @@ sys.dont_write_bytecode = False  # hundreds of processes would each compile the 
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 os.environ.setdefault("TEACHING_FRAMEWORK_SEEDS", "suite")  # a run without --seed repeats, too
 
-from emulators.start.bootstrap import ensure
+from emulators.bootstrap.dependencies import ensure
 
 ensure("test")
 

@@ -10,10 +10,10 @@ from types import ModuleType
 from typing import Any
 
 from emulators.base.errors import Failure
-from emulators.check.property import Violation
 from emulators.Device import Device
+from emulators.events.model import Trace
+from emulators.properties.property import Violation
 from emulators.runs.run import EXERCISES, RunConfig, prepared
-from emulators.trace.events import Trace
 
 SOLUTIONS = Path(__file__).resolve().parent / "solutions"
 

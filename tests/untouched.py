@@ -62,13 +62,13 @@ def skip_changed() -> None:
 
 def list_templates(course: Path) -> bool:
     """Write down the templates of a course; return whether any of them has changed."""
-    from emulators.course.given_files import (
+    from emulators.course.manifest import (
         Manifest,
         content_digest,
         encode_manifest,
         make_manifest_entry,
     )
-    from emulators.course.given_templates import TEMPLATE_MANIFEST
+    from emulators.course.provided_templates import TEMPLATE_MANIFEST
 
     texts = {f"exercises/{file.name}": file.read_bytes() for file in course.glob("exercises/*.py")}
     known = (

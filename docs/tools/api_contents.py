@@ -22,9 +22,9 @@ TITLES = {
 RELATED = {
     "students": "Medium.Timer",
     "scripts": """runs.stepping.stepper.Stepper simulation.stepping_emulator.SteppingEmulator
-        trace.statistics.Statistics base.errors.Failure why.answer.Why
+        events.statistics.Statistics base.errors.Failure explanation.answer.Why
         kernel.drifting_clock.DriftingClock""",
-    "lectures": "check.violation.Violation",
+    "lectures": "properties.violation.Violation",
     "suites": "grading.stories.stage.Rule",
 }
 """Types that users work with, but that the entry module does not export."""

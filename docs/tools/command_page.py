@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from unittest import mock
 
 from docs.tools.markdown import document, prose, table
-from emulators.cli.commands.table import all_commands
+from emulators.cli.handlers.command_table import all_commands
 from emulators.cli.main import main
 from emulators.cli.options.parser import Parser
 from emulators.grading.pytest_hooks.options import OPTIONS

@@ -7,8 +7,8 @@ import re
 
 from sphinx.application import Sphinx
 
+from emulators.bootstrap.version import __version__
 from emulators.course.manual import PERMANENT_FORWARDING_PAGES
-from emulators.start.version import __version__
 
 project = html_title = "Exercise Runner"
 version = release = __version__

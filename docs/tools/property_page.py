@@ -7,9 +7,9 @@ from inspect import cleandoc
 from textwrap import indent
 
 from docs.tools.markdown import document, prose
-from emulators.check.factories import GENERAL_PROPERTIES, PropertyFactory
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.property_registry import load_declared_properties
+from emulators.properties.factories import GENERAL_PROPERTIES, PropertyFactory
 
 _INTRODUCTION = """\
 These are the names that [`--check`](../how-to/properties.md) accepts. `=N` marks a property

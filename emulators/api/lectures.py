@@ -27,9 +27,6 @@ if TYPE_CHECKING:
     from emulators.base.cannot_tell import CannotTell, Missing
     from emulators.base.errors import StudentError
     from emulators.base.usage_error import UsageError
-    from emulators.check.factories import Declared, PropertyFactory, configured
-    from emulators.check.property import Property, frozen, when_quiet
-    from emulators.check.sharing import SharingProperty
     from emulators.course.declaration import (
         Algorithm,
         Assumptions,
@@ -42,17 +39,20 @@ if TYPE_CHECKING:
         Score,
     )
     from emulators.course.earlier_templates import EarlierTemplates
+    from emulators.events.causality import happened_before
+    from emulators.events.model import Envelope, Event
     from emulators.inspection.legacy_syntax import index_for
-    from emulators.inspection.readers import attribute, index_of, parts, required, table
+    from emulators.inspection.tolerant_readers import attribute, index_of, parts, required, table
     from emulators.kernel.time_units import ROUND, Limits, seconds, ticks
-    from emulators.network.byzantine import Liar
-    from emulators.network.corners import Corner
-    from emulators.network.scenario import Network
-    from emulators.network.workload import ClientRequest, Workload
-    from emulators.simulation.given_code import draw, observe
+    from emulators.properties.factories import Declared, PropertyFactory, configured
+    from emulators.properties.property import Property, frozen, when_quiet
+    from emulators.properties.sharing import SharingProperty
+    from emulators.scenarios.byzantine import Liar
+    from emulators.scenarios.corners import Corner
+    from emulators.scenarios.network import Network
+    from emulators.scenarios.workload import ClientRequest, Workload
+    from emulators.simulation.provided_code_api import draw, observe
     from emulators.simulation.run_view import RunView
-    from emulators.trace.causality import happened_before
-    from emulators.trace.events import Envelope, Event
 else:
     __getattr__, __dir__ = lazy_exports()
 

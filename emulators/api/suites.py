@@ -13,6 +13,7 @@ from emulators.api.lazy_exports import lazy_exports
 if TYPE_CHECKING:
     from emulators.api.namespaces import byzantine
     from emulators.explore.fault_model import Faults
+    from emulators.grading.background_work import WorkBeside
     from emulators.grading.graded_run import Answer, GradedRun, Judgement, graded_run, result_in
     from emulators.grading.outcome import (
         CouldNotRun,
@@ -25,7 +26,6 @@ if TYPE_CHECKING:
     from emulators.grading.stories.stage import Stage
     from emulators.grading.submission import Submission
     from emulators.grading.suites import case
-    from emulators.grading.work_beside import WorkBeside
     from emulators.pytest_entry import register
     from emulators.requests import uses_request
     from emulators.simulation.faults.adversary import Adversary

@@ -25,7 +25,7 @@ from emulators.base.errors import (
     is_library_file,
     location_of_error,
 )
-from emulators.start.file_locations import PACKAGE_DIR
+from emulators.bootstrap.file_locations import PACKAGE_DIR
 
 FRAMEWORK_BUG = "a bug in the framework, not in your program"
 REPORT_BUG_HINT = "please report it, with the command that you ran"
@@ -34,11 +34,11 @@ OLD_RELEASE_BUG_HINT = (
 )
 """Hint of an exception that is raised only because a recording holds it."""
 
-_PROGRAMS = ("monitor/", "network/byzantine.py")
+_PROGRAMS = ("monitor/", "scenarios/byzantine.py")
 """Parts of the framework that run as devices, as a student's code does."""
 _CHECKS_ITS_CALLERS = (
     *("Device.py", "inspection/legacy_syntax.py", "Medium.py", "MessageStub.py", "operations.py"),
-    *("requests.py", "todo.py", "grading/batch/access_rules.py", "start/", "stdlib/"),
+    *("requests.py", "todo.py", "grading/batch/access_rules.py", "bootstrap/", "stand_ins/"),
 )
 """Parts that raise Python's own exceptions on purpose, when a program does something wrong."""
 _ENTRANCES = ("Device.py", "Medium.py", "simulation/port.py")

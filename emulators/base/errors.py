@@ -13,16 +13,16 @@ from pathlib import Path
 from types import CodeType, FrameType, TracebackType
 from typing import Any
 
-from emulators.base.remembered import cached_while_files_unchanged
+from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.usage_error import UsageError as UsageError  # noqa: PLC0414  (a published name)
-from emulators.start.course_folders import declaration_folders
-from emulators.start.file_locations import (
+from emulators.bootstrap.course_folders import declaration_folders
+from emulators.bootstrap.file_locations import (
     BUNDLED_COURSE_DIR,
     IN_BROWSER,
     PACKAGE_DIR,
     SCRIPT_BY_TEMP_FILE,
 )
-from emulators.start.required_packages import AUTO_INSTALLED_PACKAGES
+from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
 
 _OWN = PACKAGE_DIR + os.sep
 _LIBRARY = os.path.dirname(os.path.abspath(linecache.__file__)) + os.sep
@@ -388,7 +388,7 @@ def explain_missing_package(error: BaseException) -> str:
             f"there is no module {name!r} in the browser. try: check its spelling, or do without "
             "it: the browser has only the framework and most of Python's standard library"
         )
-    from emulators.start.virtualenv import format_pip_command, relative_to_cwd
+    from emulators.bootstrap.virtualenv import format_pip_command, relative_to_cwd
 
     return (
         f"there is no package {name!r} in {relative_to_cwd(Path(sys.prefix))}, where this runs. try: "

@@ -10,7 +10,7 @@ import sys
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from emulators.start.file_locations import IS_INSTALLED, command
+from emulators.bootstrap.file_locations import IS_INSTALLED, command
 
 if TYPE_CHECKING:
     from pathlib import Path

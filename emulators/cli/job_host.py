@@ -5,10 +5,10 @@ from __future__ import annotations
 import atexit
 
 from emulators.base.usage_error import UsageError
+from emulators.checklists.job import Concluded, Explanation, Finished, Job
+from emulators.checklists.verdicts import ending_of, refusal, verdict_from
 from emulators.cli.host import Host
 from emulators.commands.result import CommandResult
-from emulators.feedback.job import Concluded, Explanation, Finished, Job
-from emulators.feedback.verdicts import ending_of, refusal, verdict_from
 
 
 class JobHost(Host):

@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UnknownArgument, UsageError
-from emulators.cli.commands.table import COMMANDS, all_commands
+from emulators.bootstrap.file_locations import JOB_VARIABLE, PROGRAM_NAME, command
+from emulators.cli.handlers.command_table import COMMANDS, all_commands
 from emulators.cli.host import Host
 from emulators.cli.options.course_option import course_of
 from emulators.course.catalog import current_course
-from emulators.start.file_locations import JOB_VARIABLE, PROGRAM_NAME, command
 
 if TYPE_CHECKING:
     from argparse import Namespace
@@ -69,7 +69,7 @@ def status_of(result: CommandResult | int) -> int:
 
 def _explain(error: Exception) -> int:
     """Say what an unexpected exception means, and return the exit status."""
-    from emulators.start.obstacles import explain_unloadable_package
+    from emulators.bootstrap.install_problems import explain_unloadable_package
 
     if isinstance(error, OSError) and error.errno in _OF_THE_MACHINE:
         where = f" {error.filename}" if error.filename else " the output"
@@ -161,7 +161,7 @@ def perform(
         except (UsageError, OSError, MemoryError):
             raise
         except Exception as error:
-            from emulators.course.mistakes import describe_course_error
+            from emulators.course.course_errors import describe_course_error
 
             if mistake := describe_course_error(error):
                 raise UsageError(mistake) from None
@@ -184,13 +184,13 @@ def _command(
         raise _unknown(name, host)
     home, _, inner = described.home.partition(":")
     found = _module_of(
-        f"emulators.cli.commands.{home}" if name in COMMANDS else home, is_own_process
+        f"emulators.cli.handlers.{home}" if name in COMMANDS else home, is_own_process
     )
     if name not in COMMANDS:
         found = getattr(found, inner or "main")
         if not isinstance(found, type):  # a function, which may use the terminal in any way
             return int(found(words) or 0)
-        from emulators.cli.commands.of_lecture import OfLecture
+        from emulators.cli.handlers.lecture_command import OfLecture
 
         found = OfLecture(found, name)
     with _working():
@@ -212,8 +212,8 @@ def _read(
 @contextlib.contextmanager
 def _working() -> Iterator[None]:
     """Context manager: show that a command is alive, and end it if student code is stuck."""
+    from emulators.bootstrap.progress import Progress
     from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
-    from emulators.start.progress import Progress
 
     with on_stuck_code(print_stuck_code), Progress("Working"):
         yield
@@ -236,7 +236,7 @@ def _commands_with(option: str) -> list[str]:
     if option in run_options.parser()._option_string_actions:
         return ["run"]
     try:
-        from emulators.cli.commands import explore, grade, stress, sweep
+        from emulators.cli.handlers import explore, grade, stress, sweep
     except ImportError:  # their packages are not installed yet
         return []
     homes = {"grade": grade, "explore": explore, "stress": stress, "sweep": sweep}
@@ -247,7 +247,7 @@ def _run(
     given: list[str], host: Host, more: Mapping[str, Any], is_own_process: bool
 ) -> CommandResult | int:
     """Print a list, for which no package has to be installed, or run an algorithm."""
-    from emulators.cli.commands import listing
+    from emulators.cli.handlers import listing
 
     match given:  # the usual lists need no parser, which takes longer than they do
         case ["--list"]:
@@ -262,14 +262,14 @@ def _run(
     if listing.print_if_asked(options):
         return 0
     with _working():
-        module = _module_of("emulators.cli.commands.run", is_own_process)
+        module = _module_of("emulators.cli.handlers.run", is_own_process)
         result: CommandResult | int = module.show(options)
     return result
 
 
 def _show_the_way(host: Host) -> int:
     """Print examples to begin with, and a line for each command; return exit status 0."""
-    from emulators.commands.hints import first_runs
+    from emulators.commands.example_commands import first_runs
 
     first, task = first_runs()
     ways = {

@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from emulators.picture.story import Story
-from emulators.start.bootstrap import ensure
+from emulators.bootstrap.dependencies import ensure
+from emulators.visualization.story import Story
 
 
 def prepare_painting() -> None:

@@ -11,6 +11,7 @@ from typing import TypeVar
 
 from emulators.base.errors import UsageError, replace_unprintable
 from emulators.base.usage_error import warn
+from emulators.bootstrap.file_locations import format_command_line
 from emulators.commands.grade_request import ClassRequest
 from emulators.course.catalog import current_course
 from emulators.grading.downloads.download import read_download
@@ -21,13 +22,12 @@ from emulators.grading.gradebook.decisions import (
     not_one,
     read_decisions,
 )
-from emulators.grading.gradebook.places import places
+from emulators.grading.gradebook.paths import places
 from emulators.grading.gradebook.table import check_gradebook, is_workbook
 from emulators.grading.gradebook.written_files import WrittenFiles, copies_of
 from emulators.grading.sheets import Sheet, check_feedback, read_sheet
 from emulators.grading.sheets.filling import usual_targets
 from emulators.grading.suites import suite
-from emulators.start.file_locations import format_command_line
 
 Value = TypeVar("Value")
 

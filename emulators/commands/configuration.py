@@ -11,21 +11,21 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.errors import UsageError, display_path
 from emulators.base.input_limits import read_text
 from emulators.base.usage_error import warn
-from emulators.commands.hints import first_runs, options_that_run
+from emulators.bootstrap.file_locations import command
+from emulators.commands.example_commands import first_runs, options_that_run
 from emulators.commands.request import ProgramRequest
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE
-from emulators.network.scenario import Network, network_from_options, to_network
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions, RunOptions
 from emulators.runs.config import RunConfig, exercise_file, program_digest
 from emulators.runs.program import default_device_count, default_network_type
 from emulators.runs.recording_header import config_of
 from emulators.runs.unsuitable_runs import describe_missing_rounds, describe_role_only
-from emulators.start.file_locations import command
+from emulators.scenarios.network import Network, network_from_options, to_network
 
 if TYPE_CHECKING:
-    from emulators.trace.recording import Recorded
+    from emulators.events.recording import Recorded
 
 
 _AS_THEY_ARE = ("lecture", "algorithm", "type", "devices", "seed", "settings")
@@ -87,7 +87,7 @@ def config_for(
     config = config if "devices" in given else replace(config, devices=default_device_count(config))
     if not config.mix:
         return config
-    from emulators.runs.mixed_runs import resolve_mix, undeclared_edge_cases
+    from emulators.runs.edge_cases import resolve_mix, undeclared_edge_cases
 
     config = resolve_mix(config, may_resize="devices" not in given)
     for name in undeclared_edge_cases(config):

@@ -8,20 +8,20 @@ from itertools import zip_longest
 from pathlib import Path
 
 from emulators.base.files import temporary_folder
-from emulators.check.judgement import BAD, GOOD
+from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.result import CommandResult
 from emulators.commands.run import RunListener, go
 from emulators.commands.run_request import RunRequest
+from emulators.events.recording import Recorded, RecordingLine
 from emulators.kernel.decisions import draw_seed
+from emulators.properties.property_verdict import BAD, GOOD
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.runs.program import validate_config
 from emulators.runs.replay import describe_recorded_event
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
-from emulators.start.progress import Progress
-from emulators.stdlib.output_capture import capture_output
-from emulators.trace.recording import Recorded, RecordingLine
+from emulators.stand_ins.output_capture import capture_output
 
 
 def check_determinism(request: RunRequest, listener: RunListener) -> CommandResult:

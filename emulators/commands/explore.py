@@ -12,8 +12,9 @@ from typing import Any
 from emulators.base import input_limits
 from emulators.base.errors import SourceLocation
 from emulators.base.usage_error import UsageError, closest_match
+from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import config_for, prepare_data
-from emulators.commands.hints import used_up
+from emulators.commands.example_commands import used_up
 from emulators.commands.listener import Listener
 from emulators.commands.request import ProgramRequest
 from emulators.commands.result import CommandResult, RecordedRun
@@ -32,9 +33,9 @@ from emulators.explore.counterexample.schedule_notation import parse_schedule
 from emulators.explore.counterexample.shrink import find_preventing_delay
 from emulators.explore.fault_model import Faults, with_byzantine_devices
 from emulators.explore.monitors.property_monitors import Predicate
-from emulators.explore.promises import with_promised_checks
+from emulators.explore.promised_checks import with_promised_checks
+from emulators.explore.run_search import run_search
 from emulators.explore.search_options import GRAPH_CHECKS, STRATEGIES, SearchOptions, split_checks
-from emulators.explore.whole_answer import run_search
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.runs.config import NO_CHECKS, RunConfig
@@ -48,7 +49,6 @@ from emulators.runs.stuck_code import (
 )
 from emulators.simulation.memory import install_psutil
 from emulators.simulation.timing.untimed import Bounds
-from emulators.start.progress import Progress
 
 _OF_A_SEARCH = ("budget", "strategy", "depth", "states")
 """The options that mean nothing for a single schedule."""

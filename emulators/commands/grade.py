@@ -11,7 +11,9 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.usage_error import UsageError, missing_folder_error, warn
-from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.bootstrap.course_folders import defines_lectures
+from emulators.bootstrap.file_locations import COURSE_VARIABLE, PROVIDED_COURSE_DIR
+from emulators.bootstrap.progress import Progress
 from emulators.commands.grade_request import GradeRequest
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, RecordedRun, Row, Table
@@ -26,11 +28,9 @@ from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, check_imports, names_for, suite
 from emulators.grading.verdict import Verdict
+from emulators.properties.property_verdict import BAD, GOOD, OPEN
 from emulators.runs.signal_handlers import handle_signals, suspend_process
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
-from emulators.start.course_folders import defines_lectures
-from emulators.start.file_locations import COURSE_VARIABLE, PROVIDED_COURSE_DIR
-from emulators.start.progress import Progress
 
 _TONES = {Outcome.PASSED: GOOD, Outcome.FAILED: BAD, Outcome.COULD_NOT_RUN: BAD}
 

@@ -9,7 +9,8 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, write_text
-from emulators.check.judgement import GOOD, OPEN
+from emulators.bootstrap.progress import Progress, with_progress
+from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
 from emulators.commands.class_input import ClassInput
 from emulators.commands.class_output import summary_of, tell_of_copies, write_output
 from emulators.commands.grade_request import ClassRequest
@@ -28,8 +29,7 @@ from emulators.grading.grades import Grade
 from emulators.grading.reports.class_page import Overview
 from emulators.grading.reports.html_page import for_student
 from emulators.processes.child_process import available_cores
-from emulators.start.progress import Progress, with_progress
-from emulators.start.required_packages import AUTO_INSTALLED_PACKAGES
+from emulators.properties.property_verdict import GOOD, OPEN
 
 
 class ClassResult(CommandResult):
@@ -210,7 +210,7 @@ def prepare(entries: Iterable[Entry], tell: Callable[[str], object] = print) -> 
 def _install_for(entry: Entry) -> None:
     """Install the packages that a submission imports, since it cannot do so in isolation."""
     for module in entry.imports.intersection(AUTO_INSTALLED_PACKAGES):
-        find_spec(module)  # installs it: emulators/start/bootstrap.py
+        find_spec(module)  # installs it: emulators/bootstrap/dependencies.py
 
 
 def _changed(job: Job) -> Record:

@@ -13,7 +13,7 @@ from emulators.commands.run_request import RECORD
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE
 from emulators.course.earlier_templates import ORIGINAL, TEMPLATE_KINDS
-from emulators.course.template_choice import has_original_template
+from emulators.course.template_detection import has_original_template
 from emulators.grading.batch.sandbox import Limits
 from emulators.grading.suites import known_suites
 from emulators.options import values

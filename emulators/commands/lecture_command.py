@@ -15,7 +15,7 @@ from emulators.commands.run_result import RunResult
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.program import load, validate_config
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.output_capture import capture_output
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)

@@ -9,12 +9,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from emulators.base.usage_error import UsageError, warn
+from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import using_course
 from emulators.options import values
 from emulators.options.declaration import PathOption, option, options_of
 from emulators.options.run_options import PROGRAM_GROUP, RunOptions
 from emulators.options.values import BadValue
-from emulators.start.file_locations import command
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -125,7 +125,7 @@ class ProgramRequest(Request, RunOptions):
         """Return the request with the lecture that its `file` belongs to, unless it names one."""
         if self.lecture is not None or self.file is None:
             return self
-        from emulators.commands.lecture_of_file import lecture_of_file  # slow to import
+        from emulators.commands.lecture_detection import lecture_of_file  # slow to import
 
         return replace(self, lecture=lecture_of_file(Path(self.file)))
 

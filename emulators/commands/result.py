@@ -7,12 +7,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.errors import SourceLocation
-from emulators.check.judgement import BAD, GOOD
 from emulators.commands.request import Request
+from emulators.properties.property_verdict import BAD, GOOD
 
 if TYPE_CHECKING:
     from emulators.course.declaration import Score
-    from emulators.why.answer import Why
+    from emulators.explanation.answer import Why
 
 
 class Row(NamedTuple):
@@ -125,7 +125,7 @@ class CommandResult:
 
     def _repr_html_(self) -> str:
         """Return it for a notebook: the page that plays its run, or else its text."""
-        from emulators.page.notebook_cell import result_html
+        from emulators.export.notebook_cell import result_html
 
         if self.recorded is None:
             return result_html(str(self))

@@ -10,13 +10,16 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.usage_error import UsageError
-from emulators.check.guard import raise_first_mistake
+from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE, command
+from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.listener import Listener
 from emulators.commands.result import RecordedRun
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
+from emulators.events.text_output import ConsolePrinter, LogFileWriter
 from emulators.kernel.time_units import seconds
+from emulators.properties.guard import raise_first_mistake
 from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, REAL_PROCESS_TYPES, RunConfig
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.prepared_run import Result, Run, prepared
@@ -28,18 +31,15 @@ from emulators.runs.recording_reader import (
 )
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals, interruptible
 from emulators.runs.stuck_code import finish_if_stuck, on_stuck_code, print_stuck_code
-from emulators.start.file_locations import SCRIPT_BY_TEMP_FILE, command
-from emulators.start.progress import Progress
-from emulators.trace.console_and_log_files import ConsolePrinter, LogFileWriter
 
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from emulators.check.violation import Violation
+    from emulators.events.recording import Recorded
+    from emulators.explanation.answer import Why
+    from emulators.properties.violation import Violation
     from emulators.runs.run_in_processes import LocalDevice, RealRun
-    from emulators.stdlib.loader import ProgramCode
-    from emulators.trace.recording import Recorded
-    from emulators.why.answer import Why
+    from emulators.stand_ins.loader import ProgramCode
 
 
 class RunListener(Listener):
@@ -107,7 +107,7 @@ def _explained(
     request: RunRequest, config: RunConfig, violation: Violation, program: ProgramCode | None = None
 ) -> Why:
     """Repeat a run, and return the chain of one of its violations."""
-    from emulators.why.questions import explain
+    from emulators.explanation.queries import explain
 
     simulated = replace(config, type="async") if config.type in REAL_PROCESS_TYPES else config
     with request.in_course(), Progress("Tracing the run"):

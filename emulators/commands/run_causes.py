@@ -6,13 +6,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures, listed
-from emulators.check.describe_violations import format_violation
-from emulators.check.violation import Violation
+from emulators.events.model import Event
+from emulators.explanation.answer import Why
+from emulators.explanation.reporting import has_chain, indented, marked_lines
+from emulators.properties.describe_violations import format_violation
+from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import RunVerdict, is_deadlock, untouched_parts
-from emulators.trace.events import Event
-from emulators.why.answer import Why
-from emulators.why.reporting import has_chain, indented, marked_lines
 
 _MOST_TRACED = 3
 """Violations of one run that are traced: each repeats it."""

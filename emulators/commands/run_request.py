@@ -35,8 +35,8 @@ def _object(value: object) -> object:
 
 def _property(value: Any) -> object:
     """Return a property for one that is given as an object, a class, or a function of devices."""
-    from emulators.check.factories import factory_of
-    from emulators.check.property import Property
+    from emulators.properties.factories import factory_of
+    from emulators.properties.property import Property
 
     if isinstance(value, str):
         raise BadValue(f"pass a name as checks=[{value!r}]")

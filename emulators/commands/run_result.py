@@ -7,22 +7,22 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Failure, devices, format_grouped_failures
-from emulators.check.describe_violations import format_verdicts, verdict_as_dict
-from emulators.check.judgement import PropertyVerdict
-from emulators.check.violation import Violation
 from emulators.commands.result import CommandResult
 from emulators.course.declaration import NO_LECTURE, Score
+from emulators.events.statistics import Statistics
+from emulators.properties.describe_violations import format_verdicts, verdict_as_dict
+from emulators.properties.property_verdict import PropertyVerdict
+from emulators.properties.violation import Violation
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import REAL_PROCESS_TYPES
+from emulators.runs.device_results import capture_results, mark_byzantine_lines
 from emulators.runs.prepared_run import Result
-from emulators.runs.results import capture_results, mark_byzantine_lines
 from emulators.runs.verdict import RunVerdict, is_deadlock, verdict_of
 from emulators.simulation.deadlock import explain_standstill
-from emulators.trace.statistics import Statistics
 
 if TYPE_CHECKING:  # a run that passes needs neither
     from emulators.commands.run_causes import Cause
-    from emulators.why.answer import Why
+    from emulators.explanation.answer import Why
 
 _MANY = 90
 """Messages of a device that receives next to nothing, from which on it sends without end."""
@@ -197,7 +197,7 @@ class RunResult(CommandResult):
         }
 
     def _why_as_dict(self) -> dict[str, Any]:
-        from emulators.why.reporting import as_shown
+        from emulators.explanation.reporting import as_shown
 
         return as_shown(self.why, self.failures[0].place if self.failures else None).as_dict()
 

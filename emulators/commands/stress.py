@@ -10,35 +10,35 @@ from typing import Any
 
 from emulators.base.errors import SourceLocation
 from emulators.base.usage_error import UsageError, warn
-from emulators.check.judgement import BAD, OPEN
+from emulators.bootstrap.file_locations import command
+from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import config_for, prepare_data
-from emulators.commands.hints import used_up
+from emulators.commands.example_commands import used_up
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.stress_request import StressRequest
-from emulators.network.fault_kinds import MODEL_FAULTS
+from emulators.explanation.answer import Why
 from emulators.processes.child_process import available_cores
+from emulators.properties.property_verdict import BAD, OPEN
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.runs.recording_reader import read_recording, with_recorded_decisions
 from emulators.runs.replay_hint import replay_hint_lines
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals, suspend_process
 from emulators.runs.stuck_code import on_stuck_code
-from emulators.start.file_locations import command
-from emulators.start.progress import Progress
-from emulators.stress import answer as words
+from emulators.scenarios.fault_kinds import MODEL_FAULTS
+from emulators.stress import report as words
 from emulators.stress import search
-from emulators.stress.finds import (
+from emulators.stress.counterexamples import (
     StressCounterexample,
     shrink_failure,
     shrink_run,
     truncate_at_repetition,
 )
 from emulators.stress.model import models_of
+from emulators.stress.narrative import RunNarrative, narrate_run, record_to_file
 from emulators.stress.search import StressOutcome
 from emulators.stress.series import SeriesRunner
-from emulators.stress.story import RunNarrative, narrate_run, record_to_file
-from emulators.why.answer import Why
 
 _SHRINKING = "Shrinking the counterexample"
 _STATUSES = {words.NOT_BROKEN: 0, words.BROKEN: 1, words.UNKNOWN: 3}

@@ -12,11 +12,11 @@ from emulators.base.files import AtomicWriter
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import OUTPUT, record_of_find
-from emulators.network.fault_kinds import MODEL_FAULTS
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.options.values import BadValue
 from emulators.runs.prepared_run import open_recording_for_writing
+from emulators.scenarios.fault_kinds import MODEL_FAULTS
 
 _BUDGET = 30.0
 

@@ -7,23 +7,23 @@ from typing import Any, NoReturn
 
 from emulators.base import input_limits
 from emulators.base.usage_error import warn
-from emulators.check.judgement import BAD, OPEN
+from emulators.bootstrap.dependencies import install_group
+from emulators.bootstrap.file_locations import IN_BROWSER
+from emulators.bootstrap.required_packages import SetupError
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, Row, Table
 from emulators.commands.run_request import RunRequest
 from emulators.commands.sweep_plan import plan_for
 from emulators.commands.sweep_request import SweepRequest
 from emulators.experiments import report
-from emulators.experiments.conduct import ExecutionOptions, run_experiment
+from emulators.experiments.execution import ExecutionOptions, run_experiment
 from emulators.experiments.experiment import Experiment, ensure_matplotlib
 from emulators.experiments.findings import needs_fit
 from emulators.experiments.plan import ExperimentPlan, distinct
 from emulators.experiments.results import BadRun, ExperimentResults
+from emulators.properties.property_verdict import BAD, OPEN
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
-from emulators.start.bootstrap import install_group
-from emulators.start.file_locations import IN_BROWSER
-from emulators.start.required_packages import SetupError
 
 
 class SweepResult(Experiment, CommandResult):

@@ -15,7 +15,8 @@ from typing import Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match, warn
-from emulators.check.property_files import parse_reference
+from emulators.bootstrap.file_locations import command
+from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.sweep_request import Choice, PointRequest, SweepRequest
 from emulators.experiments.measures import BUILTIN_MEASURES, MESSAGES_PER_ENTRY, ROUNDS, TIME
@@ -32,11 +33,10 @@ from emulators.kernel.scheduler import activate_scheduler
 from emulators.options import values as option_values
 from emulators.options.value_lists import expand_range, is_list_of_numbers
 from emulators.options.values import BadValue
+from emulators.properties.property_files import parse_reference
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.program import Misfit, UnknownAlgorithm, constant_of, load, validate_config
-from emulators.start.file_locations import command
-from emulators.start.progress import Progress
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.output_capture import capture_output
 
 Axes = Sequence[Sequence[Choice]]
 """The values of each option."""

@@ -7,14 +7,14 @@ import json
 from collections.abc import Callable
 from typing import Any, TextIO
 
-from emulators.check.guard import raise_first_mistake
-from emulators.cli.commands.run_summary import print_report
+from emulators.cli.handlers.run_summary import print_report
 from emulators.cli.host import Host
 from emulators.cli.main import perform, status_of
 from emulators.cli.options.parser import write_json
 from emulators.cli.terminal.presenter import print_last
 from emulators.commands import run_result
 from emulators.commands.run_result import RunResult
+from emulators.properties.guard import raise_first_mistake
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import RunVerdict
 

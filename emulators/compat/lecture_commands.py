@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 
     from emulators.base.errors import SourceLocation
     from emulators.cli.options.parser import Options
+    from emulators.events.recording import Recorded
     from emulators.runs.config import RunConfig
-    from emulators.trace.recording import Recorded
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
@@ -36,7 +36,7 @@ def config_from(
 
 def run(options: argparse.Namespace) -> int:
     """Run an algorithm with the options that were typed; return the exit status."""
-    from emulators.cli.commands.run import show
+    from emulators.cli.handlers.run import show
     from emulators.cli.main import status_of
 
     return status_of(show(options))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from emulators.start.progress import Progress
+from emulators.bootstrap.progress import Progress
 
 
 class _Bar(Progress):

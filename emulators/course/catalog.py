@@ -13,6 +13,8 @@ from functools import cache, cached_property
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.usage_error import UsageError, warn
+from emulators.bootstrap import course_folders as folders
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.course.declaration import DEFAULT_LIMITS, Lecture
 from emulators.course.importing import (
     declaration_module_name,
@@ -21,8 +23,6 @@ from emulators.course.importing import (
 )
 from emulators.inspection.device_classes import docstring_title, find_algorithms
 from emulators.kernel.time_units import Limits
-from emulators.start import course_folders as folders
-from emulators.start.file_locations import PROVIDED_COURSE_DIR
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -291,7 +291,7 @@ def _declared(file: str) -> Lecture:
     try:
         lecture = getattr(import_declaration(file), "LECTURE", None)
     except (Exception, SystemExit) as error:
-        from emulators.course.mistakes import describe_course_error
+        from emulators.course.course_errors import describe_course_error
 
         raise UsageError(
             describe_course_error(error) or f"{file} cannot be read: {error}"
@@ -306,7 +306,7 @@ def _declared(file: str) -> Lecture:
 def _flaw(file: str, name: str, words: str) -> UsageError:
     import re
 
-    from emulators.course.mistakes import format_course_error
+    from emulators.course.course_errors import format_course_error
 
     with open(file, encoding="utf-8", errors="replace") as source:
         lines = [at for at, line in enumerate(source, 1) if re.search(rf"\b{name}\s*=", line)]

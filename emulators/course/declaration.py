@@ -11,13 +11,13 @@ from emulators.kernel.time_units import Limits
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from emulators.check.factories import Declared
-    from emulators.check.property import Property
     from emulators.Device import Device
-    from emulators.network.corners import Corner
-    from emulators.network.workload import Workload
-    from emulators.trace.events import Trace
-    from emulators.trace.statistics import Statistics
+    from emulators.events.model import Trace
+    from emulators.events.statistics import Statistics
+    from emulators.properties.factories import Declared
+    from emulators.properties.property import Property
+    from emulators.scenarios.corners import Corner
+    from emulators.scenarios.workload import Workload
 
     DeclaredProperties = Sequence[Declared] | Callable[[], Sequence[Declared]]
     """Properties, or a function that imports and returns them: a plain run needs none."""

@@ -9,8 +9,8 @@ from typing import Any
 
 from emulators.course.declaration import Algorithm, Assumptions, Command, Lecture, Measure, Picture
 from emulators.kernel.time_units import Limits
-from emulators.network.corners import NO_MIX, Corner
-from emulators.network.fault_kinds import MODEL_FAULTS
+from emulators.scenarios.corners import NO_MIX, Corner
+from emulators.scenarios.fault_kinds import MODEL_FAULTS
 
 FieldRule = tuple[Callable[[Any], bool], str]
 """What a value must satisfy, and that in words."""

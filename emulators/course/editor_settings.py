@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from emulators.start.file_locations import BUNDLED_COURSE_DIR
+from emulators.bootstrap.file_locations import BUNDLED_COURSE_DIR
 
 _OF_MYPY = b"[mypy]\n\n[mypy-lectures.*]\nignore_missing_imports = True\n"
 """mypy refuses a search path inside an installed package."""

@@ -15,10 +15,10 @@ from pathlib import Path
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.provided_code import ProvidedCode, load_provided_code
-from emulators.course.template_choice import detect_template
+from emulators.course.template_detection import detect_template
 from emulators.inspection.file_parts import Binding, FileParts, names_read
 from emulators.inspection.source import parse_source, read_source
-from emulators.inspection.syntax import find_nodes
+from emulators.inspection.syntax_trees import find_nodes
 
 
 def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[str]:

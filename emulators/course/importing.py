@@ -7,7 +7,7 @@ import sys
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import ModuleType
 
-from emulators.start.course_folders import LECTURES_FOLDER, SUITES_FOLDER, course_roots
+from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, course_roots
 
 _FOLDERS = {"lectures": LECTURES_FOLDER, "tests.lectures": SUITES_FOLDER}
 

@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, TypeVar
 
 from emulators.base.errors import describe
 from emulators.base.usage_error import warn
-from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.course.course_errors import describe_course_error
 from emulators.course.declaration import Picture, Score
-from emulators.course.mistakes import describe_course_error
 from emulators.inspection.attributes import variables_of
-from emulators.network.topology import circle
+from emulators.properties.property_verdict import BAD, GOOD, OPEN
+from emulators.scenarios.topology import circle
 
 if TYPE_CHECKING:
     from emulators.Device import Device

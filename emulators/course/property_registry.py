@@ -10,18 +10,18 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING
 
-from emulators.base.remembered import cached_while_files_unchanged
+from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.check.factories import (
+from emulators.course.catalog import current_course
+from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
+from emulators.course.earlier_templates import ORIGINAL, earlier_templates
+from emulators.properties.factories import (
     GENERAL_PROPERTIES,
     ChosenProperty,
     PropertyFactory,
     choose_property,
     factories_by_name,
 )
-from emulators.course.catalog import current_course
-from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
-from emulators.course.earlier_templates import ORIGINAL, earlier_templates
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -62,7 +62,7 @@ def load_declared_properties(properties: DeclaredProperties) -> dict[str, Proper
     except UsageError:
         raise
     except Exception as error:
-        from emulators.course.mistakes import describe_course_error
+        from emulators.course.course_errors import describe_course_error
 
         words = f"your declaration: its properties cannot be used: {error}"
         raise UsageError(describe_course_error(error) or words) from None
@@ -89,7 +89,7 @@ def _of_original(
     if lecture is None or not (properties := earlier_templates(lecture).properties):
         return ()
     if file is not None and not template:
-        from emulators.course.template_choice import detect_template
+        from emulators.course.template_detection import detect_template
 
         template = detect_template(lecture, file() if callable(file) else file)
     return properties if template == ORIGINAL else ()
@@ -168,7 +168,7 @@ def print_properties(
 
 
 def _print_all() -> None:
-    from emulators.check.linearizability.sequential_objects import SPECIFICATIONS
+    from emulators.properties.linearizability.sequential_objects import SPECIFICATIONS
 
     print("For any program:")
     _print(GENERAL_PROPERTIES)

@@ -15,14 +15,14 @@ from importlib import import_module
 from pathlib import Path
 
 from emulators.course.catalog import Course, current_course
-from emulators.course.given_templates import provided_template_path
+from emulators.course.provided_templates import provided_template_path
 from emulators.course.unfinished import is_left_to_student
 from emulators.Device import Device, WorkerDevice
 from emulators.inspection.class_source import FunctionNode, methods_of
 from emulators.inspection.file_parts import Binding, FileParts, names_read, split_into_parts
 from emulators.inspection.lineage import classes_in_lineage, lineage_names
 from emulators.inspection.source import read_source
-from emulators.inspection.syntax import find_nodes
+from emulators.inspection.syntax_trees import find_nodes
 from emulators.System import System
 
 EARLIER_PARTS_FILE = "earlier_parts.json"

@@ -12,6 +12,7 @@ from collections.abc import Container
 from functools import lru_cache
 from pathlib import Path
 
+from emulators.bootstrap.course_folders import template_lecture_number
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import EarlierTemplates, earlier_templates
 from emulators.Device import WorkerDevice
@@ -31,8 +32,7 @@ from emulators.inspection.fingerprints import (
     structural_fingerprint,
 )
 from emulators.inspection.source import decode_source_leniently
-from emulators.inspection.syntax import first_line
-from emulators.start.course_folders import template_lecture_number
+from emulators.inspection.syntax_trees import first_line
 
 UNTOUCHED = "still as in the template"
 

@@ -22,7 +22,7 @@ from traceback import walk_stack
 from typing import Any
 
 from emulators.base.errors import is_library_file
-from emulators.start.file_locations import PACKAGE_DIR
+from emulators.bootstrap.file_locations import PACKAGE_DIR
 
 FileUse = tuple[str, str]
 """The absolute path of a file or folder, and the `path_fingerprint` that it had when it was used."""

@@ -8,10 +8,10 @@ from string import Formatter
 from typing import Any
 
 from emulators.base.usage_error import UsageError
+from emulators.course.course_errors import describe_course_error
 from emulators.course.declaration import Algorithm
-from emulators.course.mistakes import describe_course_error
-from emulators.network.workload import ClientRequest, Workload
-from emulators.stdlib.given_programs import install_stand_ins
+from emulators.scenarios.workload import ClientRequest, Workload
+from emulators.stand_ins.provided_programs import install_stand_ins
 
 _DEVICES = 'a tuple of class names, such as ("Server",), or a function'
 

@@ -10,12 +10,12 @@ from numbers import Real
 from typing import Any
 
 from emulators.base.errors import Unresponsive
-from emulators.check.guard import interrupt_endless_loop
 from emulators.course.declaration import Picture
 from emulators.inspection.attributes import has_static_attribute
 from emulators.inspection.own_attributes import OwnAttributes
-from emulators.picture.marks import marks_of
-from emulators.picture.telling.student_calls import only_reading
+from emulators.properties.guard import interrupt_endless_loop
+from emulators.visualization.marks import marks_of
+from emulators.visualization.narration.guarded_calls import only_reading
 
 
 def as_number(value: object) -> float | None:

@@ -15,13 +15,13 @@ from typing import TYPE_CHECKING, Any
 from emulators.base import input_limits
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError, warn, write_text
+from emulators.bootstrap.dependencies import install_group
+from emulators.bootstrap.required_packages import SetupError
 from emulators.experiments import data_files, report
 from emulators.experiments.findings import GrowthFinding, analyze_curve
 from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS
 from emulators.experiments.results import ExperimentResults
-from emulators.picture.missing_glyphs import glyph_warning
-from emulators.start.bootstrap import install_group
-from emulators.start.required_packages import SetupError
+from emulators.visualization.missing_glyphs import glyph_warning
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure

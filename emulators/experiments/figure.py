@@ -24,12 +24,12 @@ from matplotlib.ticker import FuncFormatter, MaxNLocator, NullLocator, PercentFo
 from matplotlib.transforms import ScaledTranslation
 
 from emulators.base.errors import replace_unprintable
-from emulators.check.judgement import describe_holds
 from emulators.experiments.findings import GrowthFinding
 from emulators.experiments.labels import shorten_labels
 from emulators.experiments.measures import MESSAGE_CLASS_PREFIX, NOT_FINITE_WARNING, measure_label
 from emulators.experiments.plan import DEVICES, format_option_value
 from emulators.experiments.results import ExperimentResults, MeasuredCurve, PointResults
+from emulators.properties.property_verdict import describe_holds
 
 _COLORS = ("#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#555555")
 """After Okabe and Ito, for the colour-blind; without their yellow, which is pale in print."""

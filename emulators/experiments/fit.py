@@ -11,19 +11,19 @@ from scipy import optimize, special
 
 from emulators.course.laws import GROWTH_RATES
 from emulators.experiments import formulas
-from emulators.experiments.curves import (
+from emulators.experiments.growth_curves import (
     BASIC_TERMS,
     CONSTANT,
     DISTANT_DECOY_LEVEL,
     GROWS_FASTER,
     GROWS_LIKE,
-    RATE_INDICES,
     GROWTH_SYMBOLS,
     HIGHER_TERMS,
     LINEAR,
     LOGARITHMIC,
     LOWER_TERMS,
     QUADRATIC,
+    RATE_INDICES,
     SQUARE_ROOT,
     Array,
     Decoy,
@@ -32,7 +32,7 @@ from emulators.experiments.curves import (
     lower_term,
 )
 from emulators.experiments.noisy_means import EPSILON, FittedCurve, NoisyMeans, fit_nonnegative
-from emulators.experiments.rounding import find_rounded_formula
+from emulators.experiments.rounded_formulas import find_rounded_formula
 
 MIN_SIZES = 5
 """With fewer, a curve of three parameters fits nearly anything."""

@@ -8,7 +8,7 @@ from itertools import combinations
 
 import numpy as np
 
-from emulators.experiments.curves import (
+from emulators.experiments.growth_curves import (
     BASIC_TERMS,
     CONSTANT,
     HIGHER_TERMS,

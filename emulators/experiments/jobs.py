@@ -8,7 +8,7 @@ from functools import cache
 from emulators.base.blame import FrameworkFault, framework_failure
 from emulators.base.errors import Failure
 from emulators.base.usage_error import UsageError
-from emulators.course.mistakes import describe_course_error
+from emulators.course.course_errors import describe_course_error
 from emulators.experiments.sampler import Sample, Sampler
 from emulators.runs.config import RunConfig
 from emulators.simulation import watchdog

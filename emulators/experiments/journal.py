@@ -13,11 +13,11 @@ from hashlib import sha256
 
 import msgspec
 
+from emulators.bootstrap.version import __version__
 from emulators.course.used_files import FileUse, changed_paths
 from emulators.experiments.jobs import CompletedSample
 from emulators.experiments.plan import ExperimentPlan
 from emulators.runs.config import exercise_file
-from emulators.start.version import __version__
 
 
 class ExperimentJournal:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Measure, MeasuredRun
 from emulators.course.layout import LectureLayout
+from emulators.events.model import Trace
 from emulators.experiments.device_numbers import (
     as_finite_number,
     as_number,
@@ -22,11 +23,10 @@ from emulators.experiments.device_numbers import (
 from emulators.experiments.meters import CausalChainMeter, EntryCostMeter, RequestMeter
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import Trace
 
 if TYPE_CHECKING:
+    from emulators.events.statistics import Statistics
     from emulators.runs.prepared_run import Result
-    from emulators.trace.statistics import Statistics
 
 ROUNDS, TIME, MESSAGES_PER_ENTRY, FAILURE_RATE = (
     "rounds",

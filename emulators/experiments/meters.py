@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from emulators.events.model import Envelope, Observer, RawEvent
 from emulators.kernel.time_units import seconds
-from emulators.trace.events import Envelope, Observer, RawEvent
 
 
 class RequestMeter(Observer):

@@ -8,7 +8,7 @@ from typing import NamedTuple
 import numpy as np
 from scipy import optimize, special
 
-from emulators.experiments.curves import Array
+from emulators.experiments.growth_curves import Array
 
 EPSILON = 1e-12
 """The share of the largest value below which a difference is floating point."""

@@ -8,8 +8,6 @@ from collections.abc import Iterator, Sequence
 
 from emulators.base.errors import replace_unprintable
 from emulators.base.usage_error import closest_match
-from emulators.check.judgement import describe_holds
-from emulators.check.tally import format_tallies
 from emulators.experiments.findings import GrowthFinding, has_size_axis, needs_fit
 from emulators.experiments.measures import (
     BUILTIN_MEASURES,
@@ -21,6 +19,8 @@ from emulators.experiments.measures import (
 from emulators.experiments.plan import DEVICES, format_option_value
 from emulators.experiments.results import ExperimentResults, PointResults, describe_point
 from emulators.experiments.summary import Summary
+from emulators.properties.property_verdict import describe_holds
+from emulators.properties.tally import format_tallies
 
 MAX_LISTED_BAD_RUNS = 10
 """So many bad runs are named in words; files have all of them."""

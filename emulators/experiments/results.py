@@ -7,8 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from emulators.check.judgement import BLOCKED, HOLDS, VIOLATED
-from emulators.check.tally import PropertyTally
+from emulators.bootstrap.file_locations import format_command_line
 from emulators.course.laws import CostLaw, parse_law
 from emulators.experiments.measures import (
     FAILURE_RATE,
@@ -28,7 +27,8 @@ from emulators.experiments.plan import (
 )
 from emulators.experiments.sampler import Sample
 from emulators.experiments.summary import Summary, summarize_proportion, summarize_values
-from emulators.start.file_locations import format_command_line
+from emulators.properties.property_verdict import BLOCKED, HOLDS, VIOLATED
+from emulators.properties.tally import PropertyTally
 
 _AVERAGES = (MESSAGES_PER_ENTRY, "waiting_time")
 """Measures that are right even if a limit cuts their run short."""

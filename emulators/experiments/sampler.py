@@ -9,16 +9,16 @@ from pathlib import Path
 import msgspec
 
 from emulators.base.blame import raise_if_framework_fault
-from emulators.check.guard import raise_first_mistake
-from emulators.check.judgement import VIOLATED
-from emulators.check.tally import TallyEntry
 from emulators.course.used_files import FileUse
 from emulators.experiments.measures import MeasureReader
+from emulators.properties.guard import raise_first_mistake
+from emulators.properties.property_verdict import VIOLATED
+from emulators.properties.tally import TallyEntry
 from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
 from emulators.runs.prepared_run import Result, prepared
 from emulators.runs.verdict import verdict_of
-from emulators.stdlib.loader import ProgramCode
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.output_capture import capture_output
 
 
 class Sample(msgspec.Struct, omit_defaults=True):

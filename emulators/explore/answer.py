@@ -8,7 +8,11 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import Failure, SourceLocation, listed
-from emulators.check.judgement import (
+from emulators.explanation.answer import Why
+from emulators.explanation.reporting import as_shown, has_chain, indented, lacks_faults
+from emulators.explore.counterexample.schedule_notation import StepSchedule
+from emulators.kernel.decisions import Decision
+from emulators.properties.property_verdict import (
     BAD,
     GOOD,
     NOTHING_TO_JUDGE,
@@ -17,13 +21,9 @@ from emulators.check.judgement import (
     PropertyVerdict,
     describe_exemptions,
 )
-from emulators.check.violation import Violation
-from emulators.explore.counterexample.schedule_notation import StepSchedule
-from emulators.kernel.decisions import Decision
+from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 from emulators.runs.replay_hint import replay_hint_lines
-from emulators.why.answer import Why
-from emulators.why.reporting import as_shown, has_chain, indented, lacks_faults
 
 HOLDS = "holds in every schedule"
 BOUNDED = "holds within bounds"
@@ -72,7 +72,7 @@ class Counterexample:
 
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain from its violation back to the program."""
-        from emulators.why.questions import explain
+        from emulators.explanation.queries import explain
 
         return explain(self.replay_config or self.config, self.violation)
 

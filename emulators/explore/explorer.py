@@ -15,10 +15,6 @@ from dataclasses import replace
 from functools import partial
 
 from emulators.base.errors import UsageError
-from emulators.check.factories import exempt_byzantine
-from emulators.check.judgement import HOLDS as KEPT
-from emulators.check.judgement import NOTHING_TO_JUDGE, UNDECIDED, PropertyVerdict
-from emulators.check.method_calls import report_method_calls
 from emulators.explore import budget
 from emulators.explore.answer import (
     BOUNDED,
@@ -76,12 +72,16 @@ from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
 from emulators.Medium import CallMedium, Medium
-from emulators.network.scenario import fixed_byzantine_devices as byzantine_indices
+from emulators.properties.factories import exempt_byzantine
+from emulators.properties.method_calls import report_method_calls
+from emulators.properties.property_verdict import HOLDS as KEPT
+from emulators.properties.property_verdict import NOTHING_TO_JUDGE, UNDECIDED, PropertyVerdict
 from emulators.runs.config import RunConfig
 from emulators.runs.program import load
 from emulators.runs.run_network import build_network
+from emulators.scenarios.network import fixed_byzantine_devices as byzantine_indices
 from emulators.simulation import watchdog
-from emulators.stdlib.output_capture import suppress_output
+from emulators.stand_ins.output_capture import suppress_output
 
 
 def ignore_progress(states: int, depth: int, frontier: int) -> None:

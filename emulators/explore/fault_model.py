@@ -13,21 +13,22 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from emulators.base.usage_error import UsageError
-from emulators.check.describe_violations import devices as in_words
+from emulators.events.model import Observer, RawEvent
 from emulators.explore import budget
 from emulators.explore.transition import FAULT_STEP_KINDS
 from emulators.kernel.decisions import Seeded
-from emulators.network.byzantine import ANYTHING, Byzantine
-from emulators.network.faults import Partition
-from emulators.network.scenario import (
+from emulators.properties.describe_violations import devices as in_words
+from emulators.runs.config import RunConfig
+from emulators.runs.prepared_run import prepared
+from emulators.scenarios.byzantine import ANYTHING, Byzantine
+from emulators.scenarios.faults import Partition
+from emulators.scenarios.network import (
     Network,
     is_fifo_channel,
     resolve_random_parts,
     without_timing,
 )
-from emulators.network.topology import TopologyGraph
-from emulators.runs.config import RunConfig
-from emulators.runs.prepared_run import prepared
+from emulators.scenarios.topology import TopologyGraph
 from emulators.simulation.timing.untimed import (
     ANYWHERE,
     Bounds,
@@ -35,8 +36,7 @@ from emulators.simulation.timing.untimed import (
     FaultScope,
     ScheduleOptions,
 )
-from emulators.stdlib.output_capture import suppress_output
-from emulators.trace.events import Observer, RawEvent
+from emulators.stand_ins.output_capture import suppress_output
 
 _UNDECIDED = 0.5
 """Probability for a byzantine device that makes both results of its random draw possible."""

@@ -10,9 +10,6 @@ from types import ModuleType
 from typing import Any, NamedTuple
 
 from emulators.base.errors import UsageError
-from emulators.check.factories import PropertyFactory, make_properties
-from emulators.check.properties.deadlock_and_termination import Deadlock, Termination
-from emulators.check.property import Property
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.property_monitors import (
     Predicate,
@@ -20,6 +17,9 @@ from emulators.explore.monitors.property_monitors import (
     is_condition,
     is_property_name,
 )
+from emulators.properties.factories import PropertyFactory, make_properties
+from emulators.properties.property import Property
+from emulators.properties.textbook.deadlock_and_termination import Deadlock, Termination
 from emulators.runs.config import RunConfig
 from emulators.simulation.timing.untimed import Bounds
 

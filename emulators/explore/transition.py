@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable
 from typing import Any, NamedTuple, TypeVar
 
-from emulators.network.fault_kinds import FAULT_MOVES
+from emulators.scenarios.fault_kinds import FAULT_MOVES
 from emulators.simulation.timing.untimed import FAULTS_AT_SEND
 
 FAULT_STEP_KINDS = FAULT_MOVES

@@ -2,7 +2,7 @@
 
 A case is one sentence about a submission, with points. It is judged in many runs, or in all
 schedules up to a limit; the shortest run that violates it is the evidence. The suites of the
-lectures are in tests/lectures, the properties that they use in emulators/check and lectures.
+lectures are in tests/lectures, the properties that they use in emulators/properties and lectures.
 """
 
 from emulators.grading.graded_run import GradedRun, Judgement

@@ -28,23 +28,27 @@ from emulators.base.errors import (
     location_of_error,
 )
 from emulators.base.usage_error import UsageError
-from emulators.check.mistakes import PropertyMistake
+from emulators.bootstrap.course_folders import SUITES_FOLDER, course_roots
 from emulators.course.catalog import current_course
+from emulators.course.course_errors import (
+    course_file_kind,
+    describe_course_error,
+    format_course_error,
+)
 from emulators.course.declaration import Lecture
-from emulators.course.mistakes import course_file_kind, describe_course_error, format_course_error
 from emulators.Device import Device
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
-from emulators.inspection.readers import missing_attribute_error
+from emulators.inspection.tolerant_readers import missing_attribute_error
 from emulators.MessageStub import MessageStub
+from emulators.properties.mistakes import PropertyMistake
 from emulators.simulation.suite_time import SuiteTooSlow
-from emulators.start.course_folders import SUITES_FOLDER, course_roots
 
 REPORT = "this is a bug in the framework, not in the submission: please report it"
 _GRADING = Path(__file__).parent
-_CHECKS = _GRADING.with_name("check")
+_CHECKS = _GRADING.with_name("properties")
 _OF_VALUES = (
     *(ArithmeticError, AttributeError, LookupError, RecursionError, StopIteration, TypeError),
     *(ValueError, FileNotFoundError, IsADirectoryError, NotADirectoryError),

@@ -12,21 +12,21 @@ from typing import Any
 from msgspec import structs
 
 from emulators.base.errors import UsageError, display_path
-from emulators.check import subjects
-from emulators.check.property import Property
-from emulators.check.violation import Violation
+from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import default_exercises_folder
+from emulators.events.recording import Recorded
+from emulators.explanation.answer import Why
 from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement, Repair, graded_run
 from emulators.grading.outcome import Evidence
-from emulators.network.attack import Attack
-from emulators.network.corners import format_mix
+from emulators.properties import subjects
+from emulators.properties.property import Property
+from emulators.properties.violation import Violation
 from emulators.runs.config import exercise_arguments, exercise_file, program_digest
 from emulators.runs.recorded_violation import serialize_violation
 from emulators.runs.run import RunConfig
-from emulators.start.file_locations import command
-from emulators.trace.recording import Recorded
-from emulators.why.answer import Why
+from emulators.scenarios.attack import Attack
+from emulators.scenarios.corners import format_mix
 
 _OF_STORY = 3
 MOST_PLAYED = 500
@@ -85,7 +85,7 @@ def _recorded(
     """Repeat a run; return its recording, if that is complete, and a page up to `length` events."""
     recorder = None
     if length is not None:
-        from emulators.page.run_data import RunRecorder  # a right solution needs no page
+        from emulators.export.run_data import RunRecorder  # a right solution needs no page
 
         recorder = RunRecorder(max(0, length - MOST_PLAYED), min(length, MOST_PLAYED))
         recorder.show_only(
@@ -158,7 +158,7 @@ def _why(
     story: Sequence[str],
 ) -> Why:
     """Trace a run. Functions judge it again only if the violation is about a call of theirs."""
-    from emulators.why.questions import explain
+    from emulators.explanation.queries import explain
 
     has_call = any(subject.kind == subjects.CALL for subject in violation.about)
     asked = [

@@ -13,19 +13,21 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.blame import raise_if_framework_fault
 from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.base.errors import Failure
-from emulators.check.mistakes import errors_as_mistakes
-from emulators.check.property import Property
-from emulators.check.subjects import Subjects, as_subjects
-from emulators.check.violation import Violation
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.Device import Device
-from emulators.grading.effort import Effort
+from emulators.events.model import Event, Trace, as_event
+from emulators.events.statistics import Statistics
 from emulators.grading.long_runs import work_of
 from emulators.grading.outcome import NotPassed
+from emulators.grading.resource_limits import Effort
 from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
+from emulators.properties.mistakes import errors_as_mistakes
+from emulators.properties.property import Property
+from emulators.properties.subjects import Subjects, as_subjects
+from emulators.properties.violation import Violation
 from emulators.runs.config import exercise_file
 from emulators.runs.recorded_violation import event_key
 from emulators.runs.run import Result, Run, RunConfig, prepared
@@ -33,13 +35,11 @@ from emulators.runs.shared_memory.detection import suspend_variable_watch
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.suite_time import calls_suite
 from emulators.simulation.watchdog import strict_watchdog
-from emulators.stdlib.output_capture import TextCapture, capture_output
-from emulators.trace.events import Event, Trace, as_event
-from emulators.trace.statistics import Statistics
+from emulators.stand_ins.output_capture import TextCapture, capture_output
 
 if TYPE_CHECKING:
-    from emulators.page.run_data import RunRecorder
-    from emulators.why.tracer import Tracer
+    from emulators.explanation.tracer import Tracer
+    from emulators.export.run_data import RunRecorder
 
 FAILS = "no_failure"
 """What the failure of a device is called among the violations of its run."""

@@ -15,7 +15,7 @@ from emulators.base.errors import SourceLocation, Unresponsive, location_of_erro
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
-from emulators.course.template_choice import has_original_template
+from emulators.course.template_detection import has_original_template
 from emulators.course.unfinished import has_provided_mistake, is_unchanged_class
 from emulators.grading.classes.given_classes import BriefTest, unchanged_classes
 from emulators.grading.classes.stand_ins import with_stand_ins
@@ -37,7 +37,7 @@ from emulators.grading.verdict import Verdict
 from emulators.runs.many_runs import optimized_for_many_runs
 from emulators.runs.shared_memory.detection import watch_shared_variables
 from emulators.simulation.watchdog import SuiteWatchdog
-from emulators.stdlib.debuggers import skipping_debuggers
+from emulators.stand_ins.debuggers import skipping_debuggers
 
 
 @dataclass(frozen=True)

@@ -14,13 +14,13 @@ from pathlib import Path
 from emulators.base.errors import UsageError
 from emulators.base.files import write_atomically
 from emulators.base.input_limits import read_text, read_toml
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.course.catalog import current_course
 from emulators.grading.grader import judged
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
-from emulators.start.file_locations import PROVIDED_COURSE_DIR
 
 MUTANTS = Path(PROVIDED_COURSE_DIR, "tests", "mutants")
 SOLUTIONS = Path(PROVIDED_COURSE_DIR, "tests", "solutions")

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import SourceLocation, replace_unprintable
-from emulators.why.answer import Why
+from emulators.explanation.answer import Why
 
 _MOST = 1_500
 """Characters of a text that are shown."""

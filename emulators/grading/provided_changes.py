@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Sequence
 from emulators.course.catalog import Course, current_course
 from emulators.course.earlier_templates import ORIGINAL, earlier_templates
 from emulators.course.provided_code import ProvidedCode, load_provided_code
-from emulators.course.template_choice import classes_with_removed_code
+from emulators.course.template_detection import classes_with_removed_code
 from emulators.grading.outcome import NotPassed
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case

@@ -12,9 +12,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import TypeVar
 
-from emulators.check.property import Property
 from emulators.grading.graded_run import FAILS, Judgement
 from emulators.grading.outcome import CouldNotRun, Failed
+from emulators.properties.property import Property
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.stress.model import resolve_check_names
 

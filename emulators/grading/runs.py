@@ -14,15 +14,12 @@ from typing import NamedTuple
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import Failure, SourceLocation, UsageError, display_path
-from emulators.check.mistakes import PropertyMistake
-from emulators.check.violation import Violation
 from emulators.course.catalog import current_course
-from emulators.course.given_templates import provided_template_path
+from emulators.course.provided_templates import provided_template_path
 from emulators.course.unfinished import UNTOUCHED, format_with_location, unfinished_parts_with_lines
 from emulators.grading.classes.reached_code import reached_lines
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
-from emulators.grading.effort import REASONABLE_EFFORT, too_slow
 from emulators.grading.evidence import described, evidence, tracing
 from emulators.grading.graded_run import (
     FAILS,
@@ -33,9 +30,12 @@ from emulators.grading.graded_run import (
 )
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
+from emulators.grading.resource_limits import REASONABLE_EFFORT, too_slow
 from emulators.grading.short_runs import Shrink, prospect, shortened
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner
+from emulators.properties.mistakes import PropertyMistake
+from emulators.properties.violation import Violation
 from emulators.runs.config import exercise_file
 from emulators.runs.many_runs import collect_garbage_between_runs
 from emulators.runs.program import UnknownAlgorithm

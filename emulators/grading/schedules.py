@@ -9,16 +9,16 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import UsageError
-from emulators.check.mistakes import PropertyMistake
 from emulators.explore.answer import HOLDS, Counterexample, ExploreAnswer, format_state_count
+from emulators.explore.run_search import explore
 from emulators.explore.search_options import SearchOptions
-from emulators.explore.whole_answer import explore
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import replay_of
 from emulators.grading.graded_run import FAILS, graded_run
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed
 from emulators.grading.runs import NO_FAILURE, Runs
+from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.run import RunConfig
 from emulators.simulation.watchdog import strict_watchdog
 

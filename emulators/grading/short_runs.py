@@ -14,14 +14,19 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Protocol
 
-from emulators.check import subjects
-from emulators.check.violation import Violation
 from emulators.grading.evidence import is_costly
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement
 from emulators.grading.stories.story_runner import STORY
+from emulators.properties import subjects
+from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.stdlib.loader import ProgramCode
-from emulators.stress.finds import StressCounterexample, model_of_run, shrink_run, truncate_config
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stress.counterexamples import (
+    StressCounterexample,
+    model_of_run,
+    shrink_run,
+    truncate_config,
+)
 from emulators.stress.repetition import (
     MAX_READABLE_MESSAGES,
     REPETITION_NOTE,

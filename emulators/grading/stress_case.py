@@ -7,15 +7,15 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from emulators.base.errors import UsageError, listed
-from emulators.check.mistakes import PropertyMistake
 from emulators.grading.graded_run import Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
 from emulators.grading.runs import Runs
 from emulators.grading.short_runs import LONGEST
+from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.failure_model import FailureModel
 from emulators.simulation.watchdog import strict_watchdog
-from emulators.stress.finds import shrink_failure
+from emulators.stress.counterexamples import shrink_failure
 from emulators.stress.model import resolve_check_names
 from emulators.stress.series import FoundFailure, Series, SeriesRunner, StressTally
 from emulators.stress.shrink import Shrinker, checks_that_detect

@@ -15,7 +15,7 @@ from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import promised
-from emulators.course.template_choice import detect_template
+from emulators.course.template_detection import detect_template
 from emulators.course.unfinished import (
     UNTOUCHED,
     find_duplicated_class,
@@ -34,12 +34,12 @@ from emulators.grading.stories.story_runner import LONGEST_STORY, StoryRunner
 from emulators.grading.stress_case import Stress
 from emulators.inspection.class_source import defines_class, source_with_dependencies
 from emulators.inspection.device_classes import find_algorithms
-from emulators.network.corners import draw_mix
-from emulators.network.scenario import Network
 from emulators.runs.config import exercise_file, validate_options
-from emulators.runs.mixed_runs import eligible_edge_cases, resolve_mix, with_mix
+from emulators.runs.edge_cases import eligible_edge_cases, resolve_mix, with_mix
 from emulators.runs.program import UnknownAlgorithm, constant_of
 from emulators.runs.run import RunConfig, validate_config
+from emulators.scenarios.corners import draw_mix
+from emulators.scenarios.network import Network
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stress.model import models_of
 

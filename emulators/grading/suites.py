@@ -15,8 +15,10 @@ from typing import Any, NamedTuple
 
 from emulators.base.errors import UsageError, display_path
 from emulators.base.usage_error import closest_match, warn
+from emulators.bootstrap import course_folders
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.course.catalog import current_course
-from emulators.course.mistakes import (
+from emulators.course.course_errors import (
     SOLUTION_FOLDERS,
     SOLUTION_IMPORT_MESSAGE,
     describe_course_error,
@@ -26,8 +28,6 @@ from emulators.grading.defined_cases import begin_definition, uncollected
 from emulators.grading.pytest_marks import mark_that_leaves_out
 from emulators.grading.submission import Submission
 from emulators.inspection.imported_files import transitive_imports_of
-from emulators.start import course_folders
-from emulators.start.file_locations import PROVIDED_COURSE_DIR
 
 Judge = Callable[[Submission], Any]
 Fits = Callable[[Submission], dict[str, int]]

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from emulators.base.errors import SourceLocation, replace_unprintable
+from emulators.explanation.answer import Why
+from emulators.explanation.reporting import as_shown
 from emulators.grading.outcome import Evidence, Outcome, shown_text
 from emulators.grading.suites import Case
-from emulators.why.answer import Why
-from emulators.why.reporting import as_shown
 
 SHARE_OF_GUARANTEES = 0.75
 """The share of its points that a case keeps if only a rule is broken."""

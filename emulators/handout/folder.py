@@ -12,14 +12,14 @@ from typing import NamedTuple
 from emulators.base import input_limits
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.file_locations import PACKAGE_DIR
 from emulators.course.catalog import current_course
-from emulators.course.given_files import (
+from emulators.course.manifest import (
     MANIFEST_NAME,
     content_digest,
     decode_manifest,
     write_manifest,
 )
-from emulators.start.file_locations import PACKAGE_DIR
 
 
 class Changes(NamedTuple):

@@ -5,10 +5,10 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping, Sequence
 
+from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE
+from emulators.bootstrap.file_locations import RUNNER_SCRIPT
 from emulators.course import manual, roles
 from emulators.course.catalog import Course
-from emulators.start.course_folders import COURSE_SETTINGS_FILE
-from emulators.start.file_locations import RUNNER_SCRIPT
 
 INDEX = "docs/lectures/README.md"
 USUAL_TITLE = "Distributed systems"

@@ -12,10 +12,10 @@ from types import ModuleType
 
 from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
-from emulators.course.mistakes import format_course_error
+from emulators.course.course_errors import format_course_error
 from emulators.grading.suites import HIDDEN_CASES, HiddenCases, cases_in, cases_of, load_suite
 from emulators.inspection.source import decode_source_leniently, parse_source, symbol_table_of
-from emulators.inspection.syntax import first_line
+from emulators.inspection.syntax_trees import first_line
 
 _NOTICE = '''{name} = {values}
 

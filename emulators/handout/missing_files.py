@@ -14,15 +14,15 @@ from typing import NamedTuple
 
 from emulators.base.errors import display_path
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE, LECTURES_FOLDER
+from emulators.bootstrap.progress import with_progress
 from emulators.course.catalog import current_course
-from emulators.course.given_files import MANIFEST_NAME
-from emulators.course.given_templates import TEMPLATE_MANIFEST
+from emulators.course.manifest import MANIFEST_NAME
+from emulators.course.provided_templates import TEMPLATE_MANIFEST
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_in, files_beside_suites, load_suite
-from emulators.start.course_folders import COURSE_SETTINGS_FILE, LECTURES_FOLDER
-from emulators.start.progress import with_progress
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.output_capture import capture_output
 from emulators.workers.local import LocalPool
 from emulators.workers.worker import current_worker
 

@@ -18,6 +18,10 @@ from emulators.course import manual
 from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES
 from emulators.Device import Device
+from emulators.export.captioned_run import captioned_run
+from emulators.export.html_page import page
+from emulators.export.repeated_run import run_again
+from emulators.export.run_data import data_of
 from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
@@ -25,13 +29,9 @@ from emulators.handout.site_tasks import SiteTask, tasks_of, whole_text
 from emulators.inspection.imported_files import imports_of
 from emulators.inspection.source import decode_source_leniently, parse_source
 from emulators.Medium import Medium
-from emulators.page.captioned_run import captioned_run
-from emulators.page.html_page import page
-from emulators.page.repeated_run import run_again
-from emulators.page.run_data import data_of
 from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
-from emulators.stdlib.output_capture import suppress_output
+from emulators.stand_ins.output_capture import suppress_output
 
 _MOST_DEVICES = 12
 """Of an example."""

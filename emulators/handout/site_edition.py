@@ -19,7 +19,7 @@ import msgspec
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 
-PAGE = "emulators/page/site/"
+PAGE = "emulators/export/site/"
 """Where the framework has the page and its code."""
 _INDEX = "index.html"
 _WORKER = "worker.js"

@@ -14,10 +14,10 @@ from pathlib import Path
 
 from emulators.base.files import temporary_folder
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.progress import Progress
+from emulators.bootstrap.required_packages import SetupError
+from emulators.bootstrap.virtualenv import pip_install_into
 from emulators.handout.site_edition import PAGE
-from emulators.start.progress import Progress
-from emulators.start.required_packages import SetupError
-from emulators.start.virtualenv import pip_install_into
 
 PYODIDE = "pyodide@314.0.8"
 """The npm package with Python for browsers …"""

@@ -13,25 +13,25 @@ from typing import NamedTuple
 from emulators.base import input_limits
 from emulators.base.errors import display_path
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.course_folders import LECTURES_FOLDER, declaration_lecture_number
+from emulators.bootstrap.file_locations import (
+    IS_INSTALLED,
+    PACKAGE_DIR,
+    PROVIDED_COURSE_DIR,
+    RUNNER_SCRIPT,
+)
 from emulators.course import manual
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 from emulators.course.provided_code import EARLIER_PARTS_FILE
-from emulators.course.template_choice import TRAITS_FILE
+from emulators.course.template_detection import TRAITS_FILE
 from emulators.course.update.student_folder import release_manifests
+from emulators.export.captioned_run import captioned_run
 from emulators.grading.suites import files_beside_suites, lecture_of
 from emulators.handout import links
 from emulators.handout.front_pages import INDEX, front_pages
 from emulators.handout.hidden_cases import without_hidden_cases
 from emulators.handout.leaks import leaks
 from emulators.inspection.imported_files import ImportedFile, imports_of
-from emulators.page.captioned_run import captioned_run
-from emulators.start.course_folders import LECTURES_FOLDER, declaration_lecture_number
-from emulators.start.file_locations import (
-    IS_INSTALLED,
-    PACKAGE_DIR,
-    PROVIDED_COURSE_DIR,
-    RUNNER_SCRIPT,
-)
 
 _SUITES = "tests/lectures"
 _OF_THE_PROJECT = (

@@ -8,12 +8,12 @@ from pathlib import Path
 
 from emulators.base.errors import display_path
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.progress import with_progress
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, lectures, suite
 from emulators.inspection.device_classes import find_algorithms
-from emulators.start.progress import with_progress
 
 
 def solved_templates(numbers: Iterable[int]) -> Iterator[str]:

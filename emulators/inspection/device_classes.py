@@ -16,8 +16,8 @@ from functools import lru_cache
 from io import BytesIO
 from typing import TYPE_CHECKING
 
+from emulators.bootstrap.course_folders import course_roots
 from emulators.inspection.source import parse_source, read_source, symbol_table_of
-from emulators.start.course_folders import course_roots
 
 if TYPE_CHECKING:
     from pathlib import Path

@@ -12,8 +12,8 @@ from typing import NamedTuple
 from emulators.base.errors import display_path
 from emulators.base.former_names import FORMER
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.file_locations import PACKAGE_DIR
 from emulators.inspection.source import parse_source
-from emulators.start.file_locations import PACKAGE_DIR
 
 _ABOVE_PACKAGE = Path(PACKAGE_DIR).parent
 _GIVEN = ("emulators/", "lectures/")

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from functools import lru_cache, partial
 from typing import Any
 
-from emulators.base.remembered import cached_while_files_unchanged
+from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.inspection.source import read_source, syntax_tree_or_empty
 
 _OF_SELF = frozenset({"index", "number_of_devices", "medium", "has_work", "ids"})

@@ -20,7 +20,7 @@ try:
 except ModuleNotFoundError as error:  # in a script or notebook; commands install what they need
     if error.name != "greenlet":  # it is there, and damaged
         raise
-    from emulators.start.virtualenv import format_pip_command
+    from emulators.bootstrap.virtualenv import format_pip_command
 
     raise ModuleNotFoundError(
         "The framework needs two packages that this Python does not have. try: "

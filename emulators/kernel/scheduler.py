@@ -23,7 +23,7 @@ from emulators.kernel.coroutines import (
 )
 from emulators.kernel.decisions import DecisionSource, ReplayDiverged
 from emulators.kernel.drifting_clock import DriftingClock
-from emulators.kernel.this_thread import thread_state
+from emulators.kernel.thread_state import thread_state
 from emulators.kernel.time_units import NEVER, seconds, ticks
 
 _new = object.__new__

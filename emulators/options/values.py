@@ -10,7 +10,7 @@ from typing import Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
-from emulators.start.file_locations import SCRIPT_BY_TEMP_FILE
+from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 
 FIGURE_FORMATS = ("png", "svg", "pdf")
 

@@ -24,9 +24,9 @@ from typing import IO, Any, BinaryIO
 import msgspec
 
 from emulators.base.errors import Failure
-from emulators.start.bootstrap import child_main_code
-from emulators.start.file_locations import IN_BROWSER
-from emulators.stdlib.loader import PROJECT_ROOT
+from emulators.bootstrap.dependencies import child_main_code
+from emulators.bootstrap.file_locations import IN_BROWSER
+from emulators.stand_ins.loader import PROJECT_ROOT
 
 _HEAD = 4
 """Bytes before each message, with its length."""

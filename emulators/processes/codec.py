@@ -20,10 +20,10 @@ from msgspec.msgpack import Ext
 
 from emulators.base.errors import StudentError
 from emulators.Device import Device
+from emulators.events.copies import all_immutable
 from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, set_attributes, slots_of
 from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
 from emulators.MessageStub import MessageStub
-from emulators.trace.copies import all_immutable
 
 _TUPLE, _SET, _FROZENSET, _BIG, _TEXT, _COMPLEX, _BYTES, _ENUM, _RECORD, _OBJECT, _DICT = range(
     1, 12

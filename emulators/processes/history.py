@@ -21,12 +21,9 @@ import msgspec
 from emulators.base import input_limits
 from emulators.base.files import AtomicWriter
 from emulators.base.usage_error import UsageError
-from emulators.kernel.decisions import Decision
-from emulators.kernel.time_units import seconds
-from emulators.processes.real_time_scheduler import NEVER
-from emulators.trace.causality import CLOCKED_KINDS
-from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
-from emulators.trace.recording import (
+from emulators.events.causality import CLOCKED_KINDS
+from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
+from emulators.events.recording import (
     RecordingHeader,
     RecordingLine,
     encode_lines,
@@ -34,6 +31,9 @@ from emulators.trace.recording import (
     read_header_line,
     write_recording,
 )
+from emulators.kernel.decisions import Decision
+from emulators.kernel.time_units import seconds
+from emulators.processes.real_time_scheduler import NEVER
 
 
 class RecordKind(IntEnum):
@@ -57,7 +57,7 @@ class DeviceHistory(Observer):
     """Keeps what one device lives through. `publish` takes it in pieces, as bytes. Its messages
     are numbered from `first` on.
 
-    The vector clock counts this device's events as trace/causality.py does; `clock` is that of its
+    The vector clock counts this device's events as events/causality.py does; `clock` is that of its
     last event.
     """
 

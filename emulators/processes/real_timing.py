@@ -13,10 +13,10 @@ from typing import Any
 import msgspec
 
 from emulators.base.errors import Failure, StudentError, location_of_function
+from emulators.events.model import RawEnvelope
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import seconds
-from emulators.network.scenario import Network, only_clocks
 from emulators.processes.codec import (
     Codec,
     FrameTransport,
@@ -33,11 +33,11 @@ from emulators.processes.separate_memory import (
     ProcessTiming,
     derive_seed,
 )
+from emulators.scenarios.network import Network, only_clocks
 from emulators.simulation.device_lifecycle import stable_attributes, unstorable_attribute_error
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import POLL_DELAY_RANGE, ROUND_WAIT_RANGE
-from emulators.trace.events import RawEnvelope
 
 _LIFE = 32
 """Bits of a message's number within one life of its sender; the others count the lives."""

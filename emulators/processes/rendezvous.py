@@ -18,10 +18,10 @@ import msgspec
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match
+from emulators.bootstrap.file_locations import command
+from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.kernel.time_units import seconds
 from emulators.processes.codec import FrameTransport, MalformedMessage, MessageFrame
-from emulators.start.file_locations import command
-from emulators.start.virtualenv import format_pip_command
 
 _KEYS = ("devices", "keys")
 HOSTS_EXAMPLE = 'devices = ["192.168.0.10:5550", "192.168.0.11:5550"]'

@@ -11,18 +11,18 @@ from functools import partial
 from heapq import heapify
 from typing import Any
 
+from emulators.events.model import CALL, RawEnvelope, RawEvent
 from emulators.kernel.decisions import Decision, InterceptedDecisions, Seeded
 from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
 from emulators.MessageStub import MessageStub
-from emulators.network.scenario import Network, only_clocks
 from emulators.processes.real_time_scheduler import NEVER
 from emulators.processes.real_timing import restore_stable_storage
 from emulators.processes.separate_memory import LOST_LATENCY, IsolatedDeviceFactory, ProcessTiming
+from emulators.scenarios.network import Network, only_clocks
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.event_timing import POLL_DELAY_RANGE
-from emulators.trace.events import CALL, RawEnvelope, RawEvent
 
 _NOT_LOGGED = frozenset({"todo", "crash", "restart", "lose", "duplicate"})
 """Kinds of events that are not counted as entries in the log of a device."""

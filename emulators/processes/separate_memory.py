@@ -17,6 +17,8 @@ from typing import Any, NamedTuple
 from emulators.base.blame import calls_program, is_framework_fault
 from emulators.base.errors import StudentError, Unresponsive
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
+from emulators.events.copies import all_immutable, copy_fields, message_fields
+from emulators.events.model import RawEnvelope
 from emulators.inspection.attributes import has_slots_or_is_frozen
 from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
 from emulators.kernel.decisions import Seeded
@@ -24,14 +26,12 @@ from emulators.kernel.scheduler import active_scheduler
 from emulators.kernel.time_units import ticks
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
-from emulators.network.scenario import Network
-from emulators.network.topology import TopologyGraph
 from emulators.processes.codec import MAX_FRAME_BYTES, ClassRegistry, Codec
+from emulators.scenarios.network import Network
+from emulators.scenarios.topology import TopologyGraph
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import EventTiming
-from emulators.trace.copies import all_immutable, copy_fields, message_fields
-from emulators.trace.events import RawEnvelope
 
 
 class LoadedExercise(NamedTuple):

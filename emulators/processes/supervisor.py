@@ -20,10 +20,10 @@ from operator import itemgetter
 from typing import Any
 
 from emulators.base.errors import Failure, UsageError
+from emulators.events.model import RawEvent
+from emulators.events.text_output import make_log_line
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.time_units import seconds, ticks
-from emulators.network.checked_fields import DeviceChoice, to_ticks
-from emulators.network.scenario import Network
 from emulators.processes import child_process as pipes
 from emulators.processes.child_process import (
     ChildProcess,
@@ -32,8 +32,8 @@ from emulators.processes.child_process import (
     make_socket_folder,
 )
 from emulators.processes.separate_memory import derive_seed
-from emulators.trace.console_and_log_files import make_log_line
-from emulators.trace.events import RawEvent
+from emulators.scenarios.config_table import DeviceChoice, to_ticks
+from emulators.scenarios.network import Network
 
 _START = 60.0
 """Seconds that a process may take to load the exercise, and to build its device."""

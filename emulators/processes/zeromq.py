@@ -20,8 +20,8 @@ import zmq.utils.monitor
 from zmq.utils import z85
 
 from emulators.base.errors import UsageError
+from emulators.bootstrap.file_locations import command
 from emulators.processes.codec import MAX_FRAME_BYTES, SEND_TIMEOUT
-from emulators.start.file_locations import command
 
 _HEAD = 4
 _MOST_FRAMES = 100_000
@@ -275,9 +275,7 @@ class _Gatekeeper:
     def watch(self, index: int, out: zmq.Socket[bytes]) -> None:
         """Begin to watch the connection to a device."""
         name = f"inproc://monitor-{index}-{id(out)}"
-        out.monitor(
-            name, zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _FAILED
-        )
+        out.monitor(name, zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _FAILED)
         self._here.send_multipart([b"watch", str(index).encode(), name.encode()])
         self._here.recv()
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from emulators.base.errors import DEADLOCK_PROBLEM, SourceLocation
+from emulators.events.model import Observer, RawEvent
 from emulators.simulation.simulation import Simulation
-from emulators.trace.events import Observer, RawEvent
 
 
 class FirstTodoObserver(Observer):

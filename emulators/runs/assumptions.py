@@ -11,12 +11,12 @@ from itertools import islice
 
 from emulators.base.errors import UsageError, devices
 from emulators.course.declaration import NO_LECTURE, Assumptions
+from emulators.events.model import Observer, Trace, is_step_event
 from emulators.kernel.time_units import seconds, ticks
-from emulators.network.actions import LINK_BASE, Action, partition_sides
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel, build_failure_model
+from emulators.scenarios.actions import LINK_BASE, Action, partition_sides
 from emulators.simulation.simulation import Simulation
-from emulators.trace.events import Observer, Trace, is_step_event
 
 
 class SteppedRunObserver(Observer):

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
 from emulators.base.errors import UsageError, display_path
+from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.positions import allow_positional_fields
-from emulators.base.remembered import cached_while_files_unchanged
 from emulators.base.usage_error import closest_match, missing_folder_error
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
@@ -24,7 +24,6 @@ from emulators.inspection.device_classes import docstring_title
 from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenRandom
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ROUND, Limits, seconds
-from emulators.network.scenario import Network
 from emulators.options.declaration import Option, options_of
 from emulators.options.run_options import REAL_PROCESSES, ConfigOptions
 from emulators.runs.schedule import (
@@ -36,15 +35,16 @@ from emulators.runs.schedule import (
     TimedSchedule,
     UntimedSchedule,
 )
-from emulators.stdlib.loader import PROJECT_ROOT
+from emulators.scenarios.network import Network
+from emulators.stand_ins.loader import PROJECT_ROOT
 
 if TYPE_CHECKING:
-    from emulators.check.factories import ChosenProperty, PropertyFactory
-    from emulators.network.actions import Action
-    from emulators.network.attack import Attack
-    from emulators.network.workload import Workload
+    from emulators.events.header_schema import StoredViolation
+    from emulators.properties.factories import ChosenProperty, PropertyFactory
+    from emulators.scenarios.actions import Action
+    from emulators.scenarios.attack import Attack
+    from emulators.scenarios.workload import Workload
     from emulators.simulation.timing.untimed import ScheduleOptions
-    from emulators.trace.header_shape import StoredViolation
 
 REAL_PROCESS_TYPES = ("process", "zeromq")
 """Types of networks whose devices are real processes."""

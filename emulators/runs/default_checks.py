@@ -8,12 +8,12 @@ from dataclasses import replace
 from types import ModuleType
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.check.describe_violations import EventLocator
-from emulators.check.factories import make_properties
-from emulators.check.guard import PropertyGuard
-from emulators.check.property import Property
+from emulators.events.model import RawEvent
+from emulators.properties.describe_violations import EventLocator
+from emulators.properties.factories import make_properties
+from emulators.properties.guard import PropertyGuard
+from emulators.properties.property import Property
 from emulators.runs.config import DEFAULT_CHECKS, RunConfig
-from emulators.trace.events import RawEvent
 
 DEFAULT_CHECK_TIMEOUT = 3.0
 """Seconds of processor time that a promise may add to a run, and once more to its end."""

@@ -19,12 +19,13 @@ from typing import Any, BinaryIO
 
 from emulators.base.blame import framework_failure
 from emulators.base.errors import Failure, SourceLocation, UsageError, location_of_frame
-from emulators.course.given_code import UnchangedCode
+from emulators.course.unchanged_code import UnchangedCode
 from emulators.Device import lingers, serves
+from emulators.events.model import Observer, RawEvent
+from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import Limits
-from emulators.network.scenario import Network
 from emulators.processes import child_process as pipes
 from emulators.processes.child_process import (
     die_with_parent,
@@ -39,10 +40,9 @@ from emulators.processes.rendezvous import Rendezvous
 from emulators.processes.separate_memory import IsolatedDeviceFactory, LoadedExercise, draw_topology
 from emulators.runs.config import RunConfig
 from emulators.runs.program import load
+from emulators.scenarios.network import Network
 from emulators.simulation import watchdog
-from emulators.stdlib.output_capture import TextCapture
-from emulators.trace.console_and_log_files import ConsolePrinter
-from emulators.trace.events import Observer, RawEvent
+from emulators.stand_ins.output_capture import TextCapture
 
 _BUSY = 0.5
 """Seconds that code which does not touch the medium may run on after the run was stopped."""

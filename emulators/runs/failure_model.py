@@ -8,10 +8,10 @@ from typing import Any
 
 from emulators.course.declaration import Assumptions, FaultCount
 from emulators.course.roles import devices_with_roles
-from emulators.network.corners import Corner, draw_mix
 from emulators.runs.config import RunConfig
-from emulators.runs.mixed_runs import with_mix
+from emulators.runs.edge_cases import with_mix
 from emulators.runs.program import constant_of
+from emulators.scenarios.corners import Corner, draw_mix
 
 
 @dataclass(frozen=True)

@@ -7,15 +7,15 @@ from contextvars import ContextVar
 from dataclasses import replace
 from typing import Any
 
-from emulators.check.describe_violations import EventLocator
-from emulators.check.factories import exempt_byzantine, make_properties
-from emulators.check.guard import PropertyGuard
-from emulators.check.method_calls import report_method_calls
-from emulators.check.property import Property
-from emulators.course.given_code import UnchangedCode
+from emulators.course.unchanged_code import UnchangedCode
+from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
-from emulators.network.scenario import fixed_byzantine_devices
+from emulators.properties.describe_violations import EventLocator
+from emulators.properties.factories import exempt_byzantine, make_properties
+from emulators.properties.guard import PropertyGuard
+from emulators.properties.method_calls import report_method_calls
+from emulators.properties.property import Property
 from emulators.runs.advice import FirstTodoObserver
 from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.default_checks import (
@@ -25,9 +25,9 @@ from emulators.runs.default_checks import (
 )
 from emulators.runs.program import load
 from emulators.runs.run_network import build_network
+from emulators.scenarios.network import fixed_byzantine_devices
 from emulators.simulation.simulation import Simulation
-from emulators.stdlib.loader import Loader, ProgramCode
-from emulators.trace.console_and_log_files import ConsolePrinter
+from emulators.stand_ins.loader import Loader, ProgramCode
 
 AttachHook = Callable[[Simulation], None]
 """Connects something to a run whose devices have been constructed."""

@@ -6,7 +6,7 @@ import gc
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from emulators.base.remembered import assume_files_unchanged
+from emulators.base.file_cache import assume_files_unchanged
 from emulators.simulation.watchdog import GC_THRESHOLD_MANY_RUNS, rare_garbage_collection
 
 _OBJECTS_OF_SOME_RUNS = 25_000

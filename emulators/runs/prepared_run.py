@@ -12,27 +12,27 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter
-from emulators.check.describe_violations import EventLocator
-from emulators.check.property import Property
-from emulators.check.violation import Violation
 from emulators.Device import Device
+from emulators.events.model import Trace
+from emulators.events.statistics import Statistics
+from emulators.events.text_output import ConsolePrinter, LogFileWriter
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
+from emulators.properties.describe_violations import EventLocator
+from emulators.properties.property import Property
+from emulators.properties.violation import Violation
 from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig
 from emulators.runs.loaded_run import LoadedRun, ensure_seed
 from emulators.runs.program import validate_config
 from emulators.runs.recording_header import build_header, config_of
 from emulators.simulation.simulation import Simulation
-from emulators.stdlib.loader import ProgramCode
-from emulators.stdlib.output_capture import capture_output
-from emulators.trace.console_and_log_files import ConsolePrinter, LogFileWriter
-from emulators.trace.events import Trace
-from emulators.trace.statistics import Statistics
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.events.recording import Recorded, Recorder
     from emulators.runs.replay import Replay
     from emulators.simulation.faults.adversary import Adversary
-    from emulators.trace.recording import Recorded, Recorder
 
 
 @dataclass
@@ -232,7 +232,7 @@ def prepared(
         stack.enter_context(activate_scheduler(scheduler))
         recorder = None
         if record is not None and recording is not None:
-            from emulators.trace.recording import Recorder
+            from emulators.events.recording import Recorder
 
             if replay is not None and record.exists() and record.samefile(replay.path):
                 raise UsageError(f"{record} cannot be both replayed and recorded to")
@@ -268,7 +268,7 @@ def _leave(scheduler: Scheduler) -> None:
 
 def open_recording_for_writing(path: Path) -> AtomicWriter:
     """Open a file for a recording. Raises `UsageError` if it contains something else."""
-    from emulators.trace.recording import is_recording
+    from emulators.events.recording import is_recording
 
     try:
         if path.is_file() and path.stat().st_size and not is_recording(path):

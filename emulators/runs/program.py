@@ -33,8 +33,8 @@ from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig, exercise_file, validate_options
 from emulators.runs.constants import apply_known_settings, apply_settings, find_constant_owners
 from emulators.simulation import watchdog
-from emulators.stdlib.loader import Loader, ProgramCode
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.loader import Loader, ProgramCode
+from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:
     from emulators.processes.separate_memory import IsolatedDeviceFactory

@@ -15,12 +15,12 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from emulators.base.errors import replace_unprintable
-from emulators.check.property import Property
-from emulators.check.subjects import SUBJECT_KINDS, Subject
-from emulators.check.violation import Violation
+from emulators.events.header_schema import EventKey, StoredViolation
+from emulators.events.model import CALL, MESSAGE_KINDS, RawEvent
+from emulators.properties.property import Property
+from emulators.properties.subjects import SUBJECT_KINDS, Subject
+from emulators.properties.violation import Violation
 from emulators.runs.stepping.value_text import format_value
-from emulators.trace.events import CALL, MESSAGE_KINDS, RawEvent
-from emulators.trace.header_shape import EventKey, StoredViolation
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView

@@ -11,14 +11,14 @@ from emulators.base.errors import replace_unprintable
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE, Lecture
-from emulators.network.scenario import Network
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions
 from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
 from emulators.runs.schedule import RealRunSchedule
+from emulators.scenarios.network import Network
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.trace.recording import RecordingHeader
+    from emulators.events.recording import RecordingHeader
 
 _KEPT = "kept"
 """In a recording of a stepped run with `--fifo`: messages kept their order. Where it says true, an
@@ -35,7 +35,7 @@ class UnnamedFile(UsageError):
 
 def build_header(config: RunConfig) -> RecordingHeader:
     """Return the header of a recording of this run."""
-    from emulators.trace.recording import RecordingHeader
+    from emulators.events.recording import RecordingHeader
 
     limits = config.limits
     order = {"fifo": _KEPT} if config.fifo and config.type == "stepping" else {}
@@ -69,7 +69,7 @@ def build_header(config: RunConfig) -> RecordingHeader:
 
 def _changed_options(config: RunConfig) -> dict[str, object]:
     """Return the options that are recorded only where they differ from their defaults."""
-    from emulators.trace.header_shape import SCHEMA_KEYS
+    from emulators.events.header_schema import SCHEMA_KEYS
 
     return {
         option.key: getattr(config, name)
@@ -144,17 +144,17 @@ def with_recorded_violation(config: RunConfig, header: RecordingHeader) -> RunCo
         return config
     import msgspec
 
-    from emulators.trace.header_shape import StoredViolation
+    from emulators.events.header_schema import StoredViolation
 
     return replace(config, finding=msgspec.convert(header.options["finding"], StoredViolation))
 
 
 def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConfig:
     """Return the configuration of the run that a recording contains."""
-    from emulators.network.actions import Action
-    from emulators.network.attack import Attack
+    from emulators.events.header_schema import recorded_options
+    from emulators.scenarios.actions import Action
+    from emulators.scenarios.attack import Attack
     from emulators.simulation.timing.untimed import ScheduleOptions
-    from emulators.trace.header_shape import recorded_options
 
     options = header.options
     network = options.get("network")

@@ -16,10 +16,10 @@ from emulators.kernel.time_units import seconds
 from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.prepared_run import prepared, replay_silently
 from emulators.runs.recording_header import config_of, find_program, require_recorded_program
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.trace.recording import Recorded
+    from emulators.events.recording import Recorded
 
 
 def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
@@ -27,9 +27,9 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
 
     Raises `UsageError` for a damaged one; a replay finds which line is missing or wrong.
     """
+    from emulators.events.recording import Recorded
     from emulators.processes.history import recover_journal
     from emulators.runs.release_rules import detect_release_rules
-    from emulators.trace.recording import Recorded
 
     if path.is_file():
         recover_journal(path)
@@ -60,7 +60,7 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
 
 def locate_recorded_program(recording: Path, usual: Path) -> Path:
     """Return where the program of a recording is, or else the `usual` place."""
-    from emulators.trace.recording import Recorded
+    from emulators.events.recording import Recorded
 
     with contextlib.suppress(UsageError), contextlib.closing(Recorded(recording)) as recorded:
         return find_program(recorded.header, usual)

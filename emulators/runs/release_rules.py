@@ -9,7 +9,7 @@ from emulators.runs.config import RELEASE_OPTIONS
 from emulators.simulation.timing.round_timing import LONG_SLEEP
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.trace.recording import Recorded
+    from emulators.events.recording import Recorded
 
 COMPATIBILITY_OPTIONS = (*RELEASE_OPTIONS, "must_end")
 """Fields of a configuration that a recording may need without saying so."""
@@ -28,7 +28,7 @@ def detect_release_rules(recorded: Recorded, repeat: Callable[[], tuple[int | No
     is_chosen = not options.keys().isdisjoint(COMPATIBILITY_OPTIONS)
     options.update({name: options.get(name, False) for name in COMPATIBILITY_OPTIONS})
     is_long = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
-    has_liar = "emulators.check.lying" in str(options.get("network"))
+    has_liar = "emulators.properties.lying" in str(options.get("network"))
     may_matter = {
         "first_release": header.type == "stepping"
         or has_liar

@@ -9,6 +9,14 @@ from typing import Any, NoReturn
 
 import msgspec
 
+from emulators.events.model import Observer, RawEvent
+from emulators.events.recording import (
+    NON_FINITE_NAMES,
+    Recorded,
+    RecordingLine,
+    encode_lines,
+    event_to_line,
+)
 from emulators.kernel.decisions import (
     Decision,
     DecisionSource,
@@ -17,14 +25,6 @@ from emulators.kernel.decisions import (
     Replayed,
 )
 from emulators.kernel.time_units import seconds
-from emulators.trace.events import Observer, RawEvent
-from emulators.trace.recording import (
-    NON_FINITE_NAMES,
-    Recorded,
-    RecordingLine,
-    encode_lines,
-    event_to_line,
-)
 
 _EXCEPTION = re.compile(r"([A-Z]\w*)(:|$)")
 

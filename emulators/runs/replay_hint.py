@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from emulators.bootstrap.file_locations import IN_BROWSER, command
 from emulators.runs.config import exercise_arguments
-from emulators.start.file_locations import IN_BROWSER, command
 
 
 def replay_hint_lines(

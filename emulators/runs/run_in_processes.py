@@ -16,13 +16,14 @@ from typing import Any, BinaryIO
 from emulators.base import input_limits
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter, temporary_folder
-from emulators.check.guard import PropertyGuard
+from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.Device import Device
+from emulators.events.recording import Recorded, deleted_file_error, write_recording
+from emulators.events.statistics import Statistics
+from emulators.events.text_output import LogFileWriter, supports_color
 from emulators.kernel.decisions import ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
-from emulators.network.latency import Latency
-from emulators.network.scenario import Network
 from emulators.processes import child_process as pipes
 from emulators.processes.history import (
     GlobalHistory,
@@ -33,6 +34,7 @@ from emulators.processes.history import (
 from emulators.processes.rendezvous import Hosts
 from emulators.processes.separate_memory import derive_seed
 from emulators.processes.supervisor import Supervisor, check_scenario_for_processes, plan_crashes
+from emulators.properties.guard import PropertyGuard
 from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
 from emulators.runs.default_checks import uncheckable_property
 from emulators.runs.loaded_run import LoadedRun
@@ -42,11 +44,9 @@ from emulators.runs.recording_reader import with_recorded_decisions
 from emulators.runs.run import Result, build_header, config_of
 from emulators.runs.run import prepared as simulated
 from emulators.runs.schedule import RealRunSchedule
-from emulators.start.virtualenv import format_pip_command
-from emulators.stdlib.output_capture import suppress_output
-from emulators.trace.console_and_log_files import LogFileWriter, supports_color
-from emulators.trace.recording import Recorded, deleted_file_error, write_recording
-from emulators.trace.statistics import Statistics
+from emulators.scenarios.latency import Latency
+from emulators.scenarios.network import Network
+from emulators.stand_ins.output_capture import suppress_output
 
 _NOT_REPEATED = "the simulator could not repeat this run"
 _SUMS = ("undeliverable", "lost", "duplicated", "bytes")

@@ -11,9 +11,9 @@ from emulators.base.usage_error import closest_match
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.kernel.time_units import DEFAULT_LATENCY
-from emulators.network.scenario import Network, without_timing
 from emulators.runs.config import RunConfig
-from emulators.stdlib.loader import Loader
+from emulators.scenarios.network import Network, without_timing
+from emulators.stand_ins.loader import Loader
 
 
 def build_network(config: RunConfig, loader: Loader) -> Network | None:

@@ -14,7 +14,7 @@ from emulators.simulation.simulation import Simulation
 from emulators.SyncEmulator import SyncEmulator
 
 if TYPE_CHECKING:
-    from emulators.network.attack import Attack, AttackStep
+    from emulators.scenarios.attack import Attack, AttackStep
     from emulators.simulation.timing.untimed import ScheduleOptions
 
 EmulatorFactory = Callable[..., Simulation]

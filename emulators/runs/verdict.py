@@ -11,8 +11,10 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import DEADLOCK_PROBLEM, UsageError, devices, listed, wait_or_waits
-from emulators.check.describe_violations import devices_mentioned_in
-from emulators.check.judgement import (
+from emulators.course.unfinished import UNTOUCHED, open_parts
+from emulators.properties.describe_violations import devices_mentioned_in
+from emulators.properties.fault_log import FaultLog, FaultSummary
+from emulators.properties.property_verdict import (
     BAD,
     BLOCKED,
     GOOD,
@@ -22,11 +24,9 @@ from emulators.check.judgement import (
     PropertyVerdict,
     describe_exemptions,
 )
-from emulators.check.setbacks import FaultLog, FaultSummary
-from emulators.check.violation import Violation
-from emulators.course.unfinished import UNTOUCHED, open_parts
+from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
-from emulators.runs.unpromised import describe_untolerated_faults
+from emulators.runs.untolerated_faults import describe_untolerated_faults
 
 if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result

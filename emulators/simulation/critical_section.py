@@ -8,9 +8,9 @@ from typing import Any
 from emulators.base.blame import OLD_RELEASE_BUG_HINT
 from emulators.base.errors import MutualExclusionViolated, listed
 from emulators.base.errors import devices as named
+from emulators.events.model import Envelope, Observer, RawEnvelope, RawEvent
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port, Transmit
-from emulators.trace.events import Envelope, Observer, RawEnvelope, RawEvent
 
 
 class CriticalSection:

@@ -12,11 +12,11 @@ from emulators.Device import Device, misspelt_methods
 from emulators.EmulatorStub import EmulatorStub
 from emulators.kernel.scheduler import Scheduler
 from emulators.MessageStub import MessageStub
-from emulators.simulation.findings import Diagnostics
+from emulators.simulation.diagnostics import Diagnostics
 from emulators.simulation.hints.shared_variables import SharedVariableDetector
 from emulators.simulation.hints.suspicious_lines import find_suspicious_lines
 from emulators.simulation.port import Port
-from emulators.stdlib.patch_imported_files import ActiveRun, GlobalsPatch, StandInResolver
+from emulators.stand_ins.patch_imported_files import ActiveRun, GlobalsPatch, StandInResolver
 
 
 class DeviceCode:

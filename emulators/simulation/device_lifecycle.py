@@ -22,14 +22,14 @@ from emulators.base.errors import (
     make_warning,
 )
 from emulators.Device import Device
+from emulators.events.copies import deep_copy
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 from emulators.requests import LAST_REQUEST
 from emulators.simulation.critical_section import CriticalSection
-from emulators.simulation.findings import Diagnostics
+from emulators.simulation.diagnostics import Diagnostics
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing
-from emulators.trace.copies import deep_copy
 
 if TYPE_CHECKING:
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any
 
+from emulators.events.model import CALL
 from emulators.MessageStub import MessageStub
 from emulators.simulation.transport import Transport
-from emulators.trace.events import CALL
 
 
 class MediumCalls(Transport):

@@ -15,7 +15,7 @@ from io import FileIO
 from pathlib import Path
 from types import ModuleType
 
-from emulators.start.file_locations import IN_BROWSER
+from emulators.bootstrap.file_locations import IN_BROWSER
 
 if sys.platform == "win32":
     import ctypes
@@ -35,7 +35,7 @@ _OF_LINUX = Path("/proc/self/statm")
 def install_psutil() -> None:
     """Install psutil if it is missing, so that this does not happen in the middle of the work."""
     if not IN_BROWSER:
-        find_spec("psutil")  # the import hook of start/bootstrap.py answers
+        find_spec("psutil")  # the import hook of bootstrap/dependencies.py answers
 
 
 @cache

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, TypeVar
 
-from emulators.kernel.this_thread import thread_state
+from emulators.kernel.thread_state import thread_state
 from emulators.kernel.time_units import seconds, ticks
-from emulators.network import corners
+from emulators.scenarios import corners
 
 _Value = TypeVar("_Value")
 _INSTANTS = ticks(0.5)

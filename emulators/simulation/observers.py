@@ -8,9 +8,7 @@ from typing import Any
 
 from emulators.base.blame import observer_failure
 from emulators.base.errors import Failure
-from emulators.kernel.scheduler import Scheduler
-from emulators.simulation.suite_time import calls_suite
-from emulators.trace.events import (
+from emulators.events.model import (
     CALL,
     EVENT_KINDS,
     INTERNAL_ERROR,
@@ -19,6 +17,8 @@ from emulators.trace.events import (
     as_event,
     is_framework_class,
 )
+from emulators.kernel.scheduler import Scheduler
+from emulators.simulation.suite_time import calls_suite
 
 Listener = Callable[[RawEvent], Any]
 _HANDLERS = [(kind, sys.intern(f"on_{kind}")) for kind in (*EVENT_KINDS, CALL, INTERNAL_ERROR)]

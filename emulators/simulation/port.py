@@ -16,15 +16,15 @@ from emulators.base.blame import calls_program
 from emulators.base.errors import StudentError, describe_type
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
+from emulators.events.copies import copy_fields, copy_message_fields
+from emulators.events.model import RawEnvelope, new_object, open_envelope
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
-from emulators.network.byzantine import Liar
+from emulators.scenarios.byzantine import Liar
 from emulators.simulation.observers import Observers
-from emulators.trace.copies import copy_fields, copy_message_fields
-from emulators.trace.events import RawEnvelope, new_object, open_envelope
 
 if TYPE_CHECKING:  # interfaces of what a port uses, which cost a run nothing
 

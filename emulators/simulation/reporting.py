@@ -20,7 +20,7 @@ from emulators.simulation.port import (
 )
 from emulators.simulation.servers import ServerMonitor
 from emulators.simulation.transport import Transport
-from emulators.stdlib.patch_imported_files import ActiveRun
+from emulators.stand_ins.patch_imported_files import ActiveRun
 
 
 class Reporting(Transport):

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 if TYPE_CHECKING:
     from emulators.base.errors import Failure, SourceLocation
+    from emulators.events.model import Envelope
     from emulators.kernel.drifting_clock import DriftingClock
-    from emulators.network.byzantine import Liar
-    from emulators.network.workload import StartedRequest
-    from emulators.trace.events import Envelope
+    from emulators.scenarios.byzantine import Liar
+    from emulators.scenarios.workload import StartedRequest
 
 
 class RunView(Protocol):

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from emulators.Device import lingers, serves
+from emulators.events.model import Envelope, Observer, RawEvent
 from emulators.kernel.time_units import ROUND, ticks
 from emulators.simulation.transport import Transport
-from emulators.trace.events import Envelope, Observer, RawEvent
 
 _WITHOUT_HEARTBEATS = 10
 """The factor on the time to linger for servers that only react to messages."""

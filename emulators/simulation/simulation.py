@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING
 
 from emulators.kernel.time_units import ticks
 from emulators.simulation import notebook_hook
-from emulators.simulation.building import SimulationBuilder
+from emulators.simulation.builder import SimulationBuilder
 from emulators.simulation.watchdog import rare_garbage_collection
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.network.workload import StartedRequest, Workload
+    from emulators.scenarios.workload import StartedRequest, Workload
 
 _SPARE_COROUTINES = 32
 
@@ -47,7 +47,7 @@ class Simulation(SimulationBuilder):
 
     def workload(self) -> Workload:
         """Return what the lecture declares of requests and automatic clients."""
-        from emulators.network.workload import Workload
+        from emulators.scenarios.workload import Workload
 
         return (self.declared_workload and self.declared_workload()) or Workload()
 

@@ -14,6 +14,7 @@ from math import inf
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
+from emulators.events.model import Envelope, RawEvent
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND, ticks
 from emulators.Medium import Medium
@@ -23,10 +24,9 @@ from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import EventTiming
 from emulators.simulation.timing.interface import Timing
 from emulators.simulation.timing.round_timing import RoundTiming
-from emulators.trace.events import Envelope, RawEvent
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.network.actions import Action
+    from emulators.scenarios.actions import Action
     from emulators.simulation.faults.interventions import Interventions
     from emulators.simulation.live.live_run import LiveRun
     from emulators.simulation.live.user_actions import UserActions
@@ -236,7 +236,7 @@ class SteppingEmulator(Simulation):
         """Carry out an action, with the same arguments as `Stepper.act`. Raises `UsageError` if the
         action is not possible.
         """
-        from emulators.network.actions import Action
+        from emulators.scenarios.actions import Action
 
         action = Action.create(self.steps, kind, subject, **details)
         if self.timing.is_scheduled and kind == "pick":
@@ -252,7 +252,7 @@ class SteppingEmulator(Simulation):
 
     def carry_out(self, kind: str, subject: int) -> None:
         """Carry out one of `ACTIONS` that a schedule has decided on."""
-        from emulators.network.actions import Action
+        from emulators.scenarios.actions import Action
 
         self._do(Action(self.steps, kind, subject), is_persons=False)
 

@@ -19,8 +19,8 @@ from typing import Any, NamedTuple, TypeVar
 
 from emulators.base.blame import is_caller_of_program
 from emulators.base.errors import SourceLocation, is_engine_file, is_framework_file, is_program_file
+from emulators.bootstrap.file_locations import PACKAGE_DIR, TIME_LIMIT_FACTOR
 from emulators.simulation import memory
-from emulators.start.file_locations import PACKAGE_DIR, TIME_LIMIT_FACTOR
 
 MAX_SECONDS = 600.0 * TIME_LIMIT_FACTOR
 """CPU time that a suite may use from the start of one run to the start of the next."""
@@ -37,13 +37,18 @@ _SUSPENDED = 5.0
 """After so many idle seconds without a sample, the whole process was suspended, as by Ctrl-Z."""
 
 _CHECKING_PARTS = (
-    *("check/dispatcher.py", "check/guard.py", "check/run_watcher.py", "explore/monitors/"),
+    *(
+        "properties/dispatcher.py",
+        "properties/guard.py",
+        "properties/run_watcher.py",
+        "explore/monitors/",
+    ),
     "grading/stories/",
 )
 """The parts of the framework that call properties and stories."""
 _RUNNING_PARTS = (
-    *("explore/", "experiments/", "page/", "runs/", "stress/", "why/", "grading/runs.py"),
-    *("simulation/building.py", "simulation/simulation.py", "stdlib/loader.py"),
+    *("explore/", "experiments/", "export/", "runs/", "stress/", "explanation/", "grading/runs.py"),
+    *("simulation/builder.py", "simulation/simulation.py", "stand_ins/loader.py"),
 )
 """The parts that a case enters to have the program run. Their time is not the suite's."""
 

@@ -10,16 +10,26 @@ from emulators.base.errors import (
     UsageError,
 )
 from emulators.Device import Device
+from emulators.events.copies import copy_message_fields
+from emulators.events.model import (
+    Envelope,
+    RawEnvelope,
+    as_envelope,
+    duplicate_envelope,
+    lost_envelope,
+)
+from emulators.events.statistics import Statistics
+from emulators.events.text_output import make_log_line
 from emulators.inspection.attributes import has_slots_or_is_frozen
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
-from emulators.network.scenario import Network
-from emulators.network.topology import TopologyGraph
+from emulators.scenarios.network import Network
+from emulators.scenarios.topology import TopologyGraph
 from emulators.simulation.critical_section import CriticalSection, with_second_release_bug
 from emulators.simulation.device_lifecycle import DeviceLifecycle
+from emulators.simulation.diagnostics import Diagnostics
 from emulators.simulation.faults.fault_injector import FaultInjector
-from emulators.simulation.findings import Diagnostics
-from emulators.simulation.hints.wrong_addresses import AddressChecker
+from emulators.simulation.hints.address_checker import AddressChecker
 from emulators.simulation.port import (
     Port,
     PortHost,
@@ -28,21 +38,11 @@ from emulators.simulation.port import (
     check_message,
 )
 from emulators.simulation.timing.interface import Timing
-from emulators.trace.console_and_log_files import make_log_line
-from emulators.trace.copies import copy_message_fields
-from emulators.trace.events import (
-    Envelope,
-    RawEnvelope,
-    as_envelope,
-    duplicate_envelope,
-    lost_envelope,
-)
-from emulators.trace.statistics import Statistics
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from collections.abc import Mapping
 
-    from emulators.network.byzantine import Liar
+    from emulators.scenarios.byzantine import Liar
     from emulators.simulation.faults.attack_injector import AttackInjector
 
 

@@ -26,10 +26,10 @@ from emulators.base.errors import (
     is_library_file,
     location_of_frame,
 )
+from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.simulation import suite_time
 from emulators.simulation.memory import MAX_MEMORY_GROWTH, track_memory_growth
 from emulators.simulation.suite_time import SuiteTimer, program_real_time, program_time
-from emulators.start.file_locations import IN_BROWSER
 
 STALL_TIMEOUT = 7.0 if IN_BROWSER else 3.5
 """Real seconds without progress after which student code is interrupted; a browser is slower."""
@@ -50,7 +50,7 @@ _MAX_SUITE_INTERRUPTS = 100
 _MOST_IDLE = 4
 """Looks without a run after which the thread ends."""
 _ASKING = (
-    *("emulators.stdlib.built_ins", "emulators.stdlib.loader"),
+    *("emulators.stand_ins.built_ins", "emulators.stand_ins.loader"),
     *("pdb", "bdb", "cmd", "code", "pydevd", "_pydevd", "debugpy"),
 )
 """Modules, by the beginning of their names, that wait for a person or for an import."""

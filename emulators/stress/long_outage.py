@@ -14,15 +14,15 @@ from dataclasses import replace
 from math import ceil
 from random import Random
 
+from emulators.events.model import RawEvent
 from emulators.kernel.time_units import NEVER, ROUND, seconds, ticks
-from emulators.network.attack import Fault
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
-from emulators.stress.easing import ThrottleLevel
-from emulators.stress.survey import Calibration, time_limit_of
+from emulators.scenarios.attack import Fault
+from emulators.stress.calibration import Calibration, time_limit_of
+from emulators.stress.fault_throttle import ThrottleLevel
+from emulators.stress.run_features import feature_rng
 from emulators.stress.timed_adversary import TimedAdversary
-from emulators.stress.traits import feature_rng
-from emulators.trace.events import RawEvent
 
 _TIMEOUTS = (15, 15, 40, 120, 300)
 """Timeouts for which an outage lasts, unless the pauses between retries are still growing then."""

@@ -11,13 +11,13 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.course.declaration import Assumptions
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
-from emulators.network.fault_kinds import MODEL_FAULTS
 from emulators.runs.config import NO_CHECKS, RunConfig, validate_options
+from emulators.runs.edge_cases import eligible_edge_cases
 from emulators.runs.failure_model import FailureModel, build_failure_model
-from emulators.runs.mixed_runs import eligible_edge_cases
 from emulators.runs.program import constant_of, default_device_count, load, validate_config
-from emulators.stdlib.loader import ProgramCode
-from emulators.stdlib.output_capture import capture_output
+from emulators.scenarios.fault_kinds import MODEL_FAULTS
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.output_capture import capture_output
 
 _MOST_SIZES = 6
 """Numbers of devices that are tried, the smallest ones: few mistakes need more devices."""

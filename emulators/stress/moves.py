@@ -15,18 +15,18 @@ from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.check.property import frozen
+from emulators.events.model import ForgedEnvelope, Observer, RawEnvelope, RawEvent
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import ticks
-from emulators.network.attack import Attack, AttackStep, Cue, CueArguments, ForgedMessage
+from emulators.properties.property import frozen
 from emulators.runs.failure_model import FailureModel
+from emulators.scenarios.attack import Attack, AttackStep, Cue, CueArguments, ForgedMessage
 from emulators.simulation.faults.cues import describe_cue
-from emulators.simulation.faults.inventor import MessageForger
+from emulators.simulation.faults.message_forger import MessageForger
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.timing.own_clocks import can_receive
-from emulators.stress.draws import DrawsByKind, ReplayableDraws
-from emulators.stress.novelty import message_kind
-from emulators.trace.events import ForgedEnvelope, Observer, RawEnvelope, RawEvent
+from emulators.stress.device_changes import message_kind
+from emulators.stress.replayable_draws import DrawsByKind, ReplayableDraws
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

@@ -14,11 +14,11 @@ from collections.abc import Collection, Hashable, Iterable, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from emulators.check.property import frozen
-from emulators.check.subjects import IGNORED, MESSAGE, VALUE
-from emulators.check.violation import Violation
+from emulators.events.model import RawEvent
+from emulators.properties.property import frozen
+from emulators.properties.subjects import IGNORED, MESSAGE, VALUE
+from emulators.properties.violation import Violation
 from emulators.runs.recorded_violation import event_key
-from emulators.trace.events import RawEvent
 
 _OF_MESSAGES = ("send", "receive", "undeliverable")
 _OF_DEVICES = ("ask", "enter", "leave", "log")

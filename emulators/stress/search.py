@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 from emulators.base.usage_error import UsageError
 from emulators.runs.failure_model import FailureModel
-from emulators.stress.finds import StressCounterexample, shrink_failure
+from emulators.stress.counterexamples import StressCounterexample, shrink_failure
 from emulators.stress.jobs import run_series_in_worker
 from emulators.stress.series import (
     FoundFailure,

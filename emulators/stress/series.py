@@ -16,23 +16,23 @@ from itertools import count
 from random import Random
 from typing import NamedTuple
 
-from emulators.check.judgement import BLOCKED, HOLDS
-from emulators.network.attack import AttackStep
+from emulators.properties.property_verdict import BLOCKED, HOLDS
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.runs.many_runs import optimized_for_many_runs
+from emulators.scenarios.attack import AttackStep
 from emulators.simulation.timing.own_clocks import StepTiming
-from emulators.stdlib.loader import ProgramCode
-from emulators.stress.constellations import ListComparisons
-from emulators.stress.easing import FaultThrottle, ThrottleLevel
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stress.calibration import Calibration, calibrate
+from emulators.stress.extra_step_faults import ExtraStepFaults
+from emulators.stress.fault_throttle import FaultThrottle, ThrottleLevel
+from emulators.stress.list_comparisons import ListComparisons
 from emulators.stress.long_outage import create_timed_adversary
-from emulators.stress.other_walks import RandomWalkAdversary, ThrottledStepAdversary
-from emulators.stress.survey import Calibration, calibrate
+from emulators.stress.run_features import uses_random_walk
+from emulators.stress.step_adversary import StepAdversary
+from emulators.stress.step_adversary_variants import RandomWalkAdversary, ThrottledStepAdversary
 from emulators.stress.timed_adversary import TimedAdversary
-from emulators.stress.traits import uses_random_walk
 from emulators.stress.trial import Defect, Trial
-from emulators.stress.walk import StepAdversary
-from emulators.stress.walk_extras import ExtraStepFaults
 
 _SHORT, _SHORT_ONES = 16, 12
 """Runs of a series that learns nothing, and how many of these come first."""

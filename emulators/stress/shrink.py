@@ -15,7 +15,7 @@ from itertools import takewhile
 from operator import itemgetter
 from typing import Any, NamedTuple
 
-from emulators.check.violation import Violation
+from emulators.events.model import Observer, RawEvent
 from emulators.explore.counterexample.delta_debugging import (
     minimize,
     regrouped_variants,
@@ -23,18 +23,18 @@ from emulators.explore.counterexample.delta_debugging import (
 )
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, Task
-from emulators.network.attack import Attack, MessageName
-from emulators.network.scenario import Network
+from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
+from emulators.runs.edge_cases import without_edge_case
 from emulators.runs.failure_model import FailureModel
-from emulators.runs.mixed_runs import without_edge_case
+from emulators.scenarios.attack import Attack, MessageName
+from emulators.scenarios.network import Network
 from emulators.simulation.timing.own_clocks import StepTiming
-from emulators.stdlib.loader import ProgramCode
-from emulators.stress.draws import DrawsByKind, ReplayableDraws
+from emulators.stand_ins.loader import ProgramCode
 from emulators.stress.moves import UNLIMITED_TIME, Move, MovePlayer, MoveRecorder, cue_calls_of
+from emulators.stress.replayable_draws import DrawsByKind, ReplayableDraws
 from emulators.stress.size import RunSize
 from emulators.stress.trial import NO_FAILURE_PROPERTY, Defect, Trial
-from emulators.trace.events import Observer, RawEvent
 
 DEFAULT_SHRINK_EFFORT = 80_000
 """Steps of the scheduler that shrinking one run may cost: about ten seconds."""

@@ -6,8 +6,8 @@ from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.errors import listed
-from emulators.network.fault_kinds import FAULT_KINDS
-from emulators.trace.events import Observer, RawEvent
+from emulators.events.model import Observer, RawEvent
+from emulators.scenarios.fault_kinds import FAULT_KINDS
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

@@ -13,32 +13,32 @@ from dataclasses import replace
 from math import ceil, inf
 from random import Random
 
+from emulators.events.model import RawEvent
 from emulators.kernel.time_units import ROUND, seconds, ticks
-from emulators.network.fault_kinds import FAULT_KINDS, MODEL_FAULTS
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
+from emulators.scenarios.fault_kinds import FAULT_KINDS, MODEL_FAULTS
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.faults.thread_switches import ThreadSwitches
-from emulators.stress.byzantine.conspiracy import CollusionStrategy, add_byzantine_devices
-from emulators.stress.byzantine.liars import TIMED_COLLUSION_RATE, TimedCollusionInjector
-from emulators.stress.easing import ThrottleLevel
-from emulators.stress.idling import IdleDetector
-from emulators.stress.lies import MessageTamperer
-from emulators.stress.novelty import (
+from emulators.stress.byzantine.collusion import CollusionStrategy, add_byzantine_devices
+from emulators.stress.byzantine.injectors import TIMED_COLLUSION_RATE, TimedCollusionInjector
+from emulators.stress.calibration import Calibration, time_limit_of
+from emulators.stress.device_changes import (
     AttributeSnapshot,
     diff_attributes,
     message_kind,
     snapshot_attributes,
 )
-from emulators.stress.races import RaceInjector
-from emulators.stress.survey import Calibration, time_limit_of
-from emulators.stress.traits import (
+from emulators.stress.fault_throttle import ThrottleLevel
+from emulators.stress.idle_detection import IdleDetector
+from emulators.stress.message_tampering import MessageTamperer
+from emulators.stress.run_features import (
     draw_fixed_latency,
     draw_outage_factor,
     draw_side_adversaries,
     feature_rng,
 )
-from emulators.trace.events import RawEvent
+from emulators.stress.thread_races import RaceInjector
 
 _OF_MESSAGES = [
     name for name in MODEL_FAULTS if FAULT_KINDS[name].affects_message and name != "byzantine"

@@ -9,24 +9,24 @@ from typing import TYPE_CHECKING, NamedTuple
 from emulators.base.blame import raise_if_framework_fault
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure, Unresponsive
-from emulators.check.guard import handlers_for, overrides_end, raise_first_mistake
-from emulators.check.violation import Violation
+from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
+from emulators.events.model import QUIET
 from emulators.kernel.decisions import DecisionSource, Seeded
 from emulators.kernel.scheduler import Resumable, Task, activate_scheduler
-from emulators.network.attack import Attack
+from emulators.properties.guard import handlers_for, overrides_end, raise_first_mistake
+from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import LoadedRun
+from emulators.scenarios.attack import Attack
 from emulators.simulation.suite_time import program_time
 from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.simulation.watchdog import notify_run_started
-from emulators.start.file_locations import TIME_LIMIT_FACTOR
-from emulators.stdlib.loader import ProgramCode
-from emulators.stdlib.output_capture import TextCapture, capture_output
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.output_capture import TextCapture, capture_output
 from emulators.stress.size import RunSize, SizeObserver
-from emulators.trace.events import QUIET
 
 if TYPE_CHECKING:
-    from emulators.check.property import Property
+    from emulators.properties.property import Property
     from emulators.simulation.faults.adversary import Adversary
 
 NO_FAILURE_PROPERTY = "no_failure"

@@ -16,7 +16,7 @@ from PyQt6.QtCore import QObject, Qt
 from PyQt6.QtGui import QAction, QKeySequence
 from PyQt6.QtWidgets import QInputDialog, QMenu, QWidget
 
-from emulators.check import subjects
+from emulators.properties import subjects
 from emulators.runs.stepping.action_syntax import ACTION_SYNTAX
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.theme import Theme, short

@@ -21,11 +21,11 @@ from PyQt6.QtWidgets import QApplication, QLabel, QToolBar
 from emulators.base.errors import UsageError, describe
 from emulators.base.files import write_atomically
 from emulators.base.input_limits import MAX_PICTURE_PIXELS
-from emulators.picture.story import Story
+from emulators.events.recording import Recorded
 from emulators.runs.run import RunConfig, validate_config
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.simulation.memory import install_psutil
-from emulators.trace.recording import Recorded
+from emulators.visualization.story import Story
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 from emulators.window.slides import write_slides

@@ -11,8 +11,8 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
+from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.processes import child_process
-from emulators.start.virtualenv import format_pip_command
 from emulators.workers.process import write_pickled
 
 STEP, BACK, SPACE = "step", "back", "space"

@@ -15,13 +15,13 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.picture.network.layout import LAYOUTS
-from emulators.picture.sentences import named
 from emulators.runs.run import RunConfig
+from emulators.visualization.network.layout import LAYOUTS
+from emulators.visualization.sentences import named
 from emulators.window.actions import ActionEntry, Actions, action_dialog, question_dialog
-from emulators.window.model.questions import Questions
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
+from emulators.window.model.why_navigation import Questions
 from emulators.window.run_files import RunFiles
 from emulators.window.views.action_forms import PartitionForm
 from emulators.window.views.bookmark_menu import BookmarkList

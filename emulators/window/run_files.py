@@ -17,8 +17,8 @@ from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu, QMessageBox, QWidg
 
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
-from emulators.page.export_formats import FORMATS, SLIDES
-from emulators.picture.story import Story
+from emulators.export.formats import FORMATS, SLIDES
+from emulators.visualization.story import Story
 from emulators.window.model.session import Session
 from emulators.window.slides import install_for_animations, write_slides
 from emulators.window.views.caption import CaptionEditor

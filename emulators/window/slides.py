@@ -13,10 +13,10 @@ from PyQt6.QtWidgets import QHBoxLayout, QLabel, QVBoxLayout, QWidget
 
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
-from emulators.picture.sentences import plain
-from emulators.picture.story import Story
-from emulators.start.bootstrap import install_group
-from emulators.start.required_packages import SetupError
+from emulators.bootstrap.dependencies import install_group
+from emulators.bootstrap.required_packages import SetupError
+from emulators.visualization.sentences import plain
+from emulators.visualization.story import Story
 from emulators.window.model.session import Session
 from emulators.window.views.caption import CaptionStrip
 from emulators.window.views.headline import Header, Headline

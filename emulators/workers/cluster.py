@@ -16,8 +16,8 @@ from functools import partial
 from typing import Any, TypeVar
 
 from emulators.base.errors import UsageError, describe
+from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.runs.config import RunConfig
-from emulators.start.virtualenv import format_pip_command
 from emulators.workers.file_bundle import BundleSender, FileBundle
 from emulators.workers.local import WorkerSupervisor
 from emulators.workers.pool import ClusterErrorText, ThreadPool

@@ -19,15 +19,15 @@ from emulators.base import input_limits
 from emulators.base.errors import display_path
 from emulators.base.files import temporary_folder
 from emulators.base.usage_error import UsageError, warn
-from emulators.check.property_files import parse_reference
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
+from emulators.bootstrap.version import __version__
 from emulators.course.catalog import current_course, using_course
 from emulators.course.used_files import FileUse, changed_paths, path_fingerprint
+from emulators.properties.property_files import parse_reference
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.prepared_run import prepared
-from emulators.start.file_locations import PROVIDED_COURSE_DIR
-from emulators.start.version import __version__
-from emulators.stdlib.loader import ProgramCode
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.output_capture import capture_output
 
 _MOST_NAMES = 1000
 """Of each folder: a program may lie in a home folder."""

@@ -1,4 +1,4 @@
-/** The network at a step, whatever its frame. `emulators/picture/network/board.py` and its imports explain each field. */
+/** The network at a step, whatever its frame. `emulators/visualization/network/board.py` and its imports explain each field. */
 
 import type { Shape } from "./drawing";
 

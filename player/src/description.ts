@@ -1,4 +1,4 @@
-/** The description of a run. `emulators/picture/description.py` and `story.py` explain each field. */
+/** The description of a run. `emulators/visualization/description.py` and `story.py` explain each field. */
 
 import type { Board, Pill } from "./board";
 import type { Partition } from "./partitions";

@@ -1,4 +1,4 @@
-/** The space-time diagram as shapes. The twin of `emulators/picture/diagram/layout.py`, which explains it. */
+/** The space-time diagram as shapes. The twin of `emulators/visualization/diagram/layout.py`, which explains it. */
 
 import type { Arrow, Focus, Span, Step, Story } from "./description";
 import { answerOf, type Grid, operationText, TOP } from "./diagram_grid";
@@ -10,7 +10,7 @@ import { areApart, sideOf } from "./partitions";
 const LEAST_LABELLED = 0.85;
 const UNMARKED = ["lose", "round", "swap", "partition", "heal", "invoke", "respond", "idle", "live"];
 const OF_DEVICE = ["request", "timeout", "restart", "pause", "resume"];
-/** `DEEDS` of `emulators/picture/sentences.py`; a request has its own text. */
+/** `DEEDS` of `emulators/visualization/sentences.py`; a request has its own text. */
 const DEEDS: Record<string, string> = { timeout: "time out", corrupt: "change",
   ...Object.fromEntries(["crash", "restart", "pause", "resume", "heal", "lose", "delay", "duplicate"].map((kind) => [kind, kind])) };
 const WRONG = { ink: "on_color", fill: "bad", outline: "bad", bold: true };

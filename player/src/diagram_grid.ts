@@ -1,4 +1,4 @@
-/** Grid of the space-time diagram. The twin of `emulators/picture/diagram/grid.py`, which explains it. */
+/** Grid of the space-time diagram. The twin of `emulators/visualization/diagram/grid.py`, which explains it. */
 
 import { type Focus, NOBODY, type Span, type Step, type Story } from "./description";
 import { LINE, wrapped } from "./diagram_labels";

@@ -1,4 +1,4 @@
-/** Ground of the space-time diagram. The twin of `emulators/picture/diagram/ground.py`, which explains it. */
+/** Ground of the space-time diagram. The twin of `emulators/visualization/diagram/background.py`, which explains it. */
 
 import type { Span, Story } from "./description";
 import { type Grid, OTHERS, TOP } from "./diagram_grid";

@@ -1,4 +1,4 @@
-/** Labels of the space-time diagram. The twin of `emulators/picture/diagram/labels.py`, which explains them. */
+/** Labels of the space-time diagram. The twin of `emulators/visualization/diagram/labels.py`, which explains them. */
 
 import { type Shape, textWidth } from "./drawing";
 

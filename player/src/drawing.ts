@@ -1,4 +1,4 @@
-/** Paints the shapes of a drawing as SVG. `emulators/picture/drawing.py` explains them. */
+/** Paints the shapes of a drawing as SVG. `emulators/visualization/drawing.py` explains them. */
 
 export interface Shape {
   kind: "box" | "disc" | "line" | "polygon" | "curve" | "text"; at: number[]; ink?: string; fill?: string;

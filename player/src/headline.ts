@@ -23,7 +23,7 @@ export function showHeadline(step: Step, together: boolean): void {
   fit(find("#headline"));
 }
 
-/** The twin of `heading_of` in `emulators/picture/failure/wording.py`. */
+/** The twin of `heading_of` in `emulators/visualization/failure/wording.py`. */
 function headingOf({ lights }: Step, { title, heading }: Failure): string {
   const violated = lights.filter(({ holds }) => holds === false);
   return title === "error" || (violated.length === 1 && violated[0]!.title === title) ? "✗ " : `✗ ${heading || title}: `;

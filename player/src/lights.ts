@@ -1,4 +1,4 @@
-/** The lights in one line: those that hold are one. A click opens the list of all. `emulators/picture/failure/lights.py` words them. */
+/** The lights in one line: those that hold are one. A click opens the list of all. `emulators/visualization/failure/indicators.py` words them. */
 
 import type { Label, Light, Step } from "./description";
 import { button, find, make } from "./elements";

@@ -1,4 +1,4 @@
-/** Lays out the ways between devices, and what is written along them. `emulators/picture/network/link_layout.py` explains it. */
+/** Lays out the ways between devices, and what is written along them. `emulators/visualization/network/link_layout.py` explains it. */
 
 import type { Link, Pill, Saying, Table } from "./board";
 import type { Shape } from "./drawing";

@@ -1,4 +1,4 @@
-/** Puts the board of a step into a frame. `emulators/picture/network/layout.py` explains it. */
+/** Puts the board of a step into a frame. `emulators/visualization/network/layout.py` explains it. */
 
 import type { Board, Pill, Rows, Table, Tile } from "./board";
 import type { RunningTimer } from "./description";

@@ -1,4 +1,4 @@
-/** What a student can do in a story. `emulators/browser/site_page.py` and `emulators/picture/device_menu.py` explain each field. */
+/** What a student can do in a story. `emulators/website/site_page.py` and `emulators/visualization/device_menu.py` explain each field. */
 
 import type { RequestView } from "./description";
 import type { Action } from "./site_messages";

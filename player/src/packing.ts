@@ -1,4 +1,4 @@
-/** Reads a description as `emulators/picture/packing.py` packs it. */
+/** Reads a description as `emulators/visualization/packing.py` packs it. */
 
 type Item = string | number | boolean | null;
 

@@ -1,4 +1,4 @@
-/** Partitions as a picture has them. `emulators/picture/partitions.py` explains them. */
+/** Partitions as a picture has them. `emulators/visualization/partitions.py` explains them. */
 
 export interface Partition { groups: number[][]; cuts: number[][] }
 

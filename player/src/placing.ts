@@ -1,4 +1,4 @@
-/** Places devices that stand freely, and their cards. `emulators/picture/network/placing.py` explains it. */
+/** Places devices that stand freely, and their cards. `emulators/visualization/network/placement.py` explains it. */
 
 import type { Stage } from "./board";
 import { abs, around, type Box, centerOf, crosses, distance, grown, type Line, LINE, max, min, movedInto, overlaps, partWay, type Point, towards } from "./sheet";

@@ -1,4 +1,4 @@
-/** What a person can ask why about at a step. `emulators/browser/questions.py` reads a question. No DOM here. */
+/** What a person can ask why about at a step. `emulators/website/why_requests.py` reads a question. No DOM here. */
 
 import type { DeviceView, Step } from "./description";
 import type { Run } from "./run";

@@ -1,4 +1,4 @@
-/** Regions of a partition. The twin of `emulators/picture/network/regions.py`, which explains it. */
+/** Regions of a partition. The twin of `emulators/visualization/network/regions.py`, which explains it. */
 
 import type { Shape } from "./drawing";
 import { type Box, partWay, type Point } from "./sheet";

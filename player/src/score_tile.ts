@@ -1,4 +1,4 @@
-/** Puts the score of a game above the network, as `emulators/picture/network/score_tile.py` does. */
+/** Puts the score of a game above the network, as `emulators/visualization/network/score_tile.py` does. */
 
 import type { Tile } from "./board";
 import type { Sheet } from "./sheet";

@@ -1,4 +1,4 @@
-/** Points, boxes, and the pieces of a picture while it is laid out: `shapes.py` and `sheet.py` in `emulators/picture`. */
+/** Points, boxes, and the pieces of a picture while it is laid out: `shapes.py` and `sheet.py` in `emulators/visualization`. */
 
 import type { Rows, Tile } from "./board";
 import type { Shape } from "./drawing";

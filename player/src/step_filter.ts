@@ -1,4 +1,4 @@
-/** At which steps a story stops: the twin of `emulators/picture/step_filter.py`. */
+/** At which steps a story stops: the twin of `emulators/visualization/step_filter.py`. */
 
 import { type EventRow, NOBODY, type Step } from "./description";
 

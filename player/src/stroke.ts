@@ -1,4 +1,4 @@
-/** A stroke across the network, and the groups that it separates. `emulators/picture/network/stroke.py` explains it. */
+/** A stroke across the network, and the groups that it separates. `emulators/visualization/network/partition_gesture.py` explains it. */
 
 import { distanceToLine } from "./link_layout";
 import { distance, type Line, type Point, towards } from "./sheet";

@@ -1,4 +1,4 @@
-/** Rings of running timers. The twin of `emulators/picture/network/timer_rings.py`, which explains them. */
+/** Rings of running timers. The twin of `emulators/visualization/network/timer_rings.py`, which explains them. */
 
 import type { RunningTimer } from "./description";
 import type { Shape } from "./drawing";

@@ -1,4 +1,4 @@
-/** Traffic: all messages on their way at one moment of simulated time, each where it is then. As in `emulators/picture/network/traffic.py`. */
+/** Traffic: all messages on their way at one moment of simulated time, each where it is then. As in `emulators/visualization/network/traffic.py`. */
 
 import type { Arrow, Story } from "./description";
 import { wrapped } from "./diagram_labels";

@@ -1,4 +1,4 @@
-/** The answer to the question why. `emulators/why/answer.py` explains each field. No DOM here. */
+/** The answer to the question why. `emulators/explanation/answer.py` explains each field. No DOM here. */
 
 export interface WhyStep { text: string; effect: string; step: number; device: number | null; message: number; is_fault: boolean }
 

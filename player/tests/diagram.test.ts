@@ -18,7 +18,7 @@ const looks = ({ kind, ink, fill, text, bold, anchor, size, width, dash, opacity
   [kind, ink || "", fill || "", text || "", !!bold, anchor ?? "start", size ?? 1, width ?? 0.1, dash || "", opacity ?? 1].join();
 
 test("the page draws the same shapes as the window", { skip }, () => {
-  python("-m", "tests.framework.picture.diagrams", `${folder}/diagrams.json`);
+  python("-m", "tests.framework.visualization.diagrams", `${folder}/diagrams.json`);
   for (const [story, cases] of JSON.parse(readFileSync(`${folder}/diagrams.json`, "utf8")) as [Story, Case[]][]) {
     for (const [number, viewport, device, causes, wanted] of cases) {
       const step = story.steps[number]!, relation = causes ? relationTo(new Run(story), step.event) : null;

@@ -19,7 +19,7 @@ const looks = ({ shapes, device, row }: Piece) => [device ?? -1, row ?? -1, ...s
 const numbers = ({ shapes, at, start }: Piece) => [...(at ?? [0, 0]), ...(start ?? []), ...shapes.flatMap((shape) => shape.at)];
 
 test("the page lays the network out as the window does", { skip }, () => {
-  python("-m", "tests.framework.picture.networks", `${folder}/networks.json`);
+  python("-m", "tests.framework.visualization.networks", `${folder}/networks.json`);
   for (const { given, size, flights, timers = [], time = 0, pieces: wanted } of JSON.parse(readFileSync(`${folder}/networks.json`, "utf8")) as Case[]) {
     const [board, pills] = unpacked<[Board, Pill[]]>(given);
     const picture = new NetworkPicture(board, size, flights, (row) => pills[row]!, pills.length, 2, false);

@@ -1,4 +1,4 @@
-/** The page shows what the window tells, which `tests/framework/page/told_runs.py` writes down. */
+/** The page shows what the window tells, which `tests/framework/export/told_runs.py` writes down. */
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -9,7 +9,7 @@ import { unpacked } from "../src/packing";
 import { type StepFilter, stopsAt } from "../src/step_filter";
 import { assertNothingFailed, folder, open, page, press, python, skip } from "./browser";
 
-if (!skip) python("-m", "tests.framework.page.told_runs", folder);
+if (!skip) python("-m", "tests.framework.export.told_runs", folder);
 const told: Record<string, { steps: unknown[]; stops: [StepFilter, boolean[]][] }> =
   skip ? {} : JSON.parse(readFileSync(`${folder}/window.json`, "utf8"));
 

@@ -1,4 +1,4 @@
-/** Playing the network, as far as only a browser can show it; the rest is in tests/framework/browser/test_playing.py. */
+/** Playing the network, as far as only a browser can show it; the rest is in tests/framework/website/test_playing.py. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

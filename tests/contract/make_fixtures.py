@@ -22,7 +22,7 @@ from tests.contract.published import COMMANDS, FIXTURES, FOLDER, answer, without
 
 COMMIT = "1392694"
 LIAR = """\
-from emulators.network.byzantine import Liar
+from emulators.scenarios.byzantine import Liar
 
 
 class Forgetful(Liar):

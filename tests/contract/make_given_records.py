@@ -10,7 +10,7 @@ import re
 import subprocess
 import tarfile
 
-from emulators.course.given_files import Manifest, encode_manifest, make_manifest_entry
+from emulators.course.manifest import Manifest, encode_manifest, make_manifest_entry
 from tests.contract.published import FOLDER
 
 ROOT = FOLDER.parents[1]

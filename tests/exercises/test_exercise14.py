@@ -5,8 +5,8 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.grading.mutants import Mutant
 from emulators.kernel.time_units import Limits
-from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig, in_steps
+from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.grading.suites import Outcome, judging, told
 from tests.framework.walking import picture

@@ -10,7 +10,7 @@ from emulators.grading import Submission
 from emulators.grading.grader import judged
 from emulators.grading.mutants import Mutant
 from emulators.grading.suites import suite
-from emulators.network.scenario import Network
+from emulators.scenarios.network import Network
 from exercises.server import Server
 from tests.running import run
 

@@ -6,8 +6,8 @@ from itertools import combinations
 import pytest
 
 from emulators.grading.mutants import Mutant
-from emulators.network.scenario import Network
 from emulators.runs.run import EXERCISES
+from emulators.scenarios.network import Network
 from exercises.exercise16 import coterie_of
 from tests.framework.grading.suites import judging, told
 from tests.running import SOLUTIONS, run

@@ -5,7 +5,7 @@ import pytest
 from emulators.grading.grader import judged
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_in
-from emulators.network.scenario import Network
+from emulators.scenarios.network import Network
 from lectures.lecture17_rpc.picture import PICTURE
 from tests.lectures import test_lecture17
 from tests.running import SOLUTIONS, run

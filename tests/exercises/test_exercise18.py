@@ -5,15 +5,15 @@ import io
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
+from emulators.export.captioned_run import captioned_run
 from emulators.grading import Submission
 from emulators.grading.graded_run import graded_run
 from emulators.grading.grader import judged
 from emulators.grading.mutants import Mutant, mutants
 from emulators.grading.suites import suite
-from emulators.network.scenario import Network
-from emulators.page.captioned_run import captioned_run
-from emulators.picture.sentences import plain
 from emulators.runs.run import RunConfig
+from emulators.scenarios.network import Network
+from emulators.visualization.sentences import plain
 from lectures.lecture18_raft.logs import ServerState, logs_of, side_by_side
 from lectures.lecture18_raft.messages import Entry
 from tests.framework.commands import command

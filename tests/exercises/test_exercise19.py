@@ -5,7 +5,7 @@ import json
 import pytest
 
 from emulators.base.errors import UsageError
-from emulators.network.scenario import Network
+from emulators.scenarios.network import Network
 from tests.framework.commands import command
 from tests.running import SOLUTIONS, run
 

@@ -6,7 +6,7 @@ from emulators.grading import Submission
 from emulators.grading.grader import judged
 from emulators.grading.mutants import mutants
 from emulators.grading.suites import suite
-from emulators.network.scenario import Network
+from emulators.scenarios.network import Network
 from lectures.lecture20_eventual_consistency.given import TwoPhaseSet, snapshot
 from lectures.lecture20_eventual_consistency.specifications import AddWins, LastWrite, Sum, Update
 from tests.running import SOLUTIONS, run

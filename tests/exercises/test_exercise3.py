@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.network.scenario import Network
+from emulators.scenarios.network import Network
 from tests.framework.commands import command
 from tests.framework.grading.suites import judging
 from tests.running import SOLUTIONS, run

@@ -11,10 +11,10 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
+from emulators.events.model import Trace
 from emulators.grading.mutants import Mutant, mutants
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import Trace
 from exercises.exercise5 import (
     BasicMulticast,
     COMulticast,

@@ -4,8 +4,8 @@ import pytest
 
 import exercises.exercise7 as template
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.events.model import Trace
 from emulators.SyncEmulator import SyncEmulator
-from emulators.trace.events import Trace
 from tests.framework.grading.suites import judging, told
 from tests.running import SOLUTIONS, run
 from tests.solutions import exercise7 as solutions

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.picture.marks import marks_of
+from emulators.visualization.marks import marks_of
 from tests.running import run
 
 ONE_CONTENT = {"settings": {"CONTENTS": 1}, "max_rounds": 30}

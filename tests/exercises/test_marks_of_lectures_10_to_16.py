@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from emulators.cli.commands.watch import config_of_watched
+from emulators.cli.handlers.watch import config_of_watched
 from emulators.cli.stepping.step_text import mark_in_words
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.page.watch_file import read_watch_file
-from emulators.picture.lookahead import Lookahead
-from emulators.picture.marks import marks_of
+from emulators.export.watch_file import read_watch_file
 from emulators.runs.run import in_steps
+from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.marks import marks_of
 
 SOLUTIONS = Path(__file__).parents[1] / "solutions"
 

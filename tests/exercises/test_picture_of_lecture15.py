@@ -9,14 +9,14 @@ from typing import NamedTuple
 import pytest
 
 from emulators.base.input_limits import read_toml
-from emulators.browser import answer
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.page import run_data
+from emulators.export import run_data
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, prepared
-from emulators.stdlib.loader import PROJECT_ROOT
+from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.website import answer
 from exercises.exercise15 import LEVELS, ClientWriteRequest
-from tests.framework.browser.page import ask
+from tests.framework.website.page import ask
 from tests.running import run
 
 READ = 'todo("find out the value, with the help of the other nodes, and return it")'

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.network.scenario import Network
+from emulators.scenarios.network import Network
 from tests.running import SOLUTIONS, run
 
 PING = "        self.medium.send(Ping(self.index, SERVER, self.confirmed))\n"

@@ -14,7 +14,7 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.Device import Device
-from emulators.stdlib.loader import Loader
+from emulators.stand_ins.loader import Loader
 
 TABLE = msgspec.toml.decode(Path(__file__).with_name("signatures.toml").read_bytes())
 CLASSES = [

@@ -6,7 +6,7 @@ import pytest
 
 from docs.lectures.pictures.draw_runs import RUNS, picture
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.stdlib.loader import PROJECT_ROOT
+from emulators.stand_ins.loader import PROJECT_ROOT
 
 FOLDER = PROJECT_ROOT / "docs" / "lectures"
 TEXTS = {path.stem: path.read_text(encoding="utf-8") for path in FOLDER.glob("[0-9][0-9].md")}

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 from hypothesis import settings
 
-from emulators.trace.events import Envelope, Event
+from emulators.events.model import Envelope, Event
 from tests.untouched import skip_changed
 
 settings.register_profile("suite", deadline=None, derandomize=True)

@@ -11,12 +11,12 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
+from emulators.events.model import Trace
+from emulators.events.recording import encode_lines, event_to_line
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
-from emulators.stdlib.loader import Loader
+from emulators.stand_ins.loader import Loader
 from emulators.SyncEmulator import SyncEmulator
-from emulators.trace.events import Trace
-from emulators.trace.recording import encode_lines, event_to_line
 
 both = pytest.mark.parametrize("emulator", [SyncEmulator, AsyncEmulator])
 """For what holds in both network types."""

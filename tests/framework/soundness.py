@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from emulators.base.errors import StudentError, Unresponsive, describe, is_framework_file
-from emulators.simulation.findings import Diagnostics
+from emulators.simulation.diagnostics import Diagnostics
 
 
 def _innermost(error: BaseException) -> str:

@@ -9,10 +9,10 @@ from types import FunctionType, ModuleType
 
 import pytest
 
-from emulators.cli.commands.new_lecture import _files as scaffold
+from emulators.cli.handlers.new_lecture import _files as scaffold
+from emulators.events.model import Envelope, Event
 from emulators.grading.batch import tamper_detection
 from emulators.inspection.device_classes import find_algorithms
-from emulators.trace.events import Envelope, Event
 from tests.framework.commands import ROOT
 
 API = ROOT / "emulators" / "api"

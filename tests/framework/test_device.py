@@ -19,7 +19,7 @@ def test_the_package_imports_nothing_but_its_hooks():
     root = Path(__file__).resolve().parents[2]
     found = subprocess.check_output([sys.executable, "-c", code], cwd=root, text=True)
     hooks = ["compat", "base", "base.former_names", "compat.import_hook"]
-    hooks += ["simulation", "simulation.notebook_hook", "start", "start.version"]
+    hooks += ["simulation", "simulation.notebook_hook", "bootstrap", "bootstrap.version"]
     assert found.strip() == str([f"emulators.{name}" for name in hooks])
 
 

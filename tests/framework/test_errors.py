@@ -13,7 +13,7 @@ from emulators.base.errors import (
     location_of_error,
 )
 from emulators.kernel.decisions import Recording
-from emulators.simulation.hints.advice import hint_for_error
+from emulators.simulation.hints.error_hints import hint_for_error
 from tests.framework.commands import ROOT
 
 HERE = Path(__file__).relative_to(ROOT).as_posix()

@@ -12,8 +12,8 @@ from itertools import cycle
 import pytest
 
 from emulators.base.errors import UsageError
-from emulators.network.scenario import Network, scenario_names
 from emulators.runs.run import prepared
+from emulators.scenarios.network import Network, scenario_names
 from tests.framework.recordings import cases, main_cases
 from tests.framework.soundness import watched
 

@@ -5,10 +5,10 @@ import copy
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.trace.events import Envelope
+from emulators.events.model import Envelope
 from tests.framework.commands import command, process
 from tests.framework.making import loaded, run
-from tests.framework.stdlib.within import program
+from tests.framework.stand_ins.within import program
 
 HEAD = "import attr, attrs\nfrom dataclasses import dataclass\n"
 PLAIN = "@dataclass\nclass Content:\n    words: list[str]\n"

@@ -112,7 +112,7 @@ def test_no_string_imports_a_higher_layer():
 @pytest.mark.parametrize(
     "source",
     [
-        'import_module("emulators.page.html_page")',
+        'import_module("emulators.export.html_page")',
         'importlib.import_module(f"emulators.{name}")',
         'import_module("emulators." + name)',
         'import_module("..page", __package__)',

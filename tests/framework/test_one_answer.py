@@ -9,12 +9,12 @@ import textwrap
 import pytest
 
 from emulators.api import scripts
-from emulators.browser import answer
 from emulators.course.declaration import NO_LECTURE
-from emulators.explore.whole_answer import explore as search
-from tests.framework.browser.conftest import course, write  # noqa: F401
-from tests.framework.browser.page import ask, do
+from emulators.explore.run_search import explore as search
+from emulators.website import answer
 from tests.framework.commands import command, process, words_of
+from tests.framework.website.conftest import course, write  # noqa: F401
+from tests.framework.website.page import ask, do
 
 PROGRAMS = {
     "right": ("", ""),

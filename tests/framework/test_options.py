@@ -7,14 +7,14 @@ import re
 import pytest
 
 from emulators.api.scripts import RunConfig, UsageError, run
-from emulators.cli.commands.watch import config_of_watched
+from emulators.cli.handlers.watch import config_of_watched
 from emulators.cli.options.parser import request_from
 from emulators.cli.options.run_options import parser
 from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import BUILTIN_COURSE
+from emulators.export.watch_file import WatchFile
 from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions
-from emulators.page.watch_file import WatchFile
 from tests.framework.commands import PING, command, in_one_process, refusal
 
 OPTIONS = options_of(ConfigOptions)

@@ -143,7 +143,7 @@ def test_a_tree_of_processes_is_killed_whole_even_after_its_root_has_ended():
 @pytest.mark.slow
 def test_a_restarted_command_ends_with_the_process_that_was_started():
     restarted = [sys.executable, "-c", WAITING]
-    code = f"from emulators.start.restart import restart; restart({restarted!r}, {{}})"
+    code = f"from emulators.bootstrap.restart import restart; restart({restarted!r}, {{}})"
     with subprocess.Popen([sys.executable, "-c", code], cwd=ROOT, stdout=subprocess.PIPE) as root:
         leaf = int(root.stdout.readline())
         root.kill()

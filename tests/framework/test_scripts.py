@@ -15,7 +15,7 @@ import pytest
 
 from emulators.api.scripts import Network, Trace, UsageError, explore, grade, run, stress, sweep
 from emulators.api.students import Device, MessageStub
-from emulators.commands.given_classes import GivenClasses
+from emulators.commands.script_classes import GivenClasses
 from emulators.course.catalog import BUILTIN_COURSE
 from exercises.demo import PingPong
 from tests.framework.commands import PING, ROOT, command, process

@@ -9,7 +9,7 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.kernel.time_units import Limits
 from emulators.runs.run import RunConfig, in_steps
-from emulators.stdlib.loader import Loader
+from emulators.stand_ins.loader import Loader
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import both, run
 from tests.running import run as run_lecture

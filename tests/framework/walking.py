@@ -6,13 +6,13 @@ import random
 from typing import Any
 
 from emulators.Device import WorkerDevice
+from emulators.events.model import Event
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import Limits
-from emulators.picture.telling.state import States
 from emulators.runs.stepping.stepper import Stepper
 from emulators.SteppingEmulator import SteppingEmulator
-from emulators.trace.events import Event
+from emulators.visualization.narration.state import States
 from tests.framework.making import Note
 
 LIMITS = Limits(rounds=40, time=4.0, messages=300)

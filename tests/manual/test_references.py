@@ -9,8 +9,8 @@ from emulators.api.students import Medium, WorkerDevice
 from emulators.course import manual
 from emulators.experiments.measures import BUILTIN_MEASURES
 from emulators.handout import links
-from emulators.network.scenario import Network
 from emulators.runs.stepping.breakpoints import CONDITION_NAMES, parse_condition, parse_mark_name
+from emulators.scenarios.network import Network
 from tests.framework.commands import ROOT
 from tests.framework.walking import stepper
 from tests.manual.pages import (

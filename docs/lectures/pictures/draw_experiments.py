@@ -15,7 +15,7 @@ HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[2]
 sys.path.insert(0, str(PROJECT))
 
-from emulators.start.bootstrap import ensure  # noqa: E402
+from emulators.bootstrap.dependencies import ensure  # noqa: E402
 
 if __name__ == "__main__":
     ensure()

@@ -15,7 +15,7 @@ HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[2]
 sys.path.insert(0, str(PROJECT))
 
-from emulators.start.bootstrap import ensure  # noqa: E402
+from emulators.bootstrap.dependencies import ensure  # noqa: E402
 
 if __name__ == "__main__":
     ensure()
@@ -23,8 +23,8 @@ if __name__ == "__main__":
 from msgspec.structs import replace  # noqa: E402
 
 from emulators.cli.main import main  # noqa: E402
-from emulators.page.export_formats import recorded_data  # noqa: E402
-from emulators.page.svg_diagram import story_in, svg_of  # noqa: E402
+from emulators.export.formats import recorded_data  # noqa: E402
+from emulators.export.svg_diagram import story_in, svg_of  # noqa: E402
 
 GIVEN, SOLVED = PROJECT / "exercises", PROJECT / "tests" / "solutions"
 RUNS = {

@@ -17,16 +17,16 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[2]))
 
-from emulators.start.bootstrap import ensure  # noqa: E402
+from emulators.bootstrap.dependencies import ensure  # noqa: E402
 
 if __name__ == "__main__":
     ensure()
 
 from emulators.AsyncEmulator import AsyncEmulator  # noqa: E402
 from emulators.Device import Device  # noqa: E402
+from emulators.events.model import Trace  # noqa: E402
 from emulators.kernel.time_units import Limits  # noqa: E402
 from emulators.MessageStub import MessageStub  # noqa: E402
-from emulators.trace.events import Trace  # noqa: E402
 
 DEVICES, STEPS, SEED = 3, 4, 6
 LEFT, TOP, RIGHT, COLUMN, ROW = 100, 60, 40, 62, 100

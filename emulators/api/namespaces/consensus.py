@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.check.properties.consensus import (
+    from emulators.properties.textbook.consensus import (
         Agreement,
         ByzantineIntegrity,
         Consensus,

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.check.properties.election import (
+    from emulators.properties.textbook.election import (
         Election,
         EveryoneKnows,
         OneLeader,

@@ -6,7 +6,7 @@ from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
     from emulators.course.layout import column, matrix, row
-    from emulators.network.topology import circle
+    from emulators.scenarios.topology import circle
 else:
     __getattr__, __dir__ = lazy_exports()
 

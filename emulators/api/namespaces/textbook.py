@@ -5,25 +5,25 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.check.linearizability.linearizable import Linearizable, explain, linearize
-    from emulators.check.linearizability.sequential_objects import (
+    from emulators.properties.linearizability.linearizable import Linearizable, explain, linearize
+    from emulators.properties.linearizability.sequential_objects import (
         History,
         Operation,
         SequentialSpecification,
     )
-    from emulators.check.properties.deadlock_and_termination import (
+    from emulators.properties.textbook.deadlock_and_termination import (
         Deadlock,
         MessageBudget,
         Termination,
     )
-    from emulators.check.properties.mutex import (
+    from emulators.properties.textbook.mutex import (
         EntryOrder,
         EveryoneEnters,
         Fairness,
         MutualExclusion,
     )
-    from emulators.check.properties.order import Causal, Fifo, TotalOrder
-    from emulators.check.properties.reception import AllReceived
+    from emulators.properties.textbook.order import Causal, Fifo, TotalOrder
+    from emulators.properties.textbook.reception import AllReceived
 else:
     __getattr__, __dir__ = lazy_exports()
 

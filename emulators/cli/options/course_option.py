@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.file_locations import COURSE_VARIABLE
 from emulators.course.catalog import using_course
-from emulators.start.file_locations import COURSE_VARIABLE
 
 
 @contextmanager

@@ -8,15 +8,15 @@ from itertools import pairwise
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from emulators.base.usage_error import UnknownArgument, UsageError, warn
-from emulators.cli.commands.table import all_commands
+from emulators.bootstrap.file_locations import PROGRAM_NAME, command
+from emulators.cli.handlers.command_table import all_commands
 from emulators.cli.host import Host
 from emulators.cli.options.suggestions import filled, suggestion, without_spaces
 from emulators.cli.terminal.closed_pipe import outlive_reader
-from emulators.commands.hints import first_runs
+from emulators.commands.example_commands import first_runs
 from emulators.options.declaration import Option, options_of
 from emulators.options.run_options import RunOptions
 from emulators.options.values import BadValue, output_path
-from emulators.start.file_locations import PROGRAM_NAME, command
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

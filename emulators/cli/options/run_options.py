@@ -7,14 +7,14 @@ from collections.abc import Collection
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap import file_locations
+from emulators.bootstrap.version import __version__
 from emulators.cli.options.parser import Parser, add_json, warn_of_ignored
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.run_request import MACHINES, OUTPUT, RunRequest
 from emulators.options import values
 from emulators.options.declaration import options_of
 from emulators.options.run_options import PROGRAM_GROUP, ConfigOptions, RunOptions
-from emulators.start import file_locations
-from emulators.start.version import __version__
 
 if TYPE_CHECKING:
     from emulators.cli.options.parser import Options

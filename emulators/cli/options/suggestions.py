@@ -5,8 +5,8 @@ from __future__ import annotations
 from itertools import pairwise, takewhile
 from typing import TYPE_CHECKING
 
-from emulators.commands.hints import first_runs, options_that_run
-from emulators.start.file_locations import command
+from emulators.bootstrap.file_locations import command
+from emulators.commands.example_commands import first_runs, options_that_run
 
 if TYPE_CHECKING:
     from collections.abc import Collection

@@ -7,7 +7,7 @@ import sys
 from typing import TextIO
 
 from emulators.base.errors import UsageError
-from emulators.start.status_line import hide_status_line
+from emulators.bootstrap.status_line import hide_status_line
 
 _NAMES = {
     "KEY_ENTER": "enter",

@@ -6,7 +6,8 @@ import argparse
 import sys
 from dataclasses import replace
 
-from emulators.cli.commands import run_summary
+from emulators.bootstrap.status_line import hide_status_line
+from emulators.cli.handlers import run_summary
 from emulators.cli.options.parser import warn_of_ignored
 from emulators.cli.stepping.step_in_terminal import run_in_terminal
 from emulators.cli.terminal.display_check import has_window
@@ -14,10 +15,9 @@ from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.run import opened
 from emulators.commands.run_request import RunRequest
 from emulators.kernel.decisions import draw_seed
-from emulators.network.actions import Action
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, validate_config
-from emulators.start.status_line import hide_status_line
+from emulators.scenarios.actions import Action
 
 
 def run_stepped(request: RunRequest, options: argparse.Namespace) -> int:

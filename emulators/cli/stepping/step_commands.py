@@ -10,9 +10,9 @@ from textwrap import wrap
 from emulators.base.errors import UsageError
 from emulators.base.usage_error import closest_match
 from emulators.cli.stepping import step_bookmarks
-from emulators.cli.stepping.step_walk import Walk
-from emulators.picture.asking.questions import device_in, names_in
+from emulators.cli.stepping.step_navigation import Walk
 from emulators.runs.stepping.action_syntax import ACTION_SYNTAX, ActionSyntax
+from emulators.visualization.why_questions.question_parser import device_in, names_in
 
 
 @dataclass(frozen=True)

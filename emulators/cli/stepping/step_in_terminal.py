@@ -13,18 +13,19 @@ from queue import SimpleQueue
 from types import ModuleType
 
 from emulators.base.errors import UsageError
-from emulators.check.guard import raise_first_mistake
-from emulators.check.judgement import BAD
-from emulators.cli.commands import run_summary
+from emulators.cli.handlers import run_summary
 from emulators.cli.stepping import step_bookmarks
 from emulators.cli.stepping.keyboard import Keys, terminal_stream
 from emulators.cli.stepping.step_commands import say
 from emulators.cli.stepping.step_input import PAUSE, ByKeys, by_lines
-from emulators.cli.stepping.step_walk import Walk
+from emulators.cli.stepping.step_navigation import Walk
 from emulators.cli.terminal.presenter import conclude
 from emulators.commands.run_result import RunResult
-from emulators.page.saved_run import save_run
-from emulators.picture.lookahead import result_so_far
+from emulators.events.recording import Recorded
+from emulators.explanation.queries import explain
+from emulators.export.saved_run import save_run
+from emulators.properties.guard import raise_first_mistake
+from emulators.properties.property_verdict import BAD
 from emulators.runs.prepared_run import open_recording_for_writing, report_recording_error
 from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording, save_recording
 from emulators.runs.signal_handlers import interruptible
@@ -33,8 +34,7 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.stuck_code import finish_if_stuck, redirect_output
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
-from emulators.trace.recording import Recorded
-from emulators.why.questions import explain
+from emulators.visualization.lookahead import result_so_far
 from emulators.window.presenter_remote import PresenterRemote
 
 

@@ -11,9 +11,9 @@ from typing import Protocol, TextIO
 
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import MAX_ARGUMENT_LENGTH
+from emulators.bootstrap.status_line import hide_status_line
 from emulators.cli.stepping.step_commands import completed, do, print_keys, say
-from emulators.cli.stepping.step_walk import Walk
-from emulators.start.status_line import hide_status_line
+from emulators.cli.stepping.step_navigation import Walk
 from emulators.window.presenter_remote import DuplicateKeys
 
 _LOOK = 0.05

@@ -5,10 +5,10 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator, Sequence
 
-from emulators.picture.description import NOBODY, DeviceView, Mark, Sentence, Step
-from emulators.picture.marks import value_in_words
-from emulators.picture.sentences import names_of
-from emulators.trace.console_and_log_files import colorize, colorize_for_device
+from emulators.events.text_output import colorize, colorize_for_device
+from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, Step
+from emulators.visualization.marks import value_in_words
+from emulators.visualization.sentences import names_of
 
 CHANGED = "*"
 """Stands before what a step has changed."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from emulators.base.errors import UsageError
-from emulators.cli.stepping.step_teller import Teller, failure_in_words
+from emulators.cli.stepping.step_printer import Teller, failure_in_words
 from emulators.cli.stepping.step_text import headline
-from emulators.picture.asking.inquiry import next_subject
+from emulators.explanation.answer import Why
 from emulators.runs.stepping.stepper import Stepper
-from emulators.stdlib.output_capture import suppress_output
-from emulators.why.answer import Why
+from emulators.stand_ins.output_capture import suppress_output
+from emulators.visualization.why_questions.inquiry import next_subject
 
 
 class Answers:

@@ -14,7 +14,7 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from emulators.start.status_line import watch_stream
+from emulators.bootstrap.status_line import watch_stream
 
 
 def end_with_reader() -> None:

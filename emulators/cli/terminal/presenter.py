@@ -8,12 +8,12 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.bootstrap.progress import Progress
 from emulators.cli.options.parser import write_json
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult
-from emulators.start.progress import Progress
-from emulators.trace.console_and_log_files import colorize
+from emulators.events.text_output import colorize
+from emulators.properties.property_verdict import BAD, GOOD, OPEN
 
 _COLORS = {GOOD: "green", BAD: "red", OPEN: "yellow"}
 
@@ -50,7 +50,7 @@ def scratch_for_page(options: argparse.Namespace) -> Iterator[Path | None]:
         yield None
         return
     from emulators.base.files import temporary_folder
-    from emulators.page.export_formats import check_path
+    from emulators.export.formats import check_path
 
     check_path(options.html, ".html")
     with temporary_folder() as folder:
@@ -78,7 +78,7 @@ def print_last(text: str, tone: str) -> None:
 
 def _is_page_written(result: CommandResult, options: argparse.Namespace) -> bool:
     """Write the page of ``--html``; return False if that has failed."""
-    from emulators.page.export_formats import recorded_data, write
+    from emulators.export.formats import recorded_data, write
 
     page, run = options.html, result.recorded
     if run is None or not run.recording.is_file():

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from difflib import SequenceMatcher
 
 from emulators.base.input_limits import MAX_MERGE_BYTES, MAX_MERGE_LINES
-from emulators.course.given_files import is_text, normalize_text
+from emulators.course.manifest import is_text, normalize_text
 
 _LINES_COMPARED_EXACTLY = 1000
 """In a longer text no match begins with a frequent line; that would take long."""

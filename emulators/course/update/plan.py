@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal, NamedTuple
 
-from emulators.course.given_files import (
+from emulators.course.manifest import (
     MANIFEST_NAME,
     Manifest,
     ProvidedFile,

@@ -11,16 +11,16 @@ from typing import NamedTuple
 
 from emulators.base.input_limits import MAX_HANDOUT_BYTES, too_large_error
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.course_folders import SUITES_FOLDER, declaration_folders
 from emulators.course import manual
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.given_files import (
+from emulators.course.manifest import (
     MANIFEST_NAME,
     Manifest,
     decode_manifest,
     make_manifest_entry,
 )
-from emulators.network.scenario import scenario_files
-from emulators.start.course_folders import SUITES_FOLDER, declaration_folders
+from emulators.scenarios.network import scenario_files
 
 _FOR_ALL_LECTURES = ("exercises/*", "exercise_runner*.py", "docs/lectures/README.md")
 _PICTURE = re.compile(r"\]\((pictures/[\w.-]+\.svg)\)")

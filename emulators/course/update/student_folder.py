@@ -8,7 +8,9 @@ from itertools import count
 from pathlib import Path
 
 from emulators.base.input_limits import MAX_HANDOUT_BYTES, read_bytes
-from emulators.course.given_files import (
+from emulators.bootstrap.course_folders import LECTURES_FOLDER
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
+from emulators.course.manifest import (
     MANIFEST_NAME,
     Manifest,
     ProvidedFile,
@@ -16,8 +18,6 @@ from emulators.course.given_files import (
     decode_manifest,
     encode_manifest,
 )
-from emulators.start.course_folders import LECTURES_FOLDER
-from emulators.start.file_locations import PROVIDED_COURSE_DIR
 
 _RELEASES = f"{LECTURES_FOLDER}/released"
 """Records of the releases that left none in a student's folder, in the order of their names."""

@@ -14,11 +14,8 @@ from typing import Any
 
 from emulators.base.blame import raise_if_framework_fault
 from emulators.base.errors import SourceLocation, UsageError, location_of_method
-from emulators.check.describe_violations import describe_event
-from emulators.check.guard import raise_first_mistake
-from emulators.check.subjects import IGNORED, MESSAGE
-from emulators.check.violation import Violation
-from emulators.course.given_code import UnchangedCode
+from emulators.course.unchanged_code import UnchangedCode
+from emulators.events.model import CHANNEL_FAULT_KINDS, MESSAGE_KINDS, Observer, RawEvent
 from emulators.explore.answer import Counterexample, EventLine
 from emulators.explore.counterexample.schedule_notation import (
     CONSTRUCTION_STEP,
@@ -31,10 +28,14 @@ from emulators.explore.monitors.property_monitors import DevicesByIndex, NoFailu
 from emulators.explore.search_options import RunChecks
 from emulators.explore.transition import BoundedDecisions, ScheduleStep
 from emulators.kernel.decisions import Recording, ReplayDiverged
-from emulators.network.fault_kinds import FAULT_BY_EVENT
+from emulators.properties.describe_violations import describe_event
+from emulators.properties.guard import raise_first_mistake
+from emulators.properties.subjects import IGNORED, MESSAGE
+from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.prepared_run import prepared
-from emulators.runs.unpromised import describe_untolerated_faults
+from emulators.runs.untolerated_faults import describe_untolerated_faults
+from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 from emulators.simulation.timing.untimed import (
     FAULTS_AT_SEND,
     HAS_WORK_CHOICES,
@@ -42,9 +43,8 @@ from emulators.simulation.timing.untimed import (
     ScheduleOptions,
     representative_draw,
 )
-from emulators.stdlib.loader import ProgramCode
-from emulators.stdlib.output_capture import suppress_output
-from emulators.trace.events import CHANNEL_FAULT_KINDS, MESSAGE_KINDS, Observer, RawEvent
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.output_capture import suppress_output
 
 DEFAULT_MAX_ROUNDS = 200
 """Rounds of a run without a given length."""
@@ -334,7 +334,11 @@ class ScheduledRun(Observer):
     def newly_checked_properties(self, known: Collection[str]) -> set[str]:
         """Return the properties that have had something to judge, beside some `known` ones."""
         guards = self._emulator.properties
-        return {guard.name for guard in guards if guard.name not in known and guard.has_checked_anything()}
+        return {
+            guard.name
+            for guard in guards
+            if guard.name not in known and guard.has_checked_anything()
+        }
 
     def replay_config(self) -> RunConfig:
         """Return the configuration with which a run that was recorded happens again."""

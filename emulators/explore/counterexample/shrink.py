@@ -32,7 +32,7 @@ from emulators.explore.search_options import CAN_FINISH, RunChecks
 from emulators.explore.transition import FAULT_STEP_KINDS, GlobalState, ScheduleStep, Transition
 from emulators.runs.config import RunConfig
 from emulators.simulation.timing.untimed import EnabledAction
-from emulators.stdlib.loader import ProgramCode
+from emulators.stand_ins.loader import ProgramCode
 
 MAX_SHRINK_RUNS, _MOST_IN_ROUNDS = 600, 100
 """Runs of the program for one minimization, without rounds and with them."""

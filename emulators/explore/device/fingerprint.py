@@ -34,6 +34,7 @@ from types import (
 )
 from typing import Any
 
+from emulators.bootstrap.file_locations import PACKAGE_DIR
 from emulators.explore.device.suspended_frame import (
     EMPTY_SLOT,
     NotComparable,
@@ -43,7 +44,6 @@ from emulators.explore.device.suspended_frame import (
 from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, has_hidden_c_state
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
-from emulators.start.file_locations import PACKAGE_DIR
 
 Fingerprint = tuple[Any, ...]
 EncodeFunction = Callable[["FingerprintEncoder", Any], None]

@@ -27,16 +27,19 @@ from emulators.base.blame import (
 from emulators.base.errors import SourceLocation, StudentError, describe
 from emulators.Device import Device, explain_missing_init
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
+from emulators.events.copies import all_immutable, copy_message_fields
+from emulators.events.model import CALL, RawEnvelope, open_envelope
+from emulators.events.text_output import make_log_line
 from emulators.explore.device.fingerprint import (
     Fingerprint,
     fingerprint,
     ignore_content_of,
     program_frames,
 )
-from emulators.explore.device.next_life import RESTART_POINT, IncarnationStart
+from emulators.explore.device.incarnations import RESTART_POINT, IncarnationStart
 from emulators.explore.device.suspended_frame import NotComparable, analysis_of, is_stack_readable
 from emulators.explore.fault_model import Faults
-from emulators.explore.monitors.scene import SnapshotReporter, SnapshotTable
+from emulators.explore.monitors.device_snapshots import SnapshotReporter, SnapshotTable
 from emulators.explore.transition import Abstraction, BoundedDecisions, DeviceOutput, ScheduleStep
 from emulators.inspection.attributes import has_slots_or_is_frozen
 from emulators.kernel.coroutines import Killed
@@ -50,8 +53,8 @@ from emulators.kernel.scheduler import (
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
-from emulators.network.byzantine import Byzantine
-from emulators.network.topology import TopologyGraph
+from emulators.scenarios.byzantine import Byzantine
+from emulators.scenarios.topology import TopologyGraph
 from emulators.simulation.device_lifecycle import stable_attributes
 from emulators.simulation.port import check_message, run_device
 from emulators.simulation.timing.untimed import (
@@ -61,10 +64,7 @@ from emulators.simulation.timing.untimed import (
     FaultScope,
     representative_draw,
 )
-from emulators.stdlib.synchronization import EXPLORED_SWITCH_POINTS
-from emulators.trace.console_and_log_files import make_log_line
-from emulators.trace.copies import all_immutable, copy_message_fields
-from emulators.trace.events import CALL, RawEnvelope, open_envelope
+from emulators.stand_ins.synchronization import EXPLORED_SWITCH_POINTS
 
 _MOST_CALLS_OF_DEAD = 10
 _BODY = Scheduler._body.__code__

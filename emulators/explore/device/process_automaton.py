@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 from emulators.Device import serves
 from emulators.explore.device.fingerprint import Fingerprint
 from emulators.explore.device.global_variables import SharedVariableStore
+from emulators.explore.device.incarnations import RESTART_POINT, IncarnationTable
 from emulators.explore.device.isolated_device import (
     BEGIN,
     ENDED,
@@ -27,10 +28,9 @@ from emulators.explore.device.isolated_device import (
     IsolatedDevice,
     ProgramModel,
 )
-from emulators.explore.device.next_life import RESTART_POINT, IncarnationTable
 from emulators.explore.device.suspended_frame import NotComparable
+from emulators.explore.monitors.device_snapshots import IDLE, SNAPSHOT
 from emulators.explore.monitors.property_monitors import OBSERVE, UNOBSERVED, PropertyMonitors
-from emulators.explore.monitors.scene import IDLE, SNAPSHOT
 from emulators.explore.transition import (
     SEND_OUTPUT_KINDS,
     DeviceOutput,

@@ -13,29 +13,29 @@ from typing import Any
 
 from emulators.base.errors import Failure, Unresponsive, UsageError, describe, safe_str
 from emulators.base.usage_error import closest_match
-from emulators.check import subjects
-from emulators.check.guard import handlers_for, interrupt_endless_loop, run_view_for
-from emulators.check.mistakes import is_user_defined
-from emulators.check.property import Property
-from emulators.check.snapshots.device_copies import DeviceCopies
-from emulators.check.violation import Violation
-from emulators.check.what_was_read import subjects_read_by
 from emulators.Device import Device
+from emulators.events.model import CALL, EVENT_KINDS, MESSAGE_KINDS, QUIET, RawEvent
 from emulators.explore.device.fingerprint import FingerprintEncoder
 from emulators.explore.device.isolated_device import FailureOutput, MessageTable
 from emulators.explore.device.suspended_frame import NotComparable
-from emulators.explore.monitors.outside_properties import PropertyCaller
-from emulators.explore.monitors.scene import IDLE, SNAPSHOT, SnapshotTable, VisibleState
+from emulators.explore.monitors.device_snapshots import IDLE, SNAPSHOT, SnapshotTable, VisibleState
+from emulators.explore.monitors.property_caller import PropertyCaller
 from emulators.explore.monitors.vacuity import VacuityTracker
 from emulators.explore.transition import Abstraction, Observations
 from emulators.inspection.attributes import variables_of
+from emulators.properties import subjects
+from emulators.properties.guard import handlers_for, interrupt_endless_loop, run_view_for
+from emulators.properties.mistakes import is_user_defined
+from emulators.properties.property import Property
+from emulators.properties.read_tracking import subjects_read_by
+from emulators.properties.snapshots.device_copies import DeviceCopies
+from emulators.properties.violation import Violation
 from emulators.runs.stepping.condition_expressions import (
     MISSING,
     ConditionExpression,
     Evaluation,
     read_attribute,
 )
-from emulators.trace.events import CALL, EVENT_KINDS, MESSAGE_KINDS, QUIET, RawEvent
 
 DevicesByIndex = Mapping[int, Device]
 Predicate = Callable[[list[Any]], Any]

@@ -7,14 +7,14 @@ from collections.abc import Mapping
 from typing import Any
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.check.guard import (
+from emulators.properties.guard import (
     call_guarded,
     describe_missing_events,
     handled_event_kinds,
     overrides_end,
 )
-from emulators.check.mistakes import PropertyMistake, is_user_defined
-from emulators.check.property import Property
+from emulators.properties.mistakes import PropertyMistake, is_user_defined
+from emulators.properties.property import Property
 
 
 class VacuityTracker:

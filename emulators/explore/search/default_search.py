@@ -28,7 +28,7 @@ from emulators.explore.search_options import SearchOptions
 from emulators.explore.transition import FAULT_STEP_KINDS
 from emulators.runs.config import RunConfig
 from emulators.simulation.timing.untimed import EnabledAction
-from emulators.stdlib.loader import ProgramCode
+from emulators.stand_ins.loader import ProgramCode
 
 FIRST_SEARCH_STATES = 5_000
 """States of the first search."""

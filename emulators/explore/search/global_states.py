@@ -17,7 +17,7 @@ from emulators.explore.device.isolated_device import ProgramModel
 from emulators.explore.device.process_automaton import ProcessAutomaton
 from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.search.local_states import LocalStates, RoundLocalStates
-from emulators.explore.search.transition_cache import (
+from emulators.explore.search.transition_table import (
     FAULT,
     FIELD_BITS,
     FIELD_MASK,

@@ -14,10 +14,8 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
-from emulators.check import subjects
-from emulators.check.describe_violations import devices, wait_or_waits
-from emulators.check.violation import Violation
 from emulators.Device import Device, serves
+from emulators.events.model import CALL
 from emulators.explore.device.process_automaton import ABSENT, AutomatonState
 from emulators.explore.search.global_states import Edge, TransitionSystem
 from emulators.explore.search.local_states import (
@@ -27,8 +25,10 @@ from emulators.explore.search.local_states import (
 )
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, LIVELOCK, QUIESCENT_CHECKS
 from emulators.explore.transition import GlobalState, Transition
+from emulators.properties import subjects
+from emulators.properties.describe_violations import devices, wait_or_waits
+from emulators.properties.violation import Violation
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
-from emulators.trace.events import CALL
 
 
 class StateChecker:

@@ -13,6 +13,7 @@ from functools import cache, reduce
 from operator import itemgetter
 from typing import Any, TypeVar
 
+from emulators.explore.device.incarnations import RESTART_POINT
 from emulators.explore.device.isolated_device import (
     BEGIN,
     ENDED,
@@ -26,7 +27,6 @@ from emulators.explore.device.isolated_device import (
     RECEIVE_NEXT,
     WAIT,
 )
-from emulators.explore.device.next_life import RESTART_POINT
 from emulators.explore.device.process_automaton import ABSENT, AutomatonState, ProcessAutomaton
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.property_monitors import OBSERVE, UNOBSERVED

@@ -23,8 +23,9 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+from emulators.bootstrap.dependencies import child_main_code
 from emulators.explore.search.strategies import SearchStrategy
-from emulators.explore.search.transition_cache import (
+from emulators.explore.search.transition_table import (
     FIELD_MASK,
     INBOX,
     StateLayout,
@@ -34,7 +35,6 @@ from emulators.explore.search.transition_cache import (
     pack_state,
 )
 from emulators.explore.transition import SearchStopped
-from emulators.start.bootstrap import child_main_code
 
 _HOME = Path(__file__).resolve().parents[3]
 _START = child_main_code("emulators.explore.search.parallel")

@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from emulators.explore import budget
 from emulators.explore.search.liveness import StateChecker
 from emulators.explore.search.symmetry import SymmetryReduction
-from emulators.explore.search.transition_cache import FIELD_MASK, pack_state
+from emulators.explore.search.transition_table import FIELD_MASK, pack_state
 from emulators.explore.search_options import CAN_FINISH, SearchOptions
 from emulators.explore.transition import GlobalState, SearchStopped
 from emulators.simulation.memory import is_memory_low

@@ -15,10 +15,11 @@ from functools import reduce
 from itertools import pairwise, permutations
 from typing import Any
 
+from emulators.events.model import MESSAGE_KINDS
 from emulators.explore.device.process_automaton import ABSENT, Stimulus
 from emulators.explore.search.global_states import TransitionSystem
 from emulators.explore.search.local_states import Inbox
-from emulators.explore.search.transition_cache import FIELD_BITS, FIELD_MASK, pack_state
+from emulators.explore.search.transition_table import FIELD_BITS, FIELD_MASK, pack_state
 from emulators.explore.transition import (
     DeviceOutput,
     GlobalState,
@@ -28,7 +29,6 @@ from emulators.explore.transition import (
     Unsupported,
 )
 from emulators.simulation.timing.untimed import ANYWHERE
-from emulators.trace.events import MESSAGE_KINDS
 
 
 class DevicePermutation:

@@ -24,12 +24,12 @@ from traceback import walk_tb
 from types import CodeType, FrameType
 from typing import Any, NoReturn
 
+from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER
+from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.course.catalog import current_course
-from emulators.course.given_files import MANIFEST_NAME
-from emulators.grading.batch.system_walls import HIDDEN, package_folders
-from emulators.start.course_folders import LECTURES_FOLDER, SUITES_FOLDER
-from emulators.start.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR
-from emulators.stdlib.threads import Thread
+from emulators.course.manifest import MANIFEST_NAME
+from emulators.grading.batch.os_isolation import HIDDEN, package_folders
+from emulators.stand_ins.threads import Thread
 
 _NOWHERE = os.path.realpath(os.devnull)
 _OF_THE_SYSTEM = ("/etc/localtime", "/etc/os-release", "/dev/urandom", os.devnull, sys.executable)

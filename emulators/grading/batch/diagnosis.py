@@ -15,7 +15,7 @@ from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
 from emulators.runs.program import UnloadableFile, load
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.output_capture import capture_output
 
 
 def ungraded_classes(judging: Judging) -> tuple[list[str], list[str]]:

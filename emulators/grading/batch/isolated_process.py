@@ -21,8 +21,10 @@ from pathlib import Path
 
 from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.dependencies import child_main_code
+from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
-from emulators.course.mistakes import describe_course_error
+from emulators.course.course_errors import describe_course_error
 from emulators.grading.batch import suite_time_file, worker
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import (
@@ -38,8 +40,6 @@ from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker_answer import read_answer, recordings_of
 from emulators.grading.outcome import Outcome
 from emulators.grading.provided_changes import edits_of_solution
-from emulators.start.bootstrap import child_main_code
-from emulators.start.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.workers.pool import ClusterErrorText, ThreadPool
 
 _START = f"import sys; sys.path += sys.argv[1:-1]; {child_main_code(worker.__name__)}"

@@ -10,15 +10,15 @@ from typing import Any
 
 from emulators.base.errors import SourceLocation
 from emulators.base.files import write_atomically
-from emulators.grading.batch.received_why import received_why
+from emulators.bootstrap.file_locations import command
+from emulators.explanation.answer import Why
+from emulators.grading.batch.received_explanation import received_why
 from emulators.grading.error_verdicts import REPORT
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
-from emulators.start.file_locations import command
-from emulators.why.answer import Why
 
 VERSION = 1
 FILES = "submission"

@@ -12,8 +12,7 @@ from pathlib import Path
 
 from emulators.base.files import temporary_folder
 from emulators.grading.batch.access_rules import SILENT, Confinement, Forbidden, close
-from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
-from emulators.grading.batch.system_walls import (
+from emulators.grading.batch.os_isolation import (
     BUBBLEWRAP,
     HIDDEN,
     NAMESPACES,
@@ -24,6 +23,7 @@ from emulators.grading.batch.system_walls import (
     walls,
     weakness,
 )
+from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
 
 __all__ = [
     "BUBBLEWRAP",

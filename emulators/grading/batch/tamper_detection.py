@@ -27,10 +27,10 @@ _OWN = ("emulators.", "lectures.", "tests.lectures.")
 _JUDGES = (
     *(
         f"emulators.{name}."
-        for name in ("api", "check", "course", "explore", "grading", "inspection")
+        for name in ("api", "properties", "course", "explore", "grading", "inspection")
     ),
-    *("emulators.base.cannot_tell", "emulators.trace.events"),
-    *("emulators.start.course_folders", "lectures.", "tests.lectures."),
+    *("emulators.base.cannot_tell", "emulators.events.model"),
+    *("emulators.bootstrap.course_folders", "lectures.", "tests.lectures."),
 )
 """Modules of which the data counts, too."""
 _IN_FLUX = frozenset({"sys.stdout", "sys.stderr", "sys.stdin", "builtins._"})

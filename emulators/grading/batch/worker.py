@@ -28,12 +28,14 @@ from typing import Any, TypeVar
 import msgspec
 
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.course_folders import declaration_folders
 from emulators.course.catalog import Course, current_course
 from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import available_properties
 from emulators.course.used_files import FileUseTracker
 from emulators.course.workloads import load_workload
+from emulators.explanation.answer import Why
 from emulators.grading.batch import diagnosis, suite_time_file
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits, close
@@ -48,19 +50,17 @@ from emulators.grading.verdict import Verdict
 from emulators.inspection.imported_files import import_statements
 from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
-from emulators.start.course_folders import declaration_folders
-from emulators.stdlib.given_programs import install_stand_ins
-from emulators.why.answer import Why
+from emulators.stand_ins.provided_programs import install_stand_ins
 
 _JUDGING_PACKAGES = (
-    *("emulators.api", "emulators.check", "emulators.course", "emulators.explore"),
+    *("emulators.api", "emulators.properties", "emulators.course", "emulators.explore"),
     *("emulators.inspection", "emulators.simulation.hints", "emulators.stress"),
 )
 _JUDGING_MODULES = (
     *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),
-    *("emulators.trace.recording", "emulators.simulation.faults.attack_injector"),
+    *("emulators.events.recording", "emulators.simulation.faults.attack_injector"),
     *("emulators.grading.schedules", "emulators.simulation.state_bytes"),
-    *("emulators.runs.assumptions", "emulators.page.run_data", "emulators.simulation.mix"),
+    *("emulators.runs.assumptions", "emulators.export.run_data", "emulators.simulation.mix"),
 )
 _STACK = 16 * 2**20
 _MOST_TRACING = 30.0

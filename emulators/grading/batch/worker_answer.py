@@ -14,10 +14,10 @@ from pathlib import Path, PurePath
 from typing import Any
 
 from emulators.base.errors import replace_unprintable
-from emulators.grading.batch.received_why import received_why
+from emulators.explanation.answer import Why
+from emulators.grading.batch.received_explanation import received_why
 from emulators.grading.batch.record import Record
 from emulators.grading.outcome import Outcome
-from emulators.why.answer import Why
 
 ISOLATED = (
     "when a class is graded, the suite runs in an empty folder, and sees no solutions and no "

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
-from emulators.course.given_templates import provided_template_text
-from emulators.grading.classes.alike import are_alike
+from emulators.course.provided_templates import provided_template_text
+from emulators.grading.classes.code_comparison import are_alike
 from emulators.grading.runs import Runs
 from emulators.grading.stress_case import Stress
 from emulators.grading.submission import Submission
@@ -22,8 +22,8 @@ from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
 from emulators.runs.run_network import build_network
 from emulators.simulation.watchdog import Watchdog
-from emulators.stdlib.loader import Loader
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.loader import Loader
+from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:
     from emulators.grading.schedules import Schedules

@@ -8,12 +8,12 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import PurePosixPath
 
+from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
 from emulators.grading.batch import submitted_files as limits
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.contents import Contents
 from emulators.grading.downloads.file_names import REPEATED, earlier_names
 from emulators.grading.downloads.programs import Program
-from emulators.start.required_packages import AUTO_INSTALLED_PACKAGES
 
 _FOR_PEOPLE = re.compile(r"(?i)\.(mp[34]|m4[av]|mov|avi|mkv|webm|wav|gif|pdf|docx?|pptx?|od[tp])")
 """Endings of files that no program of a lecture reads."""

@@ -8,10 +8,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import PurePosixPath
 
+from emulators.bootstrap.file_locations import RUNNER_SCRIPT
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.archives import File, Folder, Item, is_archive, unpacked
 from emulators.grading.downloads.programs import NUMBERED
-from emulators.start.file_locations import RUNNER_SCRIPT
 
 MOST_LISTED = 20_000
 MOST_ARCHIVES = 20

@@ -14,7 +14,7 @@ from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.needed_statements import needed_statements
 from emulators.grading.downloads.programs import Template
 from emulators.grading.downloads.sources import parsed
-from emulators.inspection.syntax import first_line
+from emulators.inspection.syntax_trees import first_line
 
 _LINE_MAGIC = re.compile(
     r"^([ \t]*)(?:%time (?=\S)(.*)|"

@@ -11,7 +11,7 @@ from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.downloads.archives import on_disk, stem_of
 from emulators.grading.downloads.hand_in import HandIn, named
 from emulators.grading.downloads.systems.folders import is_handed_in
-from emulators.grading.downloads.work import work_of
+from emulators.grading.downloads.work_detection import work_of
 from emulators.grading.grades import Student
 
 

@@ -19,6 +19,8 @@ from pathlib import Path
 from emulators.base.errors import UsageError
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import write_text
+from emulators.bootstrap.course_folders import LECTURES_FOLDER
+from emulators.bootstrap.file_locations import PACKAGE_DIR
 from emulators.course.catalog import current_course
 from emulators.course.used_files import changed_paths, path_fingerprint
 from emulators.grading.batch.isolated_process import Job, judged
@@ -26,12 +28,10 @@ from emulators.grading.batch.record import FILES, Record, loaded
 from emulators.grading.batch.sandbox import Limits
 from emulators.grading.downloads.download import read_download
 from emulators.grading.downloads.hand_in import HandIn
-from emulators.grading.downloads.work import work_of
+from emulators.grading.downloads.work_detection import work_of
 from emulators.grading.grader import Report
 from emulators.grading.reports import html_page as page
 from emulators.grading.suites import Case, check_imports, files_beside_suites, suite
-from emulators.start.course_folders import LECTURES_FOLDER
-from emulators.start.file_locations import PACKAGE_DIR
 
 
 @dataclass(frozen=True)

@@ -20,7 +20,7 @@ from emulators.grading.grades import Grade, Student
 from emulators.grading.named_rows import named_rows, named_rows_of_csv
 from emulators.grading.outcome import Outcome
 from emulators.grading.sheets import read_workbook, write_workbook
-from emulators.grading.sheets.endings import check_ending
+from emulators.grading.sheets.suffixes import check_ending
 from emulators.grading.suites import Case
 
 Cell = str | float | None

@@ -20,11 +20,11 @@ from types import FrameType
 from typing import Any, NoReturn
 
 from emulators.base.errors import is_engine_file, is_library_file
+from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, is_installed
 from emulators.grading.grader import Judging
 from emulators.grading.outcome import Outcome
 from emulators.grading.suites import Case, suite
-from emulators.start.required_packages import AUTO_INSTALLED_PACKAGES, is_installed
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.output_capture import capture_output
 from emulators.workers.worker import current_worker
 
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND

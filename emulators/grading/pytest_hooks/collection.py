@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 
 from emulators.base.errors import UsageError
+from emulators.bootstrap.course_folders import defines_lectures
 from emulators.course.catalog import current_course, using_course
 from emulators.grading.pytest_hooks.options import option
 from emulators.grading.suites import Case, cases_of, known_suites, lecture_of, lectures, suite
-from emulators.start.course_folders import defines_lectures
 
 _named_elsewhere = pytest.StashKey[set[Path]]()
 

@@ -11,9 +11,9 @@ from typing import Any
 import pytest
 
 from emulators.base.errors import UsageError
+from emulators.bootstrap.hashing import fix_hashes
 from emulators.course.catalog import current_course, using_course
 from emulators.course.earlier_templates import TEMPLATE_KINDS
-from emulators.start.hashing import fix_hashes
 
 _AS_FOR_GRADE = "the same as for `exercise_runner.py grade`"
 OPTIONS: dict[str, dict[str, Any]] = {

@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
+from emulators.explanation.reporting import marked_lines
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdict import Verdict
-from emulators.why.reporting import marked_lines
 
 FINE = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
 """The outcomes that need no cause."""

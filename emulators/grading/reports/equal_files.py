@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from typing import Generic, NamedTuple, TypeVar
 
 from emulators.course.catalog import current_course
-from emulators.course.template_choice import count_added_statements
+from emulators.course.template_detection import count_added_statements
 from emulators.inspection.fingerprints import is_noop_or_print
 from emulators.inspection.source import decode_source_leniently, parse_source
 from emulators.Medium import Medium

@@ -7,12 +7,12 @@ from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from emulators.base.errors import listed
+from emulators.explanation.reporting import marked_lines
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes, is_exception, kind_of, without_place
 from emulators.grading.reports.own_project import OwnProject
 from emulators.grading.verdict import Verdict
-from emulators.why.reporting import marked_lines
 
 MOST_RUNS = 40
 """So many groups keep a run: the largest."""

@@ -47,7 +47,7 @@ def page(lecture: int, about: str, header: Iterable[str], body: Iterable[str]) -
         "</main>",
     ]
     if any(line.startswith(_RUN) for line in lines):
-        from emulators.page.html_page import PLAYER, in_html  # slow to import, and seldom needed
+        from emulators.export.html_page import PLAYER, in_html  # slow to import, and seldom needed
 
         player = in_html(PLAYER.read_text(encoding="utf-8"))
         lines.append(f'<script type="application/json" id="player">{player}</script>')
@@ -112,7 +112,7 @@ def run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iterator[st
         yield terms({"preparation": escaped(preparation), **commands})
     if evidence.played is not None:
         yield f'<details class="fold"{" open" * is_open}><summary>Play the run</summary>'
-        from emulators.page.html_page import for_player
+        from emulators.export.html_page import for_player
 
         yield f"{_RUN}{for_player(evidence.played)}</script>"
         yield "</details>"

@@ -11,12 +11,12 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import PurePosixPath
 
+from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR, RUNNER_SCRIPT
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence
 from emulators.grading.verdict import Verdict
-from emulators.picture.packing import reworded
-from emulators.start.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR, RUNNER_SCRIPT
+from emulators.visualization.packing import reworded
 
 _PROGRAM = f"python3 {RUNNER_SCRIPT}"
 _SEPARATOR = r"[\\/]+"

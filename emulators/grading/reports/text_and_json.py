@@ -11,14 +11,14 @@ from typing import Any, TextIO
 
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
+from emulators.events.text_output import colorize
+from emulators.explanation.reporting import has_chain, indented
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.reports.causes import Cause, causes
 from emulators.grading.suites import left_out_of
 from emulators.grading.verdict import Verdict
 from emulators.runs.replay_hint import format_stepping_hint
-from emulators.trace.console_and_log_files import colorize
-from emulators.why.reporting import has_chain, indented
 
 _WIDTH = 96
 _INDENT = " " * 12

@@ -9,7 +9,7 @@ from pathlib import Path, PurePosixPath
 
 from emulators.base.errors import UsageError, replace_unprintable
 from emulators.grading.grades import Student, System
-from emulators.grading.sheets.endings import check_ending
+from emulators.grading.sheets.suffixes import check_ending
 from emulators.grading.sheets.table import replaced
 
 _PAGE = "feedback.html"

@@ -11,10 +11,10 @@ from pathlib import Path
 
 from emulators.base.errors import UsageError, listed, replace_unprintable
 from emulators.grading.grades import Grade, Student, System
-from emulators.grading.sheets.endings import check_ending, has_ending
 from emulators.grading.sheets.joining import Join, joined
 from emulators.grading.sheets.layout import Assignment, Column, Layout, Row
 from emulators.grading.sheets.names import folded
+from emulators.grading.sheets.suffixes import check_ending, has_ending
 from emulators.grading.sheets.table import (
     FORMULA_SIGNS,
     NO_VALUES,

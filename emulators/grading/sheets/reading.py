@@ -9,6 +9,7 @@ from pathlib import Path
 
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import check_limit, read_bytes
+from emulators.bootstrap.file_locations import format_command_line
 from emulators.grading.grades import Student, System
 from emulators.grading.sheets.delimited import Delimited
 from emulators.grading.sheets.filling import Sheet
@@ -30,7 +31,6 @@ from emulators.grading.sheets.table import (
     one_line,
 )
 from emulators.grading.sheets.workbook import Workbook
-from emulators.start.file_locations import format_command_line
 
 _FOR_SHELLS = re.compile(r'["$`!\\]')
 """Characters that have a meaning between double quotes."""

@@ -10,15 +10,15 @@ from random import Random
 from typing import Any, NoReturn, TypeVar
 
 from emulators.base.errors import listed
-from emulators.check.subjects import Subject, Subjects, as_subjects, ignored
-from emulators.check.violation import Violation
-from emulators.check.what_was_read import subjects_read_by
 from emulators.Device import Device
+from emulators.events.model import Event
 from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.kernel.time_units import seconds as in_seconds
+from emulators.properties.read_tracking import subjects_read_by
+from emulators.properties.subjects import Subject, Subjects, as_subjects, ignored
+from emulators.properties.violation import Violation
 from emulators.simulation.faults.adversary import duration_in_ticks
 from emulators.simulation.faults.cues import describe_cue
-from emulators.trace.events import Event
 
 Devices = list[Any]
 """The devices that are not down."""

@@ -11,20 +11,20 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any, NoReturn
 
-from emulators.check.mistakes import (
+from emulators.Device import Device
+from emulators.events.model import Event, RawEvent, as_event
+from emulators.kernel.coroutines import GreenletBackend, Killed
+from emulators.kernel.thread_state import thread_state
+from emulators.kernel.time_units import seconds
+from emulators.properties.mistakes import (
     PROPERTY_ERRORS,
     mistake_at_definition,
     mistake_from_error,
     user_code_objects,
 )
-from emulators.check.subjects import message
-from emulators.check.violation import Violation
-from emulators.Device import Device
-from emulators.kernel.coroutines import GreenletBackend, Killed
-from emulators.kernel.this_thread import thread_state
-from emulators.kernel.time_units import seconds
+from emulators.properties.subjects import message
+from emulators.properties.violation import Violation
 from emulators.simulation.faults.adversary import Adversary
-from emulators.trace.events import Event, RawEvent, as_event
 
 STORY = "story"
 """What a story is called among the judgements of its run."""

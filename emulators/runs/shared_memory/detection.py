@@ -11,14 +11,14 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from types import FunctionType
 
+from emulators.events.model import Observer, RawEvent
 from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import AttachHook, on_load
-from emulators.runs.shared_memory.provided import TemplateVariables, template_variables
+from emulators.runs.shared_memory.template_sharing import TemplateVariables, template_variables
 from emulators.runs.shared_memory.values import MutableStateSnapshot, captures_state
 from emulators.runs.shared_memory.variables import ProgramVariable, ProgramVariables
 from emulators.simulation.simulation import Simulation
-from emulators.stdlib.loader import Loader
-from emulators.trace.events import Observer, RawEvent
+from emulators.stand_ins.loader import Loader
 
 _FIRST_RUNS = 3
 _RUN_INTERVAL = 3

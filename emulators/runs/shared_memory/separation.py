@@ -19,6 +19,8 @@ from typing import Any
 from emulators.base.blame import calls_program
 from emulators.base.errors import StudentError, UsageError
 from emulators.Device import Device
+from emulators.events.copies import Memo
+from emulators.events.model import Observer, RawEvent, as_event
 from emulators.inspection.attributes import class_attribute
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.shared_memory.factories import complete_member_list, names_used_by_factory
@@ -26,9 +28,7 @@ from emulators.runs.shared_memory.values import captures_state, private_copy
 from emulators.runs.shared_memory.variables import ProgramVariable, ProgramVariables
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.stdlib.loader import Loader
-from emulators.trace.copies import Memo
-from emulators.trace.events import Observer, RawEvent, as_event
+from emulators.stand_ins.loader import Loader
 
 VariableValues = dict[str, Any]
 """The values of the separated variables, by their names."""

@@ -12,6 +12,7 @@ from random import Random
 from types import FunctionType, MethodType, ModuleType, SimpleNamespace
 from typing import Any
 
+from emulators.events.copies import Memo
 from emulators.inspection.attributes import (
     IMMUTABLE_TYPES,
     attributes_of,
@@ -19,7 +20,6 @@ from emulators.inspection.attributes import (
     set_attributes,
 )
 from emulators.kernel.scheduler import Scheduler
-from emulators.trace.copies import Memo
 
 _CachedFunction = type(functools.lru_cache(len))
 _NOT_DATA = (type, ModuleType, FunctionType, Enum, Scheduler, Random)

@@ -16,7 +16,7 @@ from functools import lru_cache
 from types import CellType, CodeType, FunctionType, ModuleType
 from typing import Any
 
-from emulators.stdlib.loader import Loader
+from emulators.stand_ins.loader import Loader
 
 MISSING = object()
 """The value of a variable that does not exist yet."""

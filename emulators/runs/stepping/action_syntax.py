@@ -8,8 +8,8 @@ from typing import Any, NamedTuple
 
 from emulators.base.input_limits import check_digits, parse_literal
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.network.actions import LINK_BASE, Action
-from emulators.trace.console_and_log_files import format_groups
+from emulators.events.text_output import format_groups
+from emulators.scenarios.actions import LINK_BASE, Action
 
 _Parts = dict[str, Any]
 """The subject and the details of an action."""

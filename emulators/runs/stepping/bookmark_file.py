@@ -15,10 +15,10 @@ from typing import Annotated, Any, NamedTuple
 import msgspec
 
 from emulators.base.usage_error import UsageError
-from emulators.network.actions import Action
+from emulators.events.header_schema import StoredAction
+from emulators.events.recording import Recorded, read_header_line
 from emulators.runs.stepping.bookmarks import Bookmark, BranchLike
-from emulators.trace.header_shape import StoredAction
-from emulators.trace.recording import Recorded, read_header_line
+from emulators.scenarios.actions import Action
 
 _Count = Annotated[int, msgspec.Meta(ge=0)]
 

@@ -12,7 +12,7 @@ from typing import Protocol
 
 from emulators.base.errors import replace_unprintable
 from emulators.base.input_limits import MAX_CAPTION_LENGTH, check_limit
-from emulators.network.actions import Action
+from emulators.scenarios.actions import Action
 
 
 class BranchLike(Protocol):

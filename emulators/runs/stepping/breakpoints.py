@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.usage_error import closest_match
+from emulators.events.model import Envelope, Event
 from emulators.inspection.attributes import variables_of
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.runs.stepping.condition_expressions import MISSING, ConditionExpression, Evaluation
-from emulators.trace.events import Envelope, Event
 
 if TYPE_CHECKING:
     from emulators.simulation.stepping_emulator import SteppingEmulator

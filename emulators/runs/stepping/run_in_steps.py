@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from emulators.base.errors import UsageError, display_path
+from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.decisions import Seeded
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.loaded_run import LoadedRun, ensure_seed
@@ -20,14 +21,13 @@ from emulators.runs.recording_reader import (
     with_recorded_decisions,
 )
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.stdlib.loader import ProgramCode
-from emulators.stdlib.output_capture import capture_output
-from emulators.trace.console_and_log_files import ConsolePrinter
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.network.actions import Action
+    from emulators.events.recording import Recorded
     from emulators.runs.stepping.stepper import Stepper
-    from emulators.trace.recording import Recorded
+    from emulators.scenarios.actions import Action
 
 
 class OtherProgram(UsageError):

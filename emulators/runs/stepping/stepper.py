@@ -14,15 +14,15 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from emulators.base.errors import SourceLocation, UsageError
-from emulators.network.actions import Action
+from emulators.events.model import Event, Trace, is_step_event
 from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
 from emulators.runs.stepping.breakpoints import parse_condition
 from emulators.runs.stepping.value_text import format_attributes
+from emulators.scenarios.actions import Action
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
-from emulators.stdlib.loader import ProgramCode
-from emulators.stdlib.output_capture import suppress_output
-from emulators.trace.events import Event, Trace, is_step_event
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.output_capture import suppress_output
 
 SteppingEmulatorFactory = Callable[[int, list[Action], list[object], ProgramCode], SteppingEmulator]
 """Builds the run anew from a seed, the actions to come, the observers to tell and its program."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
+from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
 from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
 from emulators.kernel.time_units import ticks
-from emulators.network.actions import Scalar, is_recordable, partition_sides
-from emulators.network.attack import Cue, Fault, MessageName, PartPath
+from emulators.scenarios.actions import Scalar, is_recordable, partition_sides
+from emulators.scenarios.attack import Cue, Fault, MessageName, PartPath
 from emulators.simulation.faults.cues import cued_method
-from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.faults.attack_injector import AttackInjector

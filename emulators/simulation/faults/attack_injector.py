@@ -15,17 +15,17 @@ from collections.abc import Callable
 from functools import cached_property, partial
 from typing import Any
 
+from emulators.events.model import ForgedEnvelope, RawEnvelope
 from emulators.kernel.time_units import NEVER, ROUND, seconds, ticks
-from emulators.network.attack import Attack, Cue, Fault, ForgedMessage, MessageName
-from emulators.network.message_parts import replace_part
+from emulators.scenarios.attack import Attack, Cue, Fault, ForgedMessage, MessageName
+from emulators.scenarios.message_parts import replace_part
 from emulators.simulation.faults import cues
 from emulators.simulation.faults.early_timeouts import EarlyTimeouts
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.faults.held_messages import HeldMessages
-from emulators.simulation.faults.inventor import MessageForger
+from emulators.simulation.faults.message_forger import MessageForger
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.port import Port
-from emulators.trace.events import ForgedEnvelope, RawEnvelope
 
 _HARMLESS = ("hold", "repeat", "switch")
 """After any other fault, devices may need their timeouts before a quiet network means anything."""

@@ -14,7 +14,7 @@ from emulators.base.blame import calls_program
 from emulators.Device import Device
 from emulators.inspection.attributes import class_attribute
 from emulators.kernel.scheduler import Scheduler
-from emulators.network.attack import Cue
+from emulators.scenarios.attack import Cue
 from emulators.simulation.port import Port
 
 if TYPE_CHECKING:

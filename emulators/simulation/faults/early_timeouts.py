@@ -11,13 +11,13 @@ from heapq import heapify
 from typing import TYPE_CHECKING, Protocol
 
 from emulators.base.usage_error import UsageError
+from emulators.events.model import Observer, RawEvent
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import seconds, ticks
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing
-from emulators.trace.events import Observer, RawEvent
 
 if TYPE_CHECKING:
 

@@ -1,6 +1,6 @@
 """Fault injector: channels that lose, delay and duplicate messages; partitions, crashes, pauses.
 
-A description (emulators/network) meets a simulation here. Decisions are drawn from the choices of
+A description (emulators/scenarios) meets a simulation here. Decisions are drawn from the choices of
 the run; moments are timers of its scheduler or, where they count rounds, the beginnings of rounds.
 """
 
@@ -11,19 +11,19 @@ from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any, Protocol
 
+from emulators.events.model import RawEnvelope
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import NEVER, ROUND, Limits
-from emulators.network.byzantine import Byzantine, Liar
-from emulators.network.checked_fields import DeviceChoice, TimeSpec, is_in_rounds, to_ticks
-from emulators.network.faults import Corruption, Crash, Partition, Pause
-from emulators.network.latency import Latency, LatencySampler
-from emulators.network.scenario import Network
-from emulators.network.topology import TopologyGraph
+from emulators.scenarios.byzantine import Byzantine, Liar
+from emulators.scenarios.config_table import DeviceChoice, TimeSpec, is_in_rounds, to_ticks
+from emulators.scenarios.faults import Corruption, Crash, Partition, Pause
+from emulators.scenarios.latency import Latency, LatencySampler
+from emulators.scenarios.network import Network
+from emulators.scenarios.topology import TopologyGraph
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port, Transmit
 from emulators.simulation.timing.interface import Timing
-from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
 

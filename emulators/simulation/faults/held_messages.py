@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections import Counter, deque
 
+from emulators.events.model import RawEnvelope
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.port import Transmit
-from emulators.trace.events import RawEnvelope
 
 
 class HeldMessages:

@@ -13,16 +13,16 @@ from inspect import signature
 from operator import itemgetter
 
 from emulators.base.errors import UsageError
+from emulators.events.model import Envelope, RawEnvelope, RawEvent
 from emulators.kernel.time_units import ROUND, ticks
-from emulators.network.actions import LINK_BASE, Action, combine_partitions, partition_sides
-from emulators.network.attack import Cue
-from emulators.network.message_parts import iter_message_parts, replace_part
+from emulators.scenarios.actions import LINK_BASE, Action, combine_partitions, partition_sides
+from emulators.scenarios.attack import Cue
+from emulators.scenarios.message_parts import iter_message_parts, replace_part
 from emulators.simulation.faults import cues
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.faults.held_messages import HeldMessages
 from emulators.simulation.port import ControlledPort, Port
 from emulators.simulation.transport import Transport
-from emulators.trace.events import Envelope, RawEnvelope, RawEvent
 
 
 class Interventions:

@@ -13,11 +13,11 @@ from types import FunctionType, MethodType, ModuleType
 
 from emulators.base.errors import describe
 from emulators.inspection.attributes import UNKNOWN, get_static_attribute, has_static_attribute
-from emulators.inspection.syntax import called_name, definition_of
+from emulators.inspection.syntax_trees import called_name, definition_of
 from emulators.MessageStub import MessageStub
 from emulators.simulation.hints.failing_line import FailingLine
 from emulators.simulation.hints.missing_values import hint_for_no_messages, hint_for_none
-from emulators.simulation.hints.names import (
+from emulators.simulation.hints.unknown_names import (
     hint_for_attribute,
     hint_for_name,
     is_misspelt_constructor,

@@ -13,8 +13,8 @@ from typing import NamedTuple, TypeVar
 
 from emulators.base.errors import is_program_file
 from emulators.inspection.attributes import UNKNOWN
-from emulators.inspection.expressions import EvaluationScope
-from emulators.inspection.syntax import called_name, find_nodes, parse_file
+from emulators.inspection.safe_evaluation import EvaluationScope
+from emulators.inspection.syntax_trees import called_name, find_nodes, parse_file
 from emulators.Medium import Medium
 
 _Node = TypeVar("_Node", bound=ast.AST)

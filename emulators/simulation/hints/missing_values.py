@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from types import BuiltinFunctionType
 
 from emulators.inspection.attributes import UNKNOWN
-from emulators.inspection.syntax import called_name, definition_of, find_nodes
+from emulators.inspection.syntax_trees import called_name, definition_of, find_nodes
 from emulators.simulation.hints.failing_line import FailingLine, ValueOrigin
 
 _RETURN_NOTHING = frozenset(

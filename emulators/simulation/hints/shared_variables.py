@@ -9,7 +9,7 @@ from types import NoneType
 from typing import Any
 
 from emulators.base.errors import Failure, SourceLocation, display_path, is_framework_file
-from emulators.inspection.syntax import parse_file
+from emulators.inspection.syntax_trees import parse_file
 
 _CONTAINERS = (list, set, dict, deque, bytearray)
 _DATA = (*_CONTAINERS, int, float, str, bytes, tuple, frozenset, NoneType)

@@ -16,7 +16,7 @@ from emulators.base.errors import (
 )
 from emulators.inspection.attributes import UNKNOWN, get_static_attribute, has_static_attribute
 from emulators.inspection.source import current_source_text, syntax_tree_or_empty
-from emulators.inspection.syntax import find_nodes, student_method_definitions
+from emulators.inspection.syntax_trees import find_nodes, student_method_definitions
 
 _NOT_CALLED = re.compile(r"^\s*((?:self\.)?medium\.(?:wait_for_next_round|receive|send))\s*$")
 _TYPE_AND_TEXT = re.compile(r"\btype\(([\w.]+)\)\s*(?:==|!=|is)\s*['\"](\w+)['\"]")

@@ -10,8 +10,9 @@ from functools import partial
 
 from emulators.base.blame import calls_program
 from emulators.base.usage_error import UsageError
-from emulators.network.actions import Action
-from emulators.network.workload import ClientRequest, StartedRequest, matches_selector
+from emulators.events.model import Observer, RawEvent
+from emulators.scenarios.actions import Action
+from emulators.scenarios.workload import ClientRequest, StartedRequest, matches_selector
 from emulators.simulation.live.requests import (
     ENTER_REQUEST,
     RequestValue,
@@ -22,7 +23,6 @@ from emulators.simulation.live.requests import (
 )
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.trace.events import Observer, RawEvent
 
 
 class NeedsLiveRun(UsageError):

@@ -10,7 +10,7 @@ from typing import Any
 from emulators.base.cannot_tell import Missing
 from emulators.inspection.attributes import PROGRAM, author_of
 from emulators.kernel.time_units import ROUND, seconds
-from emulators.stdlib.threads import tasks_running_methods_of
+from emulators.stand_ins.threads import tasks_running_methods_of
 
 
 def _files_with(device: object, name: str) -> Iterator[dict[str, Any]]:

@@ -11,7 +11,7 @@ from typing import Any
 from emulators.base.errors import StudentError, describe, display_path, listed
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.Device import WorkerDevice
-from emulators.network.workload import ClientRequest, Workload, matches_selector
+from emulators.scenarios.workload import ClientRequest, Workload, matches_selector
 
 RequestValue = int | float | str
 _KINDS = {int: "a whole number", float: "a number"}

@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import cached_property, partial
 
 from emulators.base.usage_error import UsageError
-from emulators.network.actions import Action
+from emulators.scenarios.actions import Action
 from emulators.simulation.faults.early_timeouts import EarlyTimeouts
 from emulators.simulation.live.beginning import StartBarrier
 from emulators.simulation.live.clients import ClientController

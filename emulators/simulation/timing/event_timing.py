@@ -10,12 +10,12 @@ from collections.abc import Callable, Collection
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
+from emulators.events.model import RawEnvelope
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND, TICKS_PER_SECOND, seconds, ticks
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing
-from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

@@ -12,15 +12,15 @@ from collections.abc import Callable, Iterable, Iterator
 from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
+from emulators.events.model import RawEnvelope, RawEvent
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle
-from emulators.network.attack import AttackStep, Cue
+from emulators.scenarios.attack import AttackStep, Cue
 from emulators.simulation.faults import cues
-from emulators.simulation.faults.inventor import MessageForger
+from emulators.simulation.faults.message_forger import MessageForger
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.port import Port
 from emulators.simulation.timing.event_timing import EventTiming
-from emulators.trace.events import RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

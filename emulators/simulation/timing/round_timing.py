@@ -14,13 +14,13 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.blame import OLD_RELEASE_BUG_HINT, calls_program
 from emulators.base.errors import Failure, PollingError, Unresponsive
+from emulators.events.model import RawEnvelope
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub
-from emulators.simulation.findings import describe_last_message
+from emulators.simulation.diagnostics import describe_last_message
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing
-from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

@@ -14,17 +14,17 @@ from typing import Any, NamedTuple
 
 from emulators.base.blame import calls_program
 from emulators.Device import Device
+from emulators.events.model import RawEnvelope
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 from emulators.kernel.time_units import ROUND
 from emulators.MessageStub import MessageStub
-from emulators.network.scenario import without_timing
+from emulators.scenarios.network import without_timing
 from emulators.simulation.faults.thread_switches import ThreadNames
 from emulators.simulation.port import Port
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.event_timing import EventTiming
-from emulators.stdlib.synchronization import EXPLORED_SWITCH_POINTS
-from emulators.trace.events import RawEnvelope
+from emulators.stand_ins.synchronization import EXPLORED_SWITCH_POINTS
 
 HAS_WORK_CHOICES, WORK_LENGTH_CHOICES = 2, 4
 """Of how many alternatives a worker draws whether it has work, and how long its work takes."""

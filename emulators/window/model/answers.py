@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from emulators.check.subjects import Subject
-from emulators.picture.asking.inquiry import Inquiry
-from emulators.why.answer import Why
-from emulators.window.model.walk import Walk
+from emulators.explanation.answer import Why
+from emulators.properties.subjects import Subject
+from emulators.visualization.why_questions.inquiry import Inquiry
+from emulators.window.model.run_controller import Walk
 
 Question = Subject | str | int | None
 """A subject, a typed text, the number of a message, or None for the failure of the run."""

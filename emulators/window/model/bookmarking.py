@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from emulators.page.saved_run import captions_of
-from emulators.picture.landmarks import Landmark, landmarks_of, with_actions
-from emulators.picture.sentences import names_of
+from emulators.export.saved_run import captions_of
 from emulators.runs.stepping.bookmarks import Bookmark
+from emulators.visualization.landmarks import Landmark, landmarks_of, with_actions
+from emulators.visualization.sentences import names_of
+from emulators.window.model.run_controller import Walk
 from emulators.window.model.snapshot import BookmarksView, Snapshot
-from emulators.window.model.walk import Walk
 
 
 class Bookmarking:

@@ -6,17 +6,17 @@ import contextlib
 import sys
 
 from emulators.base.errors import UsageError
-from emulators.check.describe_violations import message_label
-from emulators.picture.description import EventRow
-from emulators.picture.lookahead import Lookahead
-from emulators.picture.sentences import names_of, plain, with_devices
+from emulators.events.model import is_step_event
+from emulators.properties.describe_violations import message_label
 from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.stepping.breakpoints import violated_property_names
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.verdict import is_deadlock
-from emulators.stdlib.output_capture import suppress_output
-from emulators.trace.events import is_step_event
-from emulators.window.model.walk import Walk
+from emulators.stand_ins.output_capture import suppress_output
+from emulators.visualization.description import EventRow
+from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.sentences import names_of, plain, with_devices
+from emulators.window.model.run_controller import Walk
 
 _UNAVOIDABLE = "no such run found: delaying any one of the last messages does not avoid it"
 _MOST_TRIED = 12

@@ -5,9 +5,9 @@ from __future__ import annotations
 import time
 
 from emulators.kernel.time_units import seconds
-from emulators.picture.mark_search import coming_steps, new_marks
 from emulators.runs.stepping.breakpoints import parse_mark_name
-from emulators.window.model.walk import Walk
+from emulators.visualization.mark_search import coming_steps, new_marks
+from emulators.window.model.run_controller import Walk
 
 _MOST_STEPS, _MOST_SECONDS = 200, 0.6
 """How far it looks ahead."""

@@ -9,17 +9,17 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from emulators.base.errors import UsageError
-from emulators.picture.description import Step
-from emulators.picture.lookahead import NoChange, result_so_far
-from emulators.picture.mark_search import new_marks, seek_mark
-from emulators.picture.sentences import names_of
-from emulators.picture.step_filter import StepFilter
-from emulators.runs.results import print_results
+from emulators.events.model import Event
+from emulators.runs.device_results import print_results
 from emulators.runs.run import Result, RunConfig
 from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition, parse_mark_name
 from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.runs.verdict import verdict_of
-from emulators.trace.events import Event
+from emulators.visualization.description import Step
+from emulators.visualization.lookahead import NoChange, result_so_far
+from emulators.visualization.mark_search import new_marks, seek_mark
+from emulators.visualization.sentences import names_of
+from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.captured_output import CapturedOutput
 from emulators.window.model.snapshot_maker import SnapshotMaker
 from emulators.window.model.stop_search import none_found, stop_before, stops_after

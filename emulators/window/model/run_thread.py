@@ -33,7 +33,7 @@ from emulators.window.model.bookmarking import Bookmarking
 from emulators.window.model.comparison import avoid, compare
 from emulators.window.model.conditions import offer_conditions
 from emulators.window.model.navigation import SLICE
-from emulators.window.model.walk import Walk
+from emulators.window.model.run_controller import Walk
 from emulators.window.widgets.basic import signal
 
 Request = tuple[str, tuple[Any, ...]]

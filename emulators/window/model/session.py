@@ -16,12 +16,12 @@ from PyQt6.QtCore import QObject, QTimer, pyqtSlot
 from PyQt6.QtWidgets import QApplication, QLineEdit
 
 from emulators.base.errors import SourceLocation, UsageError
-from emulators.picture.description import DeviceView, EventRow
-from emulators.picture.history import EventIndex
-from emulators.picture.sentences import Names, names_of
-from emulators.picture.step_filter import StepFilter
-from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
+from emulators.visualization.description import DeviceView, EventRow
+from emulators.visualization.history import EventIndex
+from emulators.visualization.sentences import Names, names_of
+from emulators.visualization.step_filter import StepFilter
+from emulators.visualization.story import Story
 from emulators.window.key_listener import BACK, SPACE, STEP
 from emulators.window.model.answers import Question
 from emulators.window.model.playback import Playback, Speed

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from emulators.picture.description import DeviceView, EventRow, Light, Step
-from emulators.picture.landmarks import Landmark
-from emulators.picture.sentences import named
-from emulators.picture.story import Caption
 from emulators.runs.stepping.bookmarks import Bookmark
+from emulators.visualization.description import DeviceView, EventRow, Light, Step
+from emulators.visualization.landmarks import Landmark
+from emulators.visualization.sentences import named
+from emulators.visualization.story import Caption
 
 
 @dataclass(frozen=True, slots=True)

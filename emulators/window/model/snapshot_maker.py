@@ -7,16 +7,16 @@ from itertools import takewhile
 
 from msgspec.structs import replace
 
+from emulators.explanation.answer import Why
 from emulators.kernel.time_units import NEVER
-from emulators.picture.description import EventRow
-from emulators.picture.failure.chain_focus import with_chain
-from emulators.picture.lookahead import Lookahead
-from emulators.picture.sentences import names_of, with_names
 from emulators.runs.config import OWN_CLOCKS_LABEL
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.stepper import Branch, Stepper
-from emulators.why.answer import Why
+from emulators.visualization.description import EventRow
+from emulators.visualization.failure.chain_focus import with_chain
+from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.sentences import names_of, with_names
 from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
 
 
@@ -108,7 +108,9 @@ def _about(config: RunConfig, stepper: Stepper) -> str:
     kind = "sync" if stepper.emulator.synchronous else "async"
     kind = OWN_CLOCKS_LABEL if config.has_own_clocks else kind
     devices = len(stepper.emulator.ports)
-    about = f"{devices} devices, {kind}, seed {stepper.branch.seed} · {config.declared_lecture.title}"
+    about = (
+        f"{devices} devices, {kind}, seed {stepper.branch.seed} · {config.declared_lecture.title}"
+    )
     return f"live · {about}" if stepper.is_live and not stepper.ended else about
 
 

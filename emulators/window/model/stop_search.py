@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from itertools import count
 
-from emulators.picture.description import NOBODY
-from emulators.picture.sentences import Names, named
-from emulators.picture.step_filter import StepFilter
+from emulators.visualization.description import NOBODY
+from emulators.visualization.sentences import Names, named
+from emulators.visualization.step_filter import StepFilter
 
 StopAt = Callable[[int], "int | None"]
 """Returns the number of a step if it is a stop; beyond the last step, the number of that."""

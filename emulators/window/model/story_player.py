@@ -8,16 +8,16 @@ from typing import Any
 from PyQt6.QtCore import QObject, Qt, QTimer
 
 from emulators.base.errors import SourceLocation, UsageError
-from emulators.page.export_formats import FORMATS, SLIDES, check_path
-from emulators.page.run_data import data_of
-from emulators.picture.history import EventIndex
-from emulators.picture.landmarks import landmarks_of
-from emulators.picture.sentences import names_of
-from emulators.picture.step_filter import StepFilter
-from emulators.picture.story import Caption, Story
+from emulators.export.formats import FORMATS, SLIDES, check_path
+from emulators.export.run_data import data_of
+from emulators.visualization.history import EventIndex
+from emulators.visualization.landmarks import landmarks_of
+from emulators.visualization.sentences import names_of
+from emulators.visualization.step_filter import StepFilter
+from emulators.visualization.story import Caption, Story
+from emulators.window.model.run_controller import export_run
 from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
 from emulators.window.model.stop_search import none_found
-from emulators.window.model.walk import export_run
 from emulators.window.widgets.basic import signal
 
 Moment = tuple[int, int]

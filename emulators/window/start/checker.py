@@ -8,14 +8,14 @@ from pathlib import Path
 
 from PyQt6.QtCore import QObject, QTimer
 
-from emulators.check.judgement import BAD
+from emulators.bootstrap.dependencies import child_main_code
+from emulators.checklists.job import Concluded, Explanation, News, PassedAhead
+from emulators.checklists.lecture_version import lecture_digest
+from emulators.checklists.program_version import ProgramVersion
+from emulators.checklists.results import CaseNews, CaseResult, Place, Verdict
 from emulators.course.catalog import current_course
-from emulators.feedback.job import Concluded, Explanation, News, PassedAhead
-from emulators.feedback.lecture_version import lecture_digest
-from emulators.feedback.program_version import ProgramVersion
-from emulators.feedback.results import CaseNews, CaseResult, Place, Verdict
-from emulators.start.bootstrap import child_main_code
-from emulators.stdlib.loader import PROJECT_ROOT
+from emulators.properties.property_verdict import BAD
+from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.window.start.job_process import WHAT_ENDS_PYTHON, JobProcess, sudden_end
 from emulators.window.start.student_work import Origin, StudentWork
 from emulators.window.widgets.basic import signal
@@ -105,7 +105,7 @@ class Checker(QObject):
             self._preloaded = {}
             self._spare = JobProcess(self)
             self._spare.start(
-                ["-c", child_main_code("emulators.feedback.check_process"), str(PROJECT_ROOT)]
+                ["-c", child_main_code("emulators.checklists.check_process"), str(PROJECT_ROOT)]
             )
         return self._spare
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from PyQt6.QtCore import QFileSystemWatcher, QObject, QTimer
 
-from emulators.feedback.program_version import ProgramVersion
+from emulators.checklists.program_version import ProgramVersion
 from emulators.window.widgets.basic import signal
 
 _QUIET = 20

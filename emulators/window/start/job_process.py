@@ -11,10 +11,10 @@ from collections.abc import Sequence
 
 from PyQt6.QtCore import QObject, QProcess, QProcessEnvironment, QTemporaryDir, QTimer
 
+from emulators.bootstrap.file_locations import JOB_VARIABLE
+from emulators.checklists.job import Job
 from emulators.course.catalog import current_course
-from emulators.feedback.job import Job
 from emulators.processes.process_tree import ProcessTree
-from emulators.start.file_locations import JOB_VARIABLE
 from emulators.window.widgets.basic import signal
 
 INTERRUPTED = 130

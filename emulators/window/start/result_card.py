@@ -21,11 +21,11 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
 
+from emulators.checklists.job import Explanation
+from emulators.checklists.results import Place
+from emulators.checklists.wording import sentences
 from emulators.course.catalog import current_course
-from emulators.feedback.job import Explanation
-from emulators.feedback.results import Place
-from emulators.feedback.wording import sentences
-from emulators.why.answer import Why, WhyLine
+from emulators.explanation.answer import Why, WhyLine
 from emulators.window.start.student_work import Origin
 from emulators.window.start.style import SIGNS, button, label
 from emulators.window.start.text_view import TextView

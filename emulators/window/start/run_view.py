@@ -9,10 +9,15 @@ from typing import Any
 from PyQt6.QtCore import QEvent, QObject, Qt
 from PyQt6.QtWidgets import QScrollArea, QVBoxLayout, QWidget
 
-from emulators.check.judgement import BAD, OPEN
-from emulators.feedback.job import Concluded, Explanation, Finished, News
-from emulators.feedback.results import ProgressNews, Verdict
-from emulators.start.file_locations import IS_INSTALLED, PROVIDED_COURSE_DIR, RUNNER_SCRIPT, command
+from emulators.bootstrap.file_locations import (
+    IS_INSTALLED,
+    PROVIDED_COURSE_DIR,
+    RUNNER_SCRIPT,
+    command,
+)
+from emulators.checklists.job import Concluded, Explanation, Finished, News
+from emulators.checklists.results import ProgressNews, Verdict
+from emulators.properties.property_verdict import BAD, OPEN
 from emulators.window.start.job_process import INTERRUPTED, WHAT_ENDS_PYTHON, JobProcess, sudden_end
 from emulators.window.start.output_view import OutputView
 from emulators.window.start.result_card import Finding, ResultCard

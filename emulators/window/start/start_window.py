@@ -11,14 +11,14 @@ from PyQt6.QtGui import QCloseEvent, QDesktopServices, QKeyEvent, QKeySequence, 
 from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu
 
 from emulators.base.errors import UsageError, display_path
+from emulators.checklists.program_version import ProgramVersion
 from emulators.commands.configuration import config_for
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RunRequest
 from emulators.course.declaration import NO_LECTURE, Lecture
-from emulators.feedback.program_version import ProgramVersion
 from emulators.runs.config import RunConfig, exercise_arguments
 from emulators.runs.recording_reader import locate_recorded_program
-from emulators.stdlib.loader import PROJECT_ROOT
+from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.window.start import editor
 from emulators.window.start.file_watcher import FileWatcher
 from emulators.window.start.run_form import number_in, other_program

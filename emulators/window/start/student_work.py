@@ -13,14 +13,14 @@ from typing import NamedTuple
 import msgspec
 
 from emulators.base.usage_error import UsageError
+from emulators.checklists.job import Explanation
+from emulators.checklists.lecture_version import lecture_digest
+from emulators.checklists.outline import Outline, outline_of
+from emulators.checklists.program_version import ProgramVersion
+from emulators.checklists.results import CaseResult, Verdict
 from emulators.course.catalog import current_course, using_course
 from emulators.course.declaration import Lecture
 from emulators.course.importing import forget_modules_in
-from emulators.feedback.job import Explanation
-from emulators.feedback.lecture_version import lecture_digest
-from emulators.feedback.outline import Outline, outline_of
-from emulators.feedback.program_version import ProgramVersion
-from emulators.feedback.results import CaseResult, Verdict
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.job_process import JobFolder
 from emulators.window.widgets.theme import settings

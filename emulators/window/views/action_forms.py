@@ -16,9 +16,9 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.picture.description import RequestView
-from emulators.picture.device_menu import with_values
-from emulators.picture.sentences import named
+from emulators.visualization.description import RequestView
+from emulators.visualization.device_menu import with_values
+from emulators.visualization.sentences import named
 from emulators.window.model.session import NONE, Session
 from emulators.window.widgets.basic import FlatButton, describe_widget
 

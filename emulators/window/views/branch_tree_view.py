@@ -19,12 +19,12 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.picture.description import EventRow
-from emulators.picture.network.board import Boards
-from emulators.picture.network.layout import NetworkPicture
-from emulators.picture.network.link_layout import Flight
-from emulators.picture.network.links import Pill
-from emulators.picture.sentences import words_of
+from emulators.visualization.description import EventRow
+from emulators.visualization.network.board import Boards
+from emulators.visualization.network.layout import NetworkPicture
+from emulators.visualization.network.link_layout import Flight
+from emulators.visualization.network.links import Pill
+from emulators.visualization.sentences import words_of
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import BranchView, Snapshot
 from emulators.window.views.network_canvas import paint_pieces

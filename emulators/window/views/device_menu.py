@@ -8,11 +8,11 @@ from functools import partial
 from PyQt6.QtCore import Qt
 from PyQt6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
 
-from emulators.check import subjects
-from emulators.picture.asking.questions import subject_of_mark
-from emulators.picture.description import DeviceView, RequestView
-from emulators.picture.device_menu import offers
-from emulators.picture.sentences import named
+from emulators.properties import subjects
+from emulators.visualization.description import DeviceView, RequestView
+from emulators.visualization.device_menu import offers
+from emulators.visualization.sentences import named
+from emulators.visualization.why_questions.question_parser import subject_of_mark
 from emulators.window.model.session import Session
 from emulators.window.views.action_forms import PartitionForm, RequestForm, verb_of
 from emulators.window.widgets.theme import short

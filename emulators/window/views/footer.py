@@ -16,10 +16,10 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.picture.description import NOBODY, Step
-from emulators.picture.failure.failures import DEADLOCK
-from emulators.picture.sentences import named
-from emulators.picture.step_filter import StepFilter
+from emulators.visualization.description import NOBODY, Step
+from emulators.visualization.failure.failures import DEADLOCK
+from emulators.visualization.sentences import named
+from emulators.visualization.step_filter import StepFilter
 from emulators.window.actions import Actions
 from emulators.window.model.playback import IN_STEPS, IN_TIME
 from emulators.window.model.session import Session

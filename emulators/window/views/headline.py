@@ -12,11 +12,11 @@ from PyQt6.QtCore import QEvent, QPoint, Qt
 from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QWidget
 
-from emulators.check.judgement import BAD, GOOD
-from emulators.picture.description import Light, Part, Step
-from emulators.picture.failure.lights import SIGNS, Label, label_of, lines_of
-from emulators.picture.failure.wording import headed_by_failure
-from emulators.picture.sentences import plain
+from emulators.properties.property_verdict import BAD, GOOD
+from emulators.visualization.description import Light, Part, Step
+from emulators.visualization.failure.indicators import SIGNS, Label, label_of, lines_of
+from emulators.visualization.failure.wording import headed_by_failure
+from emulators.visualization.sentences import plain
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import changes_room

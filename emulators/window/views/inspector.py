@@ -7,9 +7,9 @@ import html
 from PyQt6.QtCore import QEvent
 from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QWidget
 
-from emulators.picture.description import NOBODY
-from emulators.picture.failure.wording import raiser_of
-from emulators.picture.sentences import named
+from emulators.visualization.description import NOBODY
+from emulators.visualization.failure.wording import raiser_of
+from emulators.visualization.sentences import named
 from emulators.window.model.session import NONE, Session
 from emulators.window.views.state_view import CodeView, Lines, StateView, link, monospaced
 from emulators.window.widgets.basic import TextTabs, changes_room

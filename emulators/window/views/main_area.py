@@ -10,11 +10,11 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.picture.description import NOBODY
-from emulators.picture.failure.wording import raiser_of
+from emulators.visualization.description import NOBODY
+from emulators.visualization.failure.wording import raiser_of
 from emulators.window.actions import Actions
-from emulators.window.model.questions import Questions
 from emulators.window.model.session import Session
+from emulators.window.model.why_navigation import Questions
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.why_pane import WhyPane

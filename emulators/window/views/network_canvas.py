@@ -1,6 +1,6 @@
 """Canvas of the network: lays the picture of a step out, animates it, and zooms.
 
-Where things are is decided in emulators/picture/network.
+Where things are is decided in emulators/visualization/network.
 """
 
 from __future__ import annotations
@@ -14,16 +14,16 @@ from PyQt6.QtGui import QFont, QPainter, QPaintEvent, QTransform, QWheelEvent
 from PyQt6.QtWidgets import QApplication, QStyle, QWidget
 
 from emulators.kernel.time_units import ROUND
-from emulators.picture.drawing import Shape
-from emulators.picture.history import lanes_at
-from emulators.picture.network.board import Boards
-from emulators.picture.network.layout import LAYOUTS, NetworkPicture, positions
-from emulators.picture.network.link_layout import Flight
-from emulators.picture.network.links import ends_of, pill_of
-from emulators.picture.network.sheet import Piece
-from emulators.picture.network.traffic import Journey, Traffic
-from emulators.picture.network.type_size import TypeSize
-from emulators.picture.shapes import Box, Point
+from emulators.visualization.drawing import Shape
+from emulators.visualization.history import lanes_at
+from emulators.visualization.network.board import Boards
+from emulators.visualization.network.font_size import TypeSize
+from emulators.visualization.network.layout import LAYOUTS, NetworkPicture, positions
+from emulators.visualization.network.layout_canvas import Piece
+from emulators.visualization.network.link_layout import Flight
+from emulators.visualization.network.links import ends_of, pill_of
+from emulators.visualization.network.traffic import Journey, Traffic
+from emulators.visualization.shapes import Box, Point
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import signal

@@ -15,16 +15,16 @@ from PyQt6.QtCore import QEvent, QPoint, QPointF, Qt
 from PyQt6.QtGui import QContextMenuEvent, QHelpEvent, QKeyEvent, QMouseEvent
 from PyQt6.QtWidgets import QToolTip, QWidget
 
-from emulators.check.subjects import Subject
-from emulators.network.actions import LINK_BASE
-from emulators.picture.asking.questions import question_of, subject_of_mark
-from emulators.picture.drawing import Shape
-from emulators.picture.network.cards import in_words
-from emulators.picture.network.sheet import Piece
-from emulators.picture.network.stroke import SHORTEST, Stroke, preview
-from emulators.picture.partitions import Partition, partition_of
-from emulators.picture.shapes import Box, Point
-from emulators.trace.console_and_log_files import format_groups
+from emulators.events.text_output import format_groups
+from emulators.properties.subjects import Subject
+from emulators.scenarios.actions import LINK_BASE
+from emulators.visualization.drawing import Shape
+from emulators.visualization.network.cards import in_words
+from emulators.visualization.network.layout_canvas import Piece
+from emulators.visualization.network.partition_gesture import SHORTEST, Stroke, preview
+from emulators.visualization.partitions import Partition, partition_of
+from emulators.visualization.shapes import Box, Point
+from emulators.visualization.why_questions.question_parser import question_of, subject_of_mark
 from emulators.window.actions import message_menu
 from emulators.window.model.answers import Question
 from emulators.window.model.session import NONE, Session

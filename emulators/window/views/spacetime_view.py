@@ -20,16 +20,16 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QAbstractScrollArea, QApplication, QFrame, QScrollBar, QToolTip, QWidget
 
-from emulators.picture.causes import device_of_step, relation_to
-from emulators.picture.description import EventRow, Step
-from emulators.picture.diagram.grid import AFTER, COLUMN, Grid, Viewport, focus_of, grid_of
-from emulators.picture.diagram.ground import strip
-from emulators.picture.diagram.labels import wrapped
-from emulators.picture.diagram.layout import Choices, Diagram
-from emulators.picture.history import FLYING, LOST, NOBODY, EventIndex
-from emulators.picture.network.layout import em_of
-from emulators.picture.sentences import names_of, words_of
-from emulators.picture.shapes import Point
+from emulators.visualization.causes import device_of_step, relation_to
+from emulators.visualization.description import EventRow, Step
+from emulators.visualization.diagram.background import strip
+from emulators.visualization.diagram.grid import AFTER, COLUMN, Grid, Viewport, focus_of, grid_of
+from emulators.visualization.diagram.labels import wrapped
+from emulators.visualization.diagram.layout import Choices, Diagram
+from emulators.visualization.history import FLYING, LOST, NOBODY, EventIndex
+from emulators.visualization.network.layout import em_of
+from emulators.visualization.sentences import names_of, words_of
+from emulators.visualization.shapes import Point
 from emulators.window.views.device_menu import device_menu
 from emulators.window.widgets.basic import describe_widget, open_menu
 from emulators.window.widgets.painting import paint

@@ -21,8 +21,8 @@ from PyQt6.QtGui import (
 from PyQt6.QtWidgets import QTextBrowser, QToolTip
 
 from emulators.inspection.source import cached_source_lines
-from emulators.picture.asking.questions import question_of, subject_of_line
-from emulators.picture.description import DeviceView, StateLine
+from emulators.visualization.description import DeviceView, StateLine
+from emulators.visualization.why_questions.question_parser import question_of, subject_of_line
 from emulators.window.widgets.basic import describe_widget, signal
 from emulators.window.widgets.theme import Theme, as_tooltip
 

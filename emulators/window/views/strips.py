@@ -8,7 +8,7 @@ from PyQt6.QtCore import QEvent, Qt
 from PyQt6.QtGui import QMouseEvent, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QWidget
 
-from emulators.picture.failure.wording import heading_of, is_headline
+from emulators.visualization.failure.wording import heading_of, is_headline
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import changes_room, paint_strip

@@ -21,8 +21,8 @@ from PyQt6.QtGui import QColor
 from PyQt6.QtWidgets import QComboBox, QHBoxLayout, QLabel, QVBoxLayout, QWidget
 
 from emulators.kernel.time_units import seconds
-from emulators.picture.description import DeviceView, EventRow
-from emulators.picture.sentences import words_of
+from emulators.visualization.description import DeviceView, EventRow
+from emulators.visualization.sentences import words_of
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.widgets.basic import LineEdit, TableView, describe_widget

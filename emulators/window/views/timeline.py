@@ -8,8 +8,8 @@ from PyQt6.QtCore import QEvent, QPointF, QRectF, Qt
 from PyQt6.QtGui import QFontMetricsF, QHelpEvent, QMouseEvent, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSlider, QToolTip, QWidget
 
-from emulators.picture.landmarks import ACTION, FAULT, INSIDE, REPAIR
-from emulators.picture.slider_labels import Label, placed
+from emulators.visualization.landmarks import ACTION, FAULT, INSIDE, REPAIR
+from emulators.visualization.slider_labels import Label, placed
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.caption import STAR

@@ -9,14 +9,14 @@ from PyQt6.QtCore import QEvent, Qt, QUrl
 from PyQt6.QtGui import QFont
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QVBoxLayout, QWidget
 
-from emulators.check import subjects
-from emulators.check.subjects import Subject
-from emulators.picture.asking.questions import question_of
-from emulators.why.answer import Why, WhyLine, WhyStep
+from emulators.explanation.answer import Why, WhyLine, WhyStep
+from emulators.properties import subjects
+from emulators.properties.subjects import Subject
+from emulators.visualization.why_questions.question_parser import question_of
 from emulators.window.actions import Actions
 from emulators.window.model.answers import Answer
-from emulators.window.model.questions import Questions
 from emulators.window.model.session import Session
+from emulators.window.model.why_navigation import Questions
 from emulators.window.views.state_view import Lines, breakable, link, monospaced, paragraph
 from emulators.window.widgets.basic import FlatButton, changes_room, describe_widget, signal
 from emulators.window.widgets.theme import Theme

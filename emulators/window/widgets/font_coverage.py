@@ -15,7 +15,7 @@ from PyQt6.QtGui import QPainter, QTextLayout
 from PyQt6.QtSvg import QSvgGenerator
 from PyQt6.QtWidgets import QApplication, QWidget
 
-from emulators.picture.missing_glyphs import glyph_warning
+from emulators.visualization.missing_glyphs import glyph_warning
 
 _TEXT_ELEMENT = re.compile(r"<text\b[^>]*>(.*?)</text>", re.DOTALL)
 _MARKUP = re.compile(r"<title>.*?</title>|<[^>]*>", re.DOTALL)

@@ -8,7 +8,7 @@ from functools import lru_cache
 from PyQt6.QtCore import QPointF, QRectF, Qt
 from PyQt6.QtGui import QBrush, QFont, QPainter, QPainterPath, QPen, QPolygonF
 
-from emulators.picture.drawing import Shape
+from emulators.visualization.drawing import Shape
 from emulators.window.widgets.theme import Theme, color, pen, sized
 
 _DASHES = {"": Qt.PenStyle.SolidLine, "dashed": Qt.PenStyle.DashLine, "dotted": Qt.PenStyle.DotLine}

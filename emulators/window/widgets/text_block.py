@@ -9,7 +9,7 @@ from typing import NamedTuple
 from PyQt6.QtCore import QPointF, QRectF, Qt
 from PyQt6.QtGui import QFont, QFontMetricsF, QPainter, QTextCharFormat, QTextLayout, QTextOption
 
-from emulators.picture.description import NOBODY, Part
+from emulators.visualization.description import NOBODY, Part
 from emulators.window.widgets.theme import LEAST_TYPE, Theme, color, sized
 
 _SPACING = 1.06

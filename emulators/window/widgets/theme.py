@@ -14,8 +14,8 @@ from PyQt6.QtCore import QEvent, QPointF, QSettings, Qt
 from PyQt6.QtGui import QColor, QFont, QPainter, QPalette, QPen
 from PyQt6.QtWidgets import QApplication, QToolTip
 
-from emulators.check.judgement import BAD, GOOD, OPEN
-from emulators.picture.shapes import Point
+from emulators.properties.property_verdict import BAD, GOOD, OPEN
+from emulators.visualization.shapes import Point
 
 PRODUCT = "Exercise Runner"
 """The name in the title bar. Stored settings do not depend on it."""

@@ -1,4 +1,4 @@
-/** What the page asks Python, and what it answers. The other side is `emulators/browser`. */
+/** What the page asks Python, and what it answers. The other side is `emulators/website`. */
 
 import type { Why } from "../../../player/src/why.js";
 

@@ -14,21 +14,21 @@ signal.signal(signal.SIGALRM, lambda number, frame: None)  # a heartbeat just be
 
 # Its frames lie under those of every device: with this name they count as the framework's.
 greenlet = sys.modules["greenlet"] = types.ModuleType("greenlet")
-greenlet.__file__ = "/course/emulators/browser/greenlet.py"
+greenlet.__file__ = "/course/emulators/website/greenlet.py"
 exec(compile(globals()["GREENLET"], greenlet.__file__, "exec"), vars(greenlet))
 
-from emulators.browser import work as work  # noqa: E402, PLC0414  (the worker calls it)
-from emulators.browser.limits import adapt_library  # noqa: E402
 from emulators.kernel.coroutines import GreenletCoroutine  # noqa: E402
+from emulators.website import work as work  # noqa: E402, PLC0414  (the worker calls it)
+from emulators.website.limits import adapt_library  # noqa: E402
 
 GreenletCoroutine.frames = greenlet.greenlet.frames
 adapt_library()
-importlib.import_module("emulators.cli.commands.run")
+importlib.import_module("emulators.cli.handlers.run")
 gc.enable()
 
 _LATER = [
-    *("page.run_data", "page.html_page", "browser.commands", "grading.suites", "grading.runs"),
-    *("grading.grader", "browser.checklist", "browser.playing", "browser.questions"),
+    *("export.run_data", "export.html_page", "website.commands", "grading.suites", "grading.runs"),
+    *("grading.grader", "website.checklist", "website.interactive_runs", "website.why_requests"),
 ]
 """Modules that the first run and the first check need, in steps that keep no job waiting."""
 

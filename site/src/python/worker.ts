@@ -7,7 +7,7 @@ import type { Job, Place, Report, Verdict } from "./messages.js";
 import { Printer } from "./printing.js";
 import start from "./start.py";
 
-/** The signal that Python gets every so many milliseconds; its handler is in `emulators/browser/heartbeat.py`. */
+/** The signal that Python gets every so many milliseconds; its handler is in `emulators/website/heartbeat.py`. */
 const SIGALRM = 14;
 const HEARTBEAT = 250;
 

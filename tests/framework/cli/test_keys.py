@@ -11,7 +11,7 @@ import pytest
 from emulators.cli.stepping.step_commands import KEYS, Walk
 from emulators.cli.stepping.step_input import ByKeys
 from emulators.runs.run import RunConfig, in_steps
-from emulators.stdlib.loader import PROJECT_ROOT
+from emulators.stand_ins.loader import PROJECT_ROOT
 
 
 class Typist:

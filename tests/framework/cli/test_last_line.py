@@ -7,9 +7,9 @@ import json
 
 import pytest
 
-from emulators.why.answer import Why
+from emulators.explanation.answer import Why
 from tests.framework.commands import PING, ROOT, command, process
-from tests.framework.page.told_runs import story_in
+from tests.framework.export.told_runs import story_in
 
 SOLVED = ("--exercises", ROOT / "tests/solutions")
 GOSSIP = ("--lecture", 1, "--algorithm", "Gossip", "--seed", 1)
@@ -97,7 +97,7 @@ def test_a_promise_that_takes_too_long_cannot_tell(monkeypatch):
 
 def test_a_late_event_of_an_untraced_run_has_no_line_of_code_unless_somebody_asks(monkeypatch):
     untraced = Why(problem="The run could not be traced.")
-    monkeypatch.setattr("emulators.why.questions.explain", lambda *given, **named: untraced)
+    monkeypatch.setattr("emulators.explanation.queries.explain", lambda *given, **named: untraced)
     monkeypatch.setattr("emulators.runs.default_checks._MOST_PLACES", 1)
     run = ("--lecture", 5, "--algorithm", "BasicMulticast", "--seed", 1, "--duplicate", 1)
     advice = "--check integrity shows the lines of code"
@@ -106,7 +106,7 @@ def test_a_late_event_of_an_untraced_run_has_no_line_of_code_unless_somebody_ask
 
 
 UNTOLD = """
-from emulators.check.property import Property
+from emulators.properties.property import Property
 
 class Crashes(Property):
     def on_crash(self, event):
@@ -152,7 +152,7 @@ def test_a_liar_is_marked_in_the_log_and_the_results(tmp_path):
 
 
 CLUMSY = """
-from emulators.check.property import Property
+from emulators.properties.property import Property
 from emulators.course.declaration import Lecture
 
 class Unmade(Property):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.commands.lecture_of_file import lecture_of_file
+from emulators.commands.lecture_detection import lecture_of_file
 from tests.exercises.pasting import pasted
 from tests.framework.commands import command
 

@@ -51,6 +51,6 @@ def test_it_says_which_lecture_of_ours_it_replaces(tmp_path):
 
 def test_in_a_checkout_it_does_not_replace_itself(tmp_path, monkeypatch):
     monkeypatch.setattr(
-        "emulators.cli.commands.new_lecture.BUILTIN_COURSE", type(BUILTIN_COURSE)(str(tmp_path))
+        "emulators.cli.handlers.new_lecture.BUILTIN_COURSE", type(BUILTIN_COURSE)(str(tmp_path))
     )
     assert "It replaces" not in command(*new(tmp_path)).out

@@ -16,8 +16,8 @@ pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no 
 ERASE = "\r\x1b[K"
 HASTY = """
 import sys, time
-from emulators.start import status_line
-from emulators.start.progress import Progress, counted
+from emulators.bootstrap import status_line
+from emulators.bootstrap.progress import Progress, counted
 status_line.SILENCE, status_line._LOOK = 0.02, 0.01
 """
 MAIN = "from emulators.cli.main import main; main()"

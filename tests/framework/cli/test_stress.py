@@ -8,9 +8,9 @@ import signal
 
 import pytest
 
+from emulators.explanation.answer import Why, WhyStep
 from emulators.processes import child_process
 from emulators.stress.series import SeriesRunner
-from emulators.why.answer import Why, WhyStep
 from tests.framework.commands import ROOT, command, refusal
 
 VARIANTS = '''
@@ -163,7 +163,8 @@ def test_json_has_the_steps_of_a_find():
 @pytest.mark.slow
 def test_the_faults_that_a_chain_lacks_are_listed(monkeypatch):
     monkeypatch.setattr(
-        "emulators.stress.finds.StressCounterexample.trace", lambda find: Why(steps=(WhyStep("x"),))
+        "emulators.stress.counterexamples.StressCounterexample.trace",
+        lambda find: Why(steps=(WhyStep("x"),)),
     )
     told = stress("Ballot --faults delay,restart --runs 500").out
     assert re.findall(r"\n +\d+  device \d (\w+)", told) == ["crashes", "restarts"]
@@ -171,7 +172,8 @@ def test_the_faults_that_a_chain_lacks_are_listed(monkeypatch):
 
 def test_the_long_story_of_a_run_that_cannot_be_traced_is_folded(monkeypatch):
     monkeypatch.setattr(
-        "emulators.stress.finds.StressCounterexample.trace", lambda find: Why(problem="no")
+        "emulators.stress.counterexamples.StressCounterexample.trace",
+        lambda find: Why(problem="no"),
     )
     folded, whole = (stress("Late --runs 1", *more).out for more in ([], ["--show-all"]))
     assert re.search(r"\n +20 .*\n +\.\.\. \d+ more steps", folded)
@@ -351,7 +353,9 @@ def test_the_runs_within_a_budget_are_those_of_their_number(workers):
 
 @pytest.mark.slow
 def test_workers_that_cannot_start_change_nothing(workers, monkeypatch):
-    monkeypatch.setattr("emulators.start.bootstrap.CHILD_PREAMBLE", "import os; os._exit(9);")
+    monkeypatch.setattr(
+        "emulators.bootstrap.dependencies.CHILD_PREAMBLE", "import os; os._exit(9);"
+    )
     words = "StableBallot --faults loss --runs 50"
     assert stress(words, "--jobs", 2) == stress(words)
     assert 9 in [worker.returncode for worker in workers]

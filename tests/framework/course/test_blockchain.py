@@ -8,7 +8,7 @@ from emulators.base.cannot_tell import Missing
 from emulators.MessageStub import MessageStub
 from exercises.exercise10 import Block, Blockchain
 from lectures.lecture10_blockchain import original
-from tests.framework.check.histories import asked, device, guilty, verdict
+from tests.framework.properties.histories import asked, device, guilty, verdict
 
 
 class BlockchainMessage(MessageStub):

@@ -6,10 +6,10 @@ from types import SimpleNamespace
 import pytest
 
 from emulators.base.cannot_tell import Missing
+from emulators.events.model import as_event, duplicate_envelope
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import as_event, duplicate_envelope
 from lectures.lecture11_chord import original
-from tests.framework.check.histories import asked, device, event, guilty, reason, verdict
+from tests.framework.properties.histories import asked, device, event, guilty, reason, verdict
 
 
 class PutMessage(MessageStub):

@@ -4,9 +4,9 @@ import pytest
 
 from emulators.base.cannot_tell import Missing
 from emulators.course.property_registry import available_properties
+from emulators.events.model import as_event
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import as_event
-from tests.framework.check.histories import asked, device, event, guilty, reason, verdict
+from tests.framework.properties.histories import asked, device, event, guilty, reason, verdict
 
 
 class AllocateChunkReqMessage(MessageStub):

@@ -1,8 +1,8 @@
 """Liars say 0 or 1 where an honest device names a value, and leave the rest of a message alone."""
 
 from emulators.MessageStub import MessageStub
-from emulators.network.byzantine import Pretender, set_payload
-from emulators.network.scenario import Network
+from emulators.scenarios.byzantine import Pretender, set_payload
+from emulators.scenarios.network import Network
 from tests.running import run
 
 

@@ -7,7 +7,7 @@ import pytest
 from emulators.base.cannot_tell import Missing
 from emulators.course.property_registry import available_properties
 from emulators.MessageStub import MessageStub
-from tests.framework.check.histories import Step, asked, device, verdict
+from tests.framework.properties.histories import Step, asked, device, verdict
 
 
 class ClientJobStartMessage(MessageStub):

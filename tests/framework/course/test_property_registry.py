@@ -2,9 +2,9 @@
 
 import pytest
 
-from emulators.check.factories import make_properties
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.property_registry import available_properties, choose_properties, promised
+from emulators.properties.factories import make_properties
 from tests.running import run
 
 KEPT = [

@@ -1,7 +1,7 @@
 """What a run of a replicated object is worth."""
 
+from emulators.events.model import as_event
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import as_event
 from lectures.lecture15_game.score import Score
 
 

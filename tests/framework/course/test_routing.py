@@ -6,7 +6,7 @@ import pytest
 
 from emulators.base.cannot_tell import Missing
 from emulators.MessageStub import MessageStub
-from tests.framework.check.histories import asked, device, guilty, reason, verdict
+from tests.framework.properties.histories import asked, device, guilty, reason, verdict
 from tests.running import run
 
 LINE = {0: [1], 1: [0, 2], 2: [1]}

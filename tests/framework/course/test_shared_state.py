@@ -3,7 +3,7 @@
 import pytest
 
 from exercises.exercise14 import MonitorRequest, MonitorToken
-from tests.framework.check.histories import asked, guilty, reason
+from tests.framework.properties.histories import asked, guilty, reason
 
 
 def token(kind, sender, to, state=b"", serial=1):

@@ -5,11 +5,11 @@ import os
 
 import pytest
 
-from emulators.cli.commands.sweep import parser, request_of
+from emulators.bootstrap import dependencies
+from emulators.cli.handlers.sweep import parser, request_of
 from emulators.commands.sweep_plan import plan_for
 from emulators.experiments.journal import ExperimentJournal
 from emulators.experiments.sampler import Sample
-from emulators.start import bootstrap
 from tests.framework.commands import ROOT, command, process
 from tests.framework.handout.courses import append
 
@@ -51,7 +51,7 @@ def test_a_run_that_ends_its_process_stops_nothing(program):
 @pytest.mark.slow
 def test_a_fault_of_ours_in_a_worker_is_said_without_a_traceback(monkeypatch):
     broken = "import emulators.experiments.meters as meters; meters.seconds = None;"
-    monkeypatch.setattr(bootstrap, "CHILD_PREAMBLE", bootstrap.CHILD_PREAMBLE + broken)
+    monkeypatch.setattr(dependencies, "CHILD_PREAMBLE", dependencies.CHILD_PREAMBLE + broken)
     words = ("--lecture", 4, "--algorithm", "TokenRing", "--measures", "waiting_time")
     status, out, err = command("sweep", *words, "--jobs", 1)
     assert (status, out) == (1, "")

@@ -8,9 +8,9 @@ from typing import Any
 
 from emulators.explore.answer import ExploreAnswer
 from emulators.explore.fault_model import Faults
-from emulators.explore.whole_answer import explore
-from emulators.network.scenario import Network
+from emulators.explore.run_search import explore
 from emulators.runs.run import EXERCISES, RunConfig
+from emulators.scenarios.network import Network
 from emulators.simulation.timing.untimed import Bounds
 
 DATA = Path(__file__).resolve().parent / "data"

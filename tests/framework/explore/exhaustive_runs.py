@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import Any
 
 from emulators.explore.fault_model import Faults, fault_model_of
-from emulators.explore.whole_answer import explore
+from emulators.explore.run_search import explore
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler
-from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig
+from emulators.scenarios.network import Network
 from emulators.simulation.timing.untimed import Bounds, UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import loaded

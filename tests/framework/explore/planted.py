@@ -14,7 +14,7 @@ from typing import Any, Literal
 
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.explore.answer import ExploreAnswer
-from emulators.explore.whole_answer import explore
+from emulators.explore.run_search import explore
 from emulators.grading.mutants import SOLUTIONS, mutants
 from emulators.runs.run import EXERCISES, RunConfig
 from tests.framework.explore.programs import DATA, edited

@@ -5,8 +5,8 @@ import random
 import pytest
 
 from emulators.explore.fault_model import Faults, fault_model_of
-from emulators.network.byzantine import Liar
-from emulators.network.scenario import Network
+from emulators.scenarios.byzantine import Liar
+from emulators.scenarios.network import Network
 from tests.framework.explore.exhaustive_runs import (
     NONE,
     TooMany,

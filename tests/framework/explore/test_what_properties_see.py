@@ -9,7 +9,7 @@ from dataclasses import replace
 import pytest
 
 from emulators.explore.fault_model import Faults, fault_model_of
-from emulators.explore.whole_answer import explore
+from emulators.explore.run_search import explore
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.run import RunConfig, prepared
 from emulators.simulation.timing.untimed import Bounds, UntimedScheduler, create_untimed_emulator
@@ -19,7 +19,7 @@ from tests.framework.explore.random_programs import STEPS, WEAVER, planned, prog
 from tests.framework.making import loaded
 
 CHRONICLES = """
-from emulators.check.property import Property
+from emulators.properties.property import Property
 from {module} import note
 
 class Chronicle(Property):

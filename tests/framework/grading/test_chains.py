@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from emulators.base.errors import SourceLocation
+from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.grading import Submission
 from emulators.grading.batch.record import Record
 from emulators.grading.grader import Report
@@ -14,7 +15,6 @@ from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.reports import text_and_json as words
 from emulators.grading.reports.course_platforms import FORMS
 from emulators.grading.verdict import Verdict
-from emulators.why.answer import Why, WhyLine, WhyStep
 from tests.framework.grading.submitting import CASES, handed_in, report
 
 FIRST, WAITING = CASES
@@ -113,7 +113,7 @@ def test_a_result_that_was_stored_without_a_chain_shows_its_events():
 def test_a_run_that_cannot_be_traced_says_so_and_keeps_its_grade(tmp_path, monkeypatch):
     traced = report(handed_in(tmp_path, says="self.index"))
     problem = Why(problem="The run could not be traced.")
-    monkeypatch.setattr("emulators.why.questions.explain", lambda *given, **named: problem)
+    monkeypatch.setattr("emulators.explanation.queries.explain", lambda *given, **named: problem)
     untraced = report(handed_in(tmp_path, says="self.index"))
     assert (untraced.points, untraced.counts) == (traced.points, traced.counts)
     assert ending(*untraced.verdicts).count("could not be traced") == 1

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from emulators.feedback.case_results import result_of
+from emulators.checklists.case_results import result_of
 from emulators.grading.grader import Judging
 from emulators.grading.outcome import Outcome
 from tests.framework.commands import command, write_exercise

@@ -6,10 +6,10 @@ from functools import partial
 import pytest
 
 from emulators.base.errors import Unresponsive
-from emulators.check.property import Property
 from emulators.grading import case
 from emulators.grading.outcome import Outcome
 from emulators.grading.suites import cases_of
+from emulators.properties.property import Property
 from emulators.runs.run import EXERCISES
 from tests.framework.grading.submitting import handed_in, verdicts
 from tests.framework.grading.suites import judging
@@ -171,7 +171,7 @@ def test_messages_that_double_are_stopped(tmp_path):
 )
 def test_many_small_messages_pass_unless_they_take_too_long(limits, words, tmp_path, monkeypatch):
     for name in limits:
-        monkeypatch.setattr(f"emulators.grading.effort.{name}", 0.0)
+        monkeypatch.setattr(f"emulators.grading.resource_limits.{name}", 0.0)
     first, _ = verdicts(handed_in(tmp_path, source=GROWS.format(grow="pass")))
     assert first.outcome is (Outcome.FAILED if limits else Outcome.PASSED)
     assert first.happened.startswith(words)

@@ -4,10 +4,10 @@ import sys
 
 import pytest
 
-from emulators.check.property import Property
 from emulators.course import Limits
-from emulators.grading import Submission, effort
+from emulators.grading import Submission, resource_limits
 from emulators.grading.outcome import Failed
+from emulators.properties.property import Property
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.grading.submitting import CASES, handed_in
 
@@ -124,8 +124,8 @@ def test_a_very_long_run_is_not_repeated_but_has_its_command(tmp_path, done, mon
 
 
 def test_a_state_that_grows_is_stopped(tmp_path, monkeypatch):
-    monkeypatch.setattr(effort, "_LOOK", 0)
-    monkeypatch.setattr(effort, "MAX_MEMORY_GROWTH", 20_000_000)
+    monkeypatch.setattr(resource_limits, "_LOOK", 0)
+    monkeypatch.setattr(resource_limits, "MAX_MEMORY_GROWTH", 20_000_000)
     grows = "self.kept = b'x' * 40_000_000; self.medium.wait_for_next_round()"
     error = failed(submitted(tmp_path, grows).runs(**TEN))
     assert error.happened.startswith("a run takes more than 20 MB of memory")
@@ -149,7 +149,7 @@ def test_runs_that_end_by_themselves_are_never_cut_however_much_they_send(tmp_pa
 
 
 def test_a_state_that_grows_without_any_event_is_stopped(tmp_path, monkeypatch):
-    monkeypatch.setattr(effort, "MAX_MEMORY_GROWTH", -sys.maxsize)
-    monkeypatch.setattr(effort, "_LOOK", 1e9)
+    monkeypatch.setattr(resource_limits, "MAX_MEMORY_GROWTH", -sys.maxsize)
+    monkeypatch.setattr(resource_limits, "_LOOK", 1e9)
     asked = submitted(tmp_path, STAYS).runs(types=("async",), devices=(2,), seeds=1, max_time=1e9)
     assert "MB of memory" in failed(asked).happened

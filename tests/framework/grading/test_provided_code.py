@@ -5,10 +5,10 @@ import json
 
 import pytest
 
+from emulators.checklists.checklist import Checklist
 from emulators.course.catalog import BUILTIN_COURSE, using_course
 from emulators.course.harness import changed_harness_parts, tree_with_provided_harness
 from emulators.course.provided_code import EARLIER_PARTS_FILE
-from emulators.feedback.checklist import Checklist
 from emulators.grading import Submission, case
 from emulators.grading.grader import Judging, Report, judged
 from emulators.grading.outcome import Outcome

@@ -8,6 +8,7 @@ from dataclasses import replace
 import pytest
 
 from emulators.api.lectures import about
+from emulators.events.recording import Recorded
 from emulators.grading import case
 from emulators.grading.grader import judged
 from emulators.grading.mutants import mutants
@@ -16,7 +17,6 @@ from emulators.grading.suites import cases_of
 from emulators.runs.recording_header import with_recorded_violation
 from emulators.runs.run import config_of, prepared
 from emulators.runs.verdict import judgements_of
-from emulators.trace.recording import Recorded
 
 PROGRAM = """
 import time

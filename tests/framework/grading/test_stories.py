@@ -7,15 +7,15 @@ import pytest
 
 from emulators.api.lectures import about
 from emulators.course.declaration import NO_LECTURE
+from emulators.events.recording import Recorded
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
 from emulators.grading.grader import judged
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
-from emulators.network.attack import Attack, Cue
 from emulators.runs.run import RunConfig, config_of, prepared
-from emulators.trace.recording import Recorded
+from emulators.scenarios.attack import Attack, Cue
 
 PROGRAM = """
 import random

@@ -4,13 +4,13 @@ from pathlib import Path
 
 import pytest
 
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.grading import case
 from emulators.grading.grader import judged
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
 from emulators.simulation.faults.adversary import Adversary
-from emulators.start.file_locations import PROVIDED_COURSE_DIR
 
 SOLUTIONS = Path(PROVIDED_COURSE_DIR, "tests", "solutions")
 

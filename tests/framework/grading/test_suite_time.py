@@ -8,10 +8,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.check.property import Property
-from emulators.grading import case, effort
+from emulators.grading import case, resource_limits
 from emulators.grading.outcome import Outcome
 from emulators.grading.suites import cases_of
+from emulators.properties.property import Property
 from emulators.simulation import suite_time, watchdog
 from emulators.simulation.faults.adversary import Adversary
 from tests.framework.commands import command
@@ -44,9 +44,9 @@ def short_limits(monkeypatch):
     monkeypatch.setattr(watchdog, "_LOOK", 0.025)
     monkeypatch.setattr(watchdog, "STALL_TIMEOUT", 0.3)
     monkeypatch.setattr(watchdog, "_MIN_CPU_SECONDS", 0.3)
-    monkeypatch.setattr(effort, "MOST_CPU", 0.4)
-    monkeypatch.setattr(effort, "MOST_CPU_OF_ALL", 0.6)
-    monkeypatch.setattr(effort, "CPU_OF_EACH", 0.6)
+    monkeypatch.setattr(resource_limits, "MOST_CPU", 0.4)
+    monkeypatch.setattr(resource_limits, "MOST_CPU_OF_ALL", 0.6)
+    monkeypatch.setattr(resource_limits, "CPU_OF_EACH", 0.6)
 
 
 @pytest.fixture

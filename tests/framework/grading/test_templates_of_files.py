@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.template_choice import detect_template, has_original_template
+from emulators.course.template_detection import detect_template, has_original_template
 from emulators.grading.mutants import SOLUTIONS
 from tests.exercises.pasting import pasted
 from tests.framework.commands import command, refusal

@@ -5,7 +5,7 @@ import pytest
 from emulators.grading import case
 from emulators.grading.outcome import Outcome
 from emulators.grading.suites import cases_of
-from emulators.inspection.readers import required
+from emulators.inspection.tolerant_readers import required
 from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts
 
 

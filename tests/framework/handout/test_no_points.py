@@ -11,7 +11,7 @@ from itertools import product
 
 import pytest
 
-from emulators.cli.commands.site import write_site
+from emulators.cli.handlers.site import write_site
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading import Submission
 from emulators.grading.grader import Judging

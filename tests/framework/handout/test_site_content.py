@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from emulators.cli.commands.site import write_site
+from emulators.cli.handlers.site import write_site
 from emulators.course.catalog import using_course
 from emulators.grading.suites import lectures, suite
 from tests.framework.handout.courses import (

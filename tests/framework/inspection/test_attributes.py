@@ -7,16 +7,15 @@ from operator import itemgetter
 
 import pytest
 
-from emulators.check.property import frozen
-from emulators.check.readers import parts
-from emulators.check.snapshots.plain_snapshot import SnapshotCache
-from emulators.check.snapshots.value_snapshot import ValueSnapshot
 from emulators.course.attributes import kept
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
+from emulators.events.copies import deep_copy
+from emulators.events.recording import to_canonical_json
+from emulators.events.statistics import estimated_size
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.explore.device.suspended_frame import NotComparable
-from emulators.grading.classes.alike import are_alike
+from emulators.grading.classes.code_comparison import are_alike
 from emulators.inspection.attributes import (
     UNKNOWN,
     attributes_of,
@@ -25,13 +24,14 @@ from emulators.inspection.attributes import (
 )
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.Medium import Medium
-from emulators.network.message_parts import iter_message_parts, replace_part
 from emulators.processes.codec import ClassRegistry, Codec, NotSerializable
+from emulators.properties.property import frozen
+from emulators.properties.readers import parts
+from emulators.properties.snapshots.plain_snapshot import SnapshotCache
+from emulators.properties.snapshots.value_snapshot import ValueSnapshot
 from emulators.runs.stepping.condition_expressions import read_attribute
 from emulators.runs.stepping.value_text import device_fields, format_value
-from emulators.trace.copies import deep_copy
-from emulators.trace.recording import to_canonical_json
-from emulators.trace.statistics import estimated_size
+from emulators.scenarios.message_parts import iter_message_parts, replace_part
 from lectures.lecture10_blockchain.forgers import altered
 from tests.framework.inspection import awkward_values as awkward
 from tests.framework.inspection.awkward_values import MAKERS, ONLY_IN_MEMORY, SENDABLE

@@ -8,10 +8,10 @@ from enum import Enum
 import pytest
 
 from emulators.inspection.attributes import UNKNOWN
-from emulators.inspection.expressions import EvaluationScope, evaluate_in_frame
 from emulators.inspection.legacy_syntax import CallableInt
+from emulators.inspection.safe_evaluation import EvaluationScope, evaluate_in_frame
 from emulators.inspection.source import parse_expression
-from emulators.inspection.syntax import parse_file
+from emulators.inspection.syntax_trees import parse_file
 from tests.framework.inspection import awkward_values as awkward
 from tests.framework.inspection.awkward_values import calls
 

@@ -8,10 +8,10 @@ import pytest
 
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
-from emulators.network.scenario import Network
 from emulators.processes.codec import ClassRegistry, Codec
 from emulators.processes.real_timing import ProcessSetup
 from emulators.processes.separate_memory import IsolatedDeviceFactory, LoadedExercise
+from emulators.scenarios.network import Network
 
 MODULE = ModuleType("exercise1")
 Note = type("Note", (MessageStub,), {"__module__": "exercise1", "__qualname__": "Note"})

@@ -16,7 +16,7 @@ from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from emulators.processes.codec import ClassRegistry, Codec, MalformedMessage
 from lectures.lecture18_raft import given as raft
-from tests.framework.trace import test_envelope as contents
+from tests.framework.events import test_envelope as contents
 
 
 class Pile(list):

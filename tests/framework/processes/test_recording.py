@@ -11,9 +11,9 @@ import sys
 import msgspec
 import pytest
 
+from emulators.events.recording import Recorded, RecordingHeader
 from emulators.processes.history import DeviceHistory, GlobalHistory, HistoryJournal, RecordKind
 from emulators.runs.run import open_recording, save_recording
-from emulators.trace.recording import Recorded, RecordingHeader
 from tests.framework.commands import FAILURES, ROOT, command, write_exercise
 from tests.framework.processes.real import TALKERS, real, started
 

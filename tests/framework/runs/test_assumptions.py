@@ -4,11 +4,11 @@ from contextlib import closing
 
 import pytest
 
-from emulators.picture.lookahead import result_so_far
 from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.stepping.run_in_steps import config_of_branch, in_steps
 from emulators.runs.verdict import verdict_of
+from emulators.visualization.lookahead import result_so_far
 from tests.framework.commands import ROOT
 
 RAFT = RunConfig(18, "Election", "async", 3, 1, ROOT / "tests/solutions", max_time=0.5)

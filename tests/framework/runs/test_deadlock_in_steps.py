@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import pytest
 
+from emulators.events.recording import Recorded
 from emulators.runs.run import RunConfig, in_steps, open_recording, prepared
-from emulators.trace.recording import Recorded
 
 WAITING = """
 from emulators.Device import Device, WorkerDevice

@@ -7,11 +7,11 @@ from typing import NamedTuple
 import msgspec
 import pytest
 
-from emulators.check import subjects
-from emulators.check.violation import Violation
+from emulators.events.header_schema import StoredViolation
+from emulators.events.model import Event
+from emulators.properties import subjects
+from emulators.properties.violation import Violation
 from emulators.runs.recorded_violation import RecordedViolation, serialize_violation
-from emulators.trace.events import Event
-from emulators.trace.header_shape import StoredViolation
 
 Role = Enum("Role", "LEADER")
 

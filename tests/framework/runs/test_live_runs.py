@@ -11,13 +11,13 @@ from emulators.api.lectures import ClientRequest, Workload
 from emulators.api.scripts import RunConfig, UsageError, in_steps, run
 from emulators.course.declaration import Algorithm
 from emulators.course.workloads import load_workload
-from emulators.picture.device_menu import offers, with_values
-from emulators.picture.lookahead import Lookahead, NoChange, result_so_far
-from emulators.picture.sentences import plain
-from emulators.picture.step_filter import StepFilter
 from emulators.runs.stepping.run_in_steps import open_recording, save_recording
 from emulators.runs.verdict import verdict_of
-from emulators.stdlib.loader import PROJECT_ROOT
+from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.visualization.device_menu import offers, with_values
+from emulators.visualization.lookahead import Lookahead, NoChange, result_so_far
+from emulators.visualization.sentences import plain
+from emulators.visualization.step_filter import StepFilter
 from tests.framework.commands import PING, refusal
 from tests.framework.walking import picture
 

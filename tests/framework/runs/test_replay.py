@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
+from emulators.events.recording import Recorded, RecordingHeader
 from emulators.runs.run import RunConfig, build_header, config_of, prepared
-from emulators.trace.recording import Recorded, RecordingHeader
 from tests.framework.commands import command, refusal, write_exercise
 from tests.framework.recordings import FOLDERS, cases, main_cases, record
 

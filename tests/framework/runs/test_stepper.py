@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 from emulators.base.errors import UsageError
 from emulators.Device import Device
+from emulators.events.recording import Recorded, encode_lines, event_to_line
 from emulators.runs.run import (
     RunConfig,
     config_of,
@@ -19,7 +20,6 @@ from emulators.runs.run import (
     save_recording,
 )
 from emulators.runs.stepping.value_text import format_value
-from emulators.trace.recording import Recorded, encode_lines, event_to_line
 from tests.framework.making import Note
 from tests.framework.walking import accounts, picture, stepper
 from tests.running import SOLUTIONS

@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
-from emulators.network.attack import Attack
+from emulators.scenarios.attack import Attack
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator

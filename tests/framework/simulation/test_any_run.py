@@ -19,7 +19,7 @@ from emulators.Device import Device
 from emulators.kernel.decisions import Recording, Replayed, Seeded
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import Limits
-from emulators.network.scenario import Network
+from emulators.scenarios.network import Network
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import Note, run

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import WorkerDevice
-from emulators.trace.events import Observer
+from emulators.events.model import Observer
 from tests.framework.commands import PING, ROOT, command, write_exercise
 from tests.framework.making import Note, both, device, run
 
@@ -63,7 +63,7 @@ def break_function(monkeypatch, name, error="KeyError(7)"):
     [
         "emulators.simulation.timing.event_timing.EventTiming.put",
         "emulators.simulation.timing.event_timing.EventTiming.take",
-        "emulators.trace.statistics.Statistics.on_send",
+        "emulators.events.statistics.Statistics.on_send",
     ],
 )
 def test_an_exception_in_the_engine_is_called_ours(name, error, monkeypatch):

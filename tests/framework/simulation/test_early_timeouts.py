@@ -7,9 +7,9 @@ import pytest
 from emulators.api.scripts import RunConfig, UsageError, in_steps
 from emulators.Device import Device
 from emulators.kernel.time_units import seconds
-from emulators.picture.lookahead import Lookahead, result_so_far
 from emulators.runs.verdict import verdict_of
-from emulators.stdlib.loader import PROJECT_ROOT
+from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.visualization.lookahead import Lookahead, result_so_far
 from tests.framework.walking import stepper
 
 PROGRAM = """

@@ -7,18 +7,18 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import UsageError
 from emulators.Device import Device
+from emulators.events.model import Trace
 from emulators.grading.stories.stage import Stage
 from emulators.grading.stories.story_runner import StoryRunner
 from emulators.MessageStub import MessageStub
-from emulators.network.actions import ACTION_KINDS, Action
-from emulators.network.fault_kinds import FAULT_KINDS, MODEL_FAULTS
-from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig, in_steps, open_recording, save_recording
 from emulators.runs.stepping.action_syntax import ACTION_SYNTAX, parse_action
 from emulators.runs.stepping.stepper import Stepper
+from emulators.scenarios.actions import ACTION_KINDS, Action
+from emulators.scenarios.fault_kinds import FAULT_KINDS, MODEL_FAULTS
+from emulators.scenarios.network import Network
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
-from emulators.trace.events import Trace
 
 
 class Tick(MessageStub):

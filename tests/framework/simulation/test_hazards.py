@@ -6,8 +6,8 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import UsageError
 from emulators.Device import Device
 from emulators.kernel.time_units import ROUND, Limits
-from emulators.network.byzantine import Liar
-from emulators.network.scenario import Network
+from emulators.scenarios.byzantine import Liar
+from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import Note, both, device, run
 

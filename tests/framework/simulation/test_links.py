@@ -5,7 +5,7 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
 from emulators.kernel.time_units import Limits
-from emulators.network.scenario import Network
+from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import Note, both, device, run
 

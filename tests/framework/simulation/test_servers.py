@@ -3,11 +3,11 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.check.properties.deadlock_and_termination import Termination
 from emulators.Device import Device
 from emulators.kernel.time_units import seconds
-from emulators.network.scenario import Network
+from emulators.properties.textbook.deadlock_and_termination import Termination
 from emulators.requests import reply, request
+from emulators.scenarios.network import Network
 from emulators.System import System
 from tests.framework.making import Note, both, run
 

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import UsageError
 from emulators.Device import Device, WorkerDevice
+from emulators.events.model import Trace
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.time_units import Limits
 from emulators.runs.run import RunConfig, prepared
@@ -18,7 +19,6 @@ from emulators.simulation.timing.untimed import (
     create_untimed_emulator,
 )
 from emulators.SyncEmulator import SyncEmulator
-from emulators.trace.events import Trace
 from tests.framework.making import Note, device, run
 from tests.framework.walking import LIMITS, Talker, accounts, stepper
 from tests.running import SOLUTIONS

@@ -4,7 +4,7 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
-from emulators.network.scenario import Network
+from emulators.scenarios.network import Network
 from tests.framework.commands import command, write_exercise
 from tests.framework.making import both, run
 

@@ -16,7 +16,7 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import Unresponsive
 from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code
 from emulators.simulation import watchdog
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.output_capture import capture_output
 from tests.framework import making
 from tests.framework.commands import FAILURES, process, refusal, write_exercise
 from tests.framework.test_student_failures import line_of, report_of, run

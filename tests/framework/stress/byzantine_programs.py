@@ -4,9 +4,9 @@ import random
 from collections import Counter
 from hashlib import sha256
 
-from emulators.check.property import Property
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
+from emulators.properties.property import Property
 
 
 class Note(MessageStub):

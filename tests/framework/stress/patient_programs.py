@@ -2,10 +2,10 @@
 
 import time
 
-from emulators.check.property import Property
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from emulators.operations import invoke, respond
+from emulators.properties.property import Property
 
 LONGEST_PAUSE = 2.0
 TRIES = 10**9

@@ -3,9 +3,9 @@
 import threading
 import time
 
-from emulators.check.property import Property, when_quiet
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
+from emulators.properties.property import Property, when_quiet
 
 IS_RIGHT = False
 

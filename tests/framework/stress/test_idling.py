@@ -4,12 +4,12 @@ from pathlib import Path
 
 import pytest
 
-from emulators.check.mistakes import PropertyMistake
 from emulators.course.declaration import NO_LECTURE
 from emulators.kernel.time_units import seconds
+from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.run import RunConfig
-from emulators.stdlib.loader import ProgramCode
-from emulators.stress import series, traits
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stress import run_features, series
 from emulators.stress.model import models_of
 from emulators.stress.series import Series, SeriesRunner, StressTally
 from emulators.stress.trial import Trial
@@ -22,7 +22,9 @@ LINGERS = 6
 def _plain_timed_runs(monkeypatch):
     monkeypatch.setattr(series, "_step_adversary_probability", lambda *_: 0)
     monkeypatch.setattr(
-        traits, "_FEATURE_PROBABILITIES", dict.fromkeys(traits._FEATURE_PROBABILITIES, 0)
+        run_features,
+        "_FEATURE_PROBABILITIES",
+        dict.fromkeys(run_features._FEATURE_PROBABILITIES, 0),
     )
 
 

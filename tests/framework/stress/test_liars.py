@@ -7,14 +7,14 @@ import pytest
 
 from emulators.api.scripts import run
 from emulators.course.declaration import NO_LECTURE
-from emulators.network.attack import Attack, AttackStep, Fault, ForgedMessage
 from emulators.runs.config import RunConfig
-from emulators.stdlib.loader import ProgramCode
-from emulators.stress.byzantine.conspiracy import CollusionStrategy, add_byzantine_devices
+from emulators.scenarios.attack import Attack, AttackStep, Fault, ForgedMessage
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stress.byzantine.collusion import CollusionStrategy, add_byzantine_devices
 from emulators.stress.model import models_of
+from emulators.stress.narrative import narrate_run, record_to_file
 from emulators.stress.search import stress
 from emulators.stress.series import Series, SeriesRunner, StressTally
-from emulators.stress.story import narrate_run, record_to_file
 from emulators.stress.trial import Trial
 from tests.framework.commands import in_one_process
 

@@ -8,8 +8,8 @@ from emulators.api.scripts import explore, run
 from emulators.course.declaration import NO_LECTURE
 from emulators.runs.config import RunConfig
 from emulators.stress.model import models_of
+from emulators.stress.narrative import narrate_run, record_to_file
 from emulators.stress.search import stress
-from emulators.stress.story import narrate_run, record_to_file
 
 PROGRAMS = Path(__file__).with_name("threaded_programs.py")
 GUARDS = ["Lock", "RLock", "Condition", "Semaphore", "Executor", "Queue", "Listener"]

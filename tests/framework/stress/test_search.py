@@ -8,16 +8,16 @@ import pytest
 from benchmarks.stress_raft import MISTAKES, raft_models
 from emulators.base.errors import UsageError
 from emulators.course.declaration import NO_LECTURE
-from emulators.network.scenario import Network
+from emulators.events.model import Trace
 from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, config_of, open_recording, prepared
-from emulators.stdlib.loader import ProgramCode
-from emulators.stress.finds import shrink_run, truncate_at_repetition
+from emulators.scenarios.network import Network
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stress.counterexamples import shrink_run, truncate_at_repetition
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
 from emulators.stress.series import Series, SeriesRunner, StressTally
 from emulators.stress.trial import Trial
-from emulators.trace.events import Trace
 
 PROGRAMS = Path(__file__).with_name("programs.py")
 QUICK = 3_000  # effort for making a run short

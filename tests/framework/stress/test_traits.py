@@ -8,21 +8,21 @@ from pathlib import Path
 import pytest
 
 from emulators.course.declaration import NO_LECTURE
+from emulators.events.model import Trace
+from emulators.events.recording import Recorded
 from emulators.kernel.time_units import ticks
-from emulators.network.attack import Attack
 from emulators.runs.run import RunConfig, config_of, prepared
+from emulators.scenarios.attack import Attack
 from emulators.simulation.faults.adversary import Adversary
-from emulators.stdlib.loader import ProgramCode
-from emulators.stress import easing, series, traits
-from emulators.stress.answer import describe_coverage
-from emulators.stress.finds import shrink_run
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stress import fault_throttle, run_features, series
+from emulators.stress.counterexamples import shrink_run
 from emulators.stress.model import models_of
+from emulators.stress.narrative import narrate_run, record_to_file
+from emulators.stress.report import describe_coverage
 from emulators.stress.search import stress
 from emulators.stress.series import Series, SeriesRunner, StressTally
-from emulators.stress.story import narrate_run, record_to_file
 from emulators.stress.trial import Trial
-from emulators.trace.events import Trace
-from emulators.trace.recording import Recorded
 
 PROGRAMS = Path(__file__).with_name("patient_programs.py")
 ANSWERED = (f"{PROGRAMS}:Answered",)
@@ -37,9 +37,9 @@ def only(monkeypatch):
             series, "_step_adversary_probability", lambda *_: trait == "random walk"
         )
         monkeypatch.setattr(
-            traits,
+            run_features,
             "_FEATURE_PROBABILITIES",
-            {name: name == trait for name in traits._FEATURE_PROBABILITIES},
+            {name: name == trait for name in run_features._FEATURE_PROBABILITIES},
         )
 
     return give
@@ -251,7 +251,7 @@ def searched(algorithm, runs=32):
 def test_where_few_runs_have_something_to_judge_the_adversary_eases_off_and_says_so(monkeypatch):
     answer = searched("Client")
     assert any("the adversary eased off" in line for line in describe_coverage(answer))
-    monkeypatch.setattr(easing, "_UNCHECKED_RUNS_THRESHOLD", 99)
+    monkeypatch.setattr(fault_throttle, "_UNCHECKED_RUNS_THRESHOLD", 99)
     assert answer.tally.judged.total() > max(16, 2 * searched("Client").tally.judged.total())
 
 

@@ -5,9 +5,9 @@ from PyQt6.QtCore import QPoint, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication
 
-from emulators.picture.device_menu import offers
-from emulators.picture.network.layout import LAYOUTS
 from emulators.runs.run import RunConfig
+from emulators.visualization.device_menu import offers
+from emulators.visualization.network.layout import LAYOUTS
 from emulators.window.views.action_forms import PartitionForm, RequestForm
 from tests.framework.window.acting import (
     LEFT,

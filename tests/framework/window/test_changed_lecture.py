@@ -2,11 +2,11 @@
 
 import pytest
 
+from emulators.checklists.results import CaseResult
 from emulators.course.catalog import using_course
-from emulators.feedback.results import CaseResult
 from emulators.window.start.start_window import StartWindow
 from emulators.window.start.student_work import Origin
-from tests.framework.feedback.small_course import write_course
+from tests.framework.checklists.small_course import write_course
 from tests.framework.window.test_checks_on_saving import enter
 from tests.framework.window.walking import wait
 

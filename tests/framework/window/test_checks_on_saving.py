@@ -12,12 +12,12 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QLabel
 
 from benchmarks.start_window import first_verdict
+from emulators.checklists.job import Concluded, Explanation
+from emulators.checklists.program_version import ProgramVersion
+from emulators.checklists.results import CaseResult, Verdict
 from emulators.course.catalog import using_course
-from emulators.feedback.job import Concluded, Explanation
-from emulators.feedback.program_version import ProgramVersion
-from emulators.feedback.results import CaseResult, Verdict
+from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.runs.config import RunConfig
-from emulators.why.answer import Why, WhyLine, WhyStep
 from emulators.window.app import run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start.file_watcher import FileWatcher
@@ -28,8 +28,8 @@ from emulators.window.start.run_view import RunView
 from emulators.window.start.start_window import StartWindow
 from emulators.window.start.student_work import Origin
 from emulators.window.widgets.theme import settings
+from tests.framework.checklists.small_course import RIGHT, WRONG, write_course
 from tests.framework.commands import command
-from tests.framework.feedback.small_course import RIGHT, WRONG, write_course
 from tests.framework.window.test_start_window import when_shown
 from tests.framework.window.walking import wait
 

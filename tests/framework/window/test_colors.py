@@ -9,7 +9,7 @@ import pytest
 
 from emulators.window.widgets.theme import NAMES, theme
 
-PAGE = Path(__file__).resolve().parents[3] / "emulators" / "page" / "player.html"
+PAGE = Path(__file__).resolve().parents[3] / "emulators" / "export" / "player.html"
 # What becomes of linear red, green and blue, by Machado, Oliveira and Fernandes (2009).
 VISION = {
     "protanopia": [(0.152, 1.053, -0.205), (0.115, 0.786, 0.099), (-0.004, -0.048, 1.052)],

@@ -5,8 +5,8 @@ from msgspec.structs import replace
 from PyQt6.QtCore import Qt, QUrl
 from PyQt6.QtTest import QTest
 
-from emulators.picture.sentences import plain
 from emulators.runs.run import EXERCISES, RunConfig
+from emulators.visualization.sentences import plain
 from tests.framework.window.walking import TALK, go_to, press, settled, window
 
 NESTED = TALK.replace(

@@ -5,7 +5,7 @@ from PyQt6.QtCore import QCoreApplication, QEvent, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication, QMessageBox
 
-from emulators.cli.stepping.step_walk import Walk
+from emulators.cli.stepping.step_navigation import Walk
 from emulators.runs.run import in_steps
 from emulators.runs.stepping.breakpoints import parse_mark_name
 from emulators.window.main_window import MainWindow

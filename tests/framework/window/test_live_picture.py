@@ -4,8 +4,8 @@ from contextlib import closing
 
 import pytest
 
-from emulators.picture.sentences import plain
 from emulators.runs.run import RunConfig
+from emulators.visualization.sentences import plain
 from tests.framework.commands import ROOT
 from tests.framework.window.walking import settled, started
 

@@ -8,7 +8,7 @@ from PyQt6.QtGui import QContextMenuEvent
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication, QInputDialog, QMenu
 
-from emulators.network.scenario import Network
+from emulators.scenarios.network import Network
 from tests.framework.window.pictures import compare, set_font
 from tests.framework.window.walking import sending, settled
 

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from emulators.picture.shapes import Point
+from emulators.visualization.shapes import Point
 from emulators.window import shapes
 
 

@@ -10,10 +10,10 @@ from PyQt6.QtGui import QWheelEvent
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication
 
-from emulators.network.scenario import Network
+from emulators.events.causality import concurrent, happened_before, lamport_clocks, vector_clocks
 from emulators.runs.run import prepared
-from emulators.trace.causality import concurrent, happened_before, lamport_clocks, vector_clocks
-from tests.framework.picture.diagrams import CONFLICT, relation_to
+from emulators.scenarios.network import Network
+from tests.framework.visualization.diagrams import CONFLICT, relation_to
 from tests.framework.window.pictures import compare, set_font
 from tests.framework.window.walking import sending, settled
 

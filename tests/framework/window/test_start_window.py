@@ -12,7 +12,7 @@ from PyQt6.QtTest import QTest
 
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, using_course
-from emulators.page.captioned_run import captioned_run
+from emulators.export.captioned_run import captioned_run
 from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start.start_window import StartWindow

@@ -5,8 +5,8 @@ from msgspec.structs import replace
 from PyQt6.QtCore import Qt
 
 from emulators.course.catalog import current_course
-from emulators.page.captioned_run import captioned_run
-from emulators.picture.story import Caption
+from emulators.export.captioned_run import captioned_run
+from emulators.visualization.story import Caption
 from tests.framework.window.walking import press, settled, wait, window
 
 pytestmark = pytest.mark.slow

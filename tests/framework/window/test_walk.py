@@ -5,9 +5,9 @@ import sys
 
 import pytest
 
-from emulators.network.scenario import Network
-from emulators.picture.block_tree import Block, rows_of
 from emulators.runs.run import EXERCISES, RunConfig
+from emulators.scenarios.network import Network
+from emulators.visualization.block_tree import Block, rows_of
 from tests.framework.commands import command
 from tests.framework.window.walking import TALK, Heard, config, settled, started
 from tests.running import SOLUTIONS

@@ -8,7 +8,7 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication, QInputDialog
 
 from emulators.api.scripts import run
-from emulators.picture.asking.inquiry import Inquiry
+from emulators.visualization.why_questions.inquiry import Inquiry
 from tests.framework.offers import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TESTS, WAITS
 from tests.framework.window.walking import Heard, go_to, press, settled, wait
 

@@ -131,6 +131,8 @@ def test_the_error_of_an_initializer_is_that_of_the_job():
 
 
 def test_a_worker_that_cannot_start_is_not_blamed_on_its_job(monkeypatch):
-    monkeypatch.setattr("emulators.start.bootstrap.CHILD_PREAMBLE", "import os; os._exit(9);")
+    monkeypatch.setattr(
+        "emulators.bootstrap.dependencies.CHILD_PREAMBLE", "import os; os._exit(9);"
+    )
     with LocalPool(1) as pool, pytest.raises(UsageError, match="no process can be started"):
         pool.submit(abs, 1).result()

@@ -8,13 +8,13 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from emulators.kernel.time_units import NEVER, ticks
-from emulators.picture.lookahead import result_so_far
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.stepping.run_in_steps import config_of_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.verdict import RunVerdict, verdict_of
-from emulators.stdlib.output_capture import capture_output
+from emulators.stand_ins.output_capture import capture_output
+from emulators.visualization.lookahead import result_so_far
 from tests.running import SOLUTIONS
 
 SCRATCH = "a folder of the test"

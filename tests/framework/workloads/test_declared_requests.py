@@ -2,9 +2,9 @@
 
 import pytest
 
-from emulators.check.judgement import BAD, UNDECIDED
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.workloads import load_workload
+from emulators.properties.property_verdict import BAD, UNDECIDED
 from emulators.runs.run import open_recording, save_recording
 from tests.framework.walking import events
 from tests.framework.workloads import lectures_0_to_12, lectures_13_to_20

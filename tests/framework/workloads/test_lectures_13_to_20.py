@@ -3,11 +3,11 @@
 import pytest
 
 from emulators.base.usage_error import UsageError
-from emulators.check.judgement import BAD
 from emulators.grading.mutants import mutants
+from emulators.properties.property_verdict import BAD
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig
-from emulators.stdlib.loader import PROJECT_ROOT
+from emulators.stand_ins.loader import PROJECT_ROOT
 from tests.framework.workloads.cases import played
 from tests.framework.workloads.lectures_13_to_20 import logged, results
 from tests.running import SOLUTIONS

@@ -4,8 +4,8 @@ from dataclasses import dataclass
 
 import pytest
 
-from emulators.picture.lookahead import Lookahead
-from emulators.picture.sentences import words_of
+from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.sentences import words_of
 from lectures.lecture20_eventual_consistency.contents import contents
 from tests.framework.workloads.test_lectures_13_to_20 import OTHER_STYLES, SET, play
 from tests.running import SOLUTIONS

@@ -3,10 +3,10 @@
 import pytest
 
 from emulators.base.usage_error import UsageError
-from emulators.check.judgement import BAD, GOOD
 from emulators.grading.mutants import mutants
-from emulators.picture.telling.controls import Controls
+from emulators.properties.property_verdict import BAD, GOOD
 from emulators.runs.run import EXERCISES
+from emulators.visualization.narration.controls import Controls
 from tests.framework.commands import ROOT
 from tests.framework.workloads.cases import Case, played
 from tests.framework.workloads.lectures_0_to_12 import CASES

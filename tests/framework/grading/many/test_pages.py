@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from emulators.bootstrap.file_locations import format_command_line
 from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.grader import Report
@@ -20,8 +21,7 @@ from emulators.grading.reports import class_page, html_page
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Verdict
-from emulators.picture.packing import packed
-from emulators.start.file_locations import format_command_line
+from emulators.visualization.packing import packed
 from tests.framework.commands import ROOT, command
 
 FIRST = Case("first", "The first holds.", print, "Gossip", points=2, hint="who begins?")

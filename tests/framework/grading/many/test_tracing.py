@@ -4,13 +4,13 @@ import json
 
 import pytest
 
+from emulators.explanation.answer import MOST_LINES
 from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import Limits
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.worker_answer import read_answer
-from emulators.why.answer import MOST_LINES
-from tests.framework.browser.conftest import course  # noqa: F401
+from tests.framework.website.conftest import course  # noqa: F401
 
 SUITE = '''
 import os, threading

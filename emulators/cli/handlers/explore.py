@@ -1,0 +1,59 @@
+"""Command `explore` in a terminal."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+
+from emulators.cli.handlers.listing import print_if_asked
+from emulators.cli.options.parser import Parser, request_from
+from emulators.cli.options.run_options import (
+    OF_ONE_RUN,
+    UNUSED_BY_MANY,
+    add_request,
+    check_options_of_many,
+)
+from emulators.cli.terminal.presenter import Printer, conclude, scratch_for_page
+from emulators.commands.explore import ExploreRequest, ExploreResult, explore
+
+_IGNORED = tuple(name for name in UNUSED_BY_MANY if name != "show_all")
+
+
+def parser() -> Parser:
+    """Return the parser for the command-line options of `explore`."""
+    made = Parser(
+        "explore",
+        "Searches all schedules of an algorithm (every order in which its messages can arrive) "
+        "for a counterexample: a run that fails, deadlocks or violates a property.",
+        "0 no violation was found; 1 a counterexample was found; 3 the search was inconclusive "
+        "(cannot tell)",
+    )
+    add_request(
+        made,
+        ExploreRequest,
+        "the search",
+        (*OF_ONE_RUN, *_IGNORED),
+        quiet="print only the verdict, without explaining the counterexample",
+        show_all="also print every event of a counterexample",
+        html="write the counterexample as an HTML replay",
+    )
+    return made
+
+
+def show(options: argparse.Namespace) -> ExploreResult | int:
+    """Search for a violation, and print the answer."""
+    if not options.list and print_if_asked(options):
+        return 0
+    request = request_from(options, ExploreRequest)
+    check_options_of_many(options, request.what, OF_ONE_RUN, _IGNORED)
+    with scratch_for_page(options) as scratch:
+        result = explore(request, Printer(options, scratch))
+        answer, example = result.answer, result.counterexample
+        if answer.interrupted and not (answer.moves or answer.walks or options.json):
+            raise KeyboardInterrupt
+        for line in () if options.json else result.lines(not options.quiet, options.show_all):
+            print(line)
+        if example is not None and example.save_error:
+            print(f"Not saved: {example.save_error}", file=sys.stderr)
+        conclude(result, options, has_page=scratch is not None)
+    return result

@@ -1,0 +1,94 @@
+"""Command `export`: writes a recorded run as a page, slides, a picture, a diagram or a table."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from pathlib import Path
+
+from emulators.base.usage_error import UsageError, warn
+from emulators.bootstrap.progress import Progress
+from emulators.cli.options.parser import Parser, add_program, confirm, simple_parser
+from emulators.cli.slide_export import export_slides, prepare_painting
+from emulators.export.formats import (
+    FORMATS,
+    SLIDES,
+    check_path,
+    left_out,
+    recorded_data,
+    svg,
+    write,
+)
+from emulators.export.run_data import data_of
+from emulators.export.saved_run import story_of_file
+from emulators.options.values import path
+from emulators.runs.stepping.bookmark_file import read_bookmarks
+
+
+def main(arguments: list[str]) -> int:
+    """Export a run; return 1 if the program does something else than the recording."""
+    options = _parser().read(arguments)
+    check_path(options.to, *FORMATS, ".png", *SLIDES)
+    try:
+        warnings, divergence = _write(options, options.to)
+    except OSError as error:
+        raise UsageError(f"cannot write {options.to}: {error.strerror}") from None
+    confirm(options, f"Written: {options.to}")
+    for warning in filter(None, warnings):
+        warn(warning)
+    if divergence:
+        print(f"The export ends early: {divergence}", file=sys.stderr)
+    return 1 if divergence else 0
+
+
+def _write(options: argparse.Namespace, to: Path) -> tuple[list[str], str]:
+    """Write the file; return warnings, and where the program diverges from the recording."""
+    ending, run = to.suffix.lower(), (options.recording, options.exercises, tuple(options.checks))
+    with Progress("Repeating the run to export it"):
+        if ending in SLIDES:
+            return [export_slides(story_of_file(*run), to)], ""
+        if ending == ".html" and read_bookmarks(options.recording).bookmarks:
+            return [write(data_of(story_of_file(*run)), to)], ""
+        data, divergence = recorded_data(*run, for_page=ending == ".html")
+    if ending != ".png":
+        return [write(data, to)], divergence
+    prepare_painting()
+    from emulators.window.app import write_png
+
+    return [write_png(svg(data), to), left_out(data, to)], divergence
+
+
+def _parser() -> Parser:
+    kinds = {ending: text for ending, (text, _) in FORMATS.items()} | SLIDES
+    formats = ", ".join(f"{ending} ({text})" for ending, text in kinds.items())
+    parser = simple_parser(
+        "export",
+        "Converts a recording to an HTML replay, a diagram, slides or a table. The result can be "
+        "opened without Exercise Runner.",
+        "0 success; 1 the program diverged from the recording",
+        f"The extension of the output file selects the format: {formats} or .png (the space-time "
+        "diagram as an image).",
+    )
+    parser.add_argument(
+        "recording", type=path, metavar="RECORDING", help="a recording made with `--record FILE`"
+    )
+    parser.add_argument(
+        "--to",
+        type=path,
+        required=True,
+        metavar="FILE",
+        help="the file to write, such as run.html; its extension selects the format",
+    )
+    parser.add_argument(
+        "--check",
+        dest="checks",
+        action="append",
+        default=[],
+        metavar="NAME",
+        help=(
+            "the property to check in an HTML replay, or `none` for no verdict (default: the "
+            "properties that the algorithm promises)"
+        ),
+    )
+    add_program(parser)
+    return parser

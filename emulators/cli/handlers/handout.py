@@ -1,0 +1,76 @@
+"""Command `handout`: writes the students' copy of the course into a folder."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from emulators.base.usage_error import UsageError, warn
+from emulators.bootstrap.file_locations import command
+from emulators.bootstrap.progress import Progress
+from emulators.cli.options.chosen_lectures import add_lectures, chosen_lectures, in_words
+from emulators.cli.options.parser import Parser, confirm, simple_parser
+from emulators.handout.folder import changes_in, write_handout
+from emulators.handout.front_pages import is_for_a_grader
+from emulators.handout.missing_files import missing_files
+from emulators.handout.student_files import student_files
+from emulators.handout.template_points import solved_templates
+from emulators.options.values import path
+
+
+def main(arguments: list[str]) -> int:
+    """Run the command `handout`."""
+    options = _parser().read(arguments)
+    folder: Path | None = options.folder
+    if folder is None:
+        raise UsageError(f"handout needs a folder, as in: {command('handout', '../students')}")
+    numbers = chosen_lectures(options.lectures)
+    with Progress("Collecting the files for students"):
+        files, warnings = student_files(numbers, options.with_hidden_cases)
+    try:
+        changes = changes_in(folder, files)
+        if options.with_hidden_cases:
+            _check_not_for_students(folder)
+        warnings += [*solved_templates(numbers), *missing_files(numbers, files)]
+        write_handout(folder, files, changes)
+    except OSError as error:
+        raise UsageError(f"cannot write {error.filename or folder}: {error.strerror}") from None
+    whom = "A grader's copy, with hidden cases," if options.with_hidden_cases else "The handout"
+    withdrawn = f", {len(changes.withdrawn)} removed" if changes.withdrawn else ""
+    confirm(
+        options,
+        f"{whom} is in {folder.resolve()}: {in_words(numbers)}",
+        f"{len(changes.written)} of {len(files)} files written{withdrawn}",
+    )
+    for name in changes.kept:
+        warn(f"{folder / name} was edited there and has been left as it is")
+    for warning in warnings:
+        warn(warning)
+    return 0
+
+
+def _check_not_for_students(folder: Path) -> None:
+    readme = folder / "README.md"
+    if readme.is_file() and not is_for_a_grader(readme.read_bytes()):
+        raise UsageError(
+            f"{folder} is a copy for students; write the hidden cases to a different folder"
+        )
+
+
+def _parser() -> Parser:
+    parser = simple_parser(
+        "handout",
+        "Creates the students' copy of the course: a project in which they can run and grade "
+        "their work. It contains no solutions, mutants, answers or hidden cases.",
+    )
+    where = "a new folder, or an earlier handout to update"
+    parser.add_argument("folder", type=path, nargs="?", metavar="DIR", help=where)
+    add_lectures(parser)
+    parser.add_argument(
+        "--with-hidden-cases",
+        action="store_true",
+        help=(
+            "include the hidden cases; use this only for an autograder whose files students "
+            "cannot read"
+        ),
+    )
+    return parser

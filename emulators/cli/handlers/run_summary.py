@@ -1,0 +1,71 @@
+"""A run in a terminal: its heading, and at its end results, statistics, failures and verdict."""
+
+from __future__ import annotations
+
+import sys
+from typing import TYPE_CHECKING
+
+from emulators.base.errors import format_grouped_failures
+from emulators.commands.run_result import RunResult
+from emulators.events.text_output import colorize
+from emulators.runs.config import OWN_CLOCKS_LABEL, REAL_PROCESS_TYPES, RunConfig
+from emulators.runs.verdict import untouched_parts
+
+if TYPE_CHECKING:
+    from emulators.events.recording import Recorded
+
+_KINDS = {
+    "stepping": "step by step",
+    "process": "each in its own process",
+    "zeromq": "each in its own process, with ZeroMQ",
+}
+
+
+def announce(config: RunConfig, recorded: Recorded | None) -> None:
+    """Print which algorithm is going to run, and how."""
+    kind = _KINDS.get(config.type, f"{config.type} network")
+    kind = OWN_CLOCKS_LABEL if config.has_own_clocks else kind
+    print(f"{config.heading}: {config.devices} devices, {kind}")
+    if recorded is not None:
+        print(f"Seed {config.seed}, replayed from {recorded.path}", flush=True)
+    else:
+        again = (
+            ""
+            if config.type in REAL_PROCESS_TYPES
+            else f" (repeat this run with --seed {config.seed})"
+        )
+        print(f"Seed {config.seed}{again}", flush=True)
+    for text in untouched_parts(config):
+        print(colorize(f"Not implemented yet: {text}", "yellow", sys.stdout), flush=True)
+
+
+def print_report(result: RunResult) -> None:
+    """Print all that comes before the verdict of a run; failures go to standard error."""
+    print(colorize("Results", "bold", sys.stdout), *result.result_lines(), sep="\n")
+    print(colorize("Statistics", "bold", sys.stdout))
+    result.run.emulator.print_statistics()
+    if lines := result.property_lines():
+        print(colorize("Properties", "bold", sys.stdout), *lines, sep="\n")
+    sys.stdout.flush()
+    _print_failures(result)
+    for line in result.why_without_end():
+        print(line, flush=True)
+    stream = sys.stderr
+    for cause in reversed(result.causes):  # the first one stays on the screen
+        stream = sys.stderr if cause.failure else sys.stdout
+        print("", *cause.lines(result.run), sep="\n", file=stream, flush=True)
+    for line in result.how_to_repeat():
+        print(line, file=stream)
+
+
+def _print_failures(result: RunResult) -> None:
+    if departure := result.run.departure:
+        print(colorize(f"Replay: {departure}", "red", sys.stderr), file=sys.stderr)
+    for report in format_grouped_failures(result.run.emulator.warnings):
+        print(f"\n{report}", file=sys.stderr)
+    if reports := result.failure_reports():
+        print(file=sys.stderr)
+        if (count := len(format_grouped_failures(result.failures))) > 1:
+            print(colorize(f"{count} failures", "red", sys.stderr), file=sys.stderr)
+        for report in reports:
+            print(report, file=sys.stderr)

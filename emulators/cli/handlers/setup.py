@@ -1,0 +1,17 @@
+"""Command `setup`: installs the packages of all commands, so that later no network is needed."""
+
+from __future__ import annotations
+
+import sys
+
+from emulators.bootstrap.dependencies import ensure
+from emulators.cli.options.parser import confirm, simple_parser
+
+
+def main(arguments: list[str]) -> int:
+    """Run the command `setup`, and return the exit status."""
+    about = "Installs the packages for all commands, so that you can work offline later."
+    options = simple_parser("setup", about).read(arguments)
+    ensure("all")
+    confirm(options, f"The packages of all commands are installed for {sys.executable}")
+    return 0

@@ -1,0 +1,57 @@
+"""Command `stress` in a terminal."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+
+from emulators.cli.handlers.listing import print_if_asked
+from emulators.cli.options.parser import Parser, request_from
+from emulators.cli.options.run_options import OF_ONE_RUN, add_request, check_options_of_many
+from emulators.cli.terminal.presenter import Printer, conclude, scratch_for_page
+from emulators.commands.stress import StressResult, stress
+from emulators.commands.stress_request import StressRequest, check_writable
+
+_REFUSED = tuple(name for name in OF_ONE_RUN if name != "replay")
+_IGNORED = ("log", "hosts", "index")
+
+
+def parser() -> Parser:
+    """Return the parser for the command-line options of `stress`."""
+    made = Parser(
+        "stress",
+        "Injects faults into many runs to find a run that fails or violates a property, and then "
+        "shrinks that run to a small counterexample.",
+        "0 no counterexample was found; 1 a counterexample was found; 3 the search was "
+        "inconclusive (cannot tell)",
+    )
+    add_request(
+        made,
+        StressRequest,
+        "the adversary",
+        (*_REFUSED, *_IGNORED),
+        quiet="print only the verdict, without explaining the counterexample",
+        show_all="print every step of a counterexample",
+        html="write the counterexample as an HTML replay",
+    )
+    return made
+
+
+def show(options: argparse.Namespace) -> StressResult | int:
+    """Search for a failing run or shrink one, and print the answer."""
+    if not options.list and print_if_asked(options):
+        return 0
+    check_options_of_many(options, "stress", _REFUSED, _IGNORED)
+    request = request_from(options, StressRequest)
+    for path in filter(None, (options.html, options.json_file)):
+        check_writable(path)
+    with scratch_for_page(options) as scratch:
+        result = stress(request, Printer(options, scratch))
+        for line in () if options.json else result.lines(options.quiet, options.show_all):
+            print(line, flush=True)
+        if result.unsaved:
+            print(f"Not saved: {result.unsaved}", file=sys.stderr)
+        if result.is_interrupted:
+            print("Interrupted: this is the answer so far", file=sys.stderr)
+        conclude(result, options, has_page=scratch is not None)
+    return result

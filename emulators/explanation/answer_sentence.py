@@ -1,0 +1,66 @@
+"""The answer to a question in one sentence."""
+
+from __future__ import annotations
+
+from emulators.events.model import RawEnvelope
+from emulators.explanation.dependences import Graph
+from emulators.explanation.line_text import message_text, values_of
+from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.snapshots import ABSENT, text_of
+from emulators.explanation.step_text import event_text, fate_of, how_it_stands
+from emulators.properties import subjects
+
+
+def sentence_on(graph: Graph, lead: Lead) -> str:
+    """Return in one sentence what has made the subject of a lead as it is."""
+    subject, decisive, happening = lead.subject, lead.decisive, lead.happening
+    if subject in graph.history.values and lead.call is None:
+        return _of_value(graph, lead)
+    if subject.kind == subjects.DEVICE:
+        return how_it_stands(graph, lead)
+    if subject.kind == subjects.IGNORED and happening is not None:
+        return _of_handling(graph, lead, happening.event[3])
+    if happening is not None:
+        where = _line(lead) if happening.execution else "given code"
+        return f"Device {happening.event[2]} {event_text(happening)} in {where}."
+    if decisive is None:
+        return "No line of the program caused this."
+    if decisive is lead.refusal:
+        return f"{_line(lead).capitalize()} skipped the code for {subject.path[0]}."
+    values = values_of(decisive)
+    return f"{_line(lead).capitalize()} caused this{': ' * bool(values)}{values}."
+
+
+def _line(lead: Lead) -> str:
+    return f"line {lead.decisive.statement.lines[0]}" if lead.decisive else "given code"
+
+
+def _of_handling(graph: Graph, lead: Lead, envelope: RawEnvelope) -> str:
+    _, serial, sender, receiver, *_ = envelope
+    what = f"{message_text(envelope)} from device {sender}"
+    if not lead.handled:
+        return f"{what} {fate_of(graph, serial)}."
+    if graph.has_had_effect(lead.handled[0]):
+        together = " together with others" * lead.handled[0].is_merged
+        return f"Device {receiver} handled {what}{together}."
+    if lead.refusal is not None:
+        return f"{_line(lead).capitalize()} of device {receiver} ignored {what}."
+    return f"No line of device {receiver}'s program changed or sent anything in response to {what}."
+
+
+def _of_value(graph: Graph, lead: Lead) -> str:
+    name = f"{graph.history.values[lead.subject].name} of device {lead.subject.device}"
+    if not lead.changes:
+        return f"Nothing has set {name}."
+    change = lead.changes[-1]
+    old, new = text_of(change.old), text_of(change.new)
+    if change.is_restart:
+        return f"{name} was lost in a restart: it was {old}, and is now {new}."
+    if change.cause is None and change.execution is None:
+        return f"{name} has been {new} from the start."
+    who = f"Line {change.execution.statement.lines[0]}" if change.execution else "Given code"
+    if change.old is ABSENT:
+        return f"{who} set {name} to {new}."
+    if change.new is ABSENT:
+        return f"{who} removed {name}, which was {old}."
+    return f"{who} replaced {old} with {new} in {name}." if old != new else f"{who} changed {name}."

@@ -1,0 +1,121 @@
+"""History of a traced run: its executions, events and writes, and how to look them up."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable, Iterator
+from typing import Any, NamedTuple
+
+from emulators.events.model import RawEvent
+from emulators.explanation.executions import Call, Cause, Execution, Write
+from emulators.explanation.statements import Function, Statement
+from emulators.explanation.watched_values import WatchedValue
+from emulators.properties import subjects
+from emulators.properties.subjects import Subject
+from emulators.simulation.simulation import Simulation
+
+
+class Happening(NamedTuple):
+    """An event with its place in the history: `clock` counts the executions before it.
+
+    `execution` has caused it, while its device was handling the `cause`.
+    """
+
+    event: RawEvent
+    number: int
+    step: int
+    clock: int
+    cause: Cause | None
+    execution: Execution | None
+
+
+class History:
+    """What a tracer has seen of a run, with the `values` among some subjects.
+
+    `sends` and `receipts` are by the numbers of messages, and `received` by the identity of their
+    objects. `waiting` has where devices stand at the end. The subjects are meant as they are after
+    `moment` executions. A history that `is_cut` ends before its run does.
+    """
+
+    def __init__(self, about: Iterable[Subject]) -> None:
+        self.run: Simulation | None = None
+        self.functions: dict[str, list[Function]] = {}
+        self.executions: list[Execution] = []
+        self.happenings: list[Happening] = []
+        self.calls: dict[str, list[Call]] = {}
+        self.attributes: dict[tuple[int, str], Write] = {}
+        self.collections: dict[int, Write] = {}
+        self.received: dict[int, Cause] = {}
+        self.receipts: dict[int, Cause] = {}
+        self.sends: dict[int, Happening] = {}
+        self.waiting: dict[int, Execution | None] = {}
+        self.values = {
+            subject: WatchedValue(subject) for subject in about if subject.kind == subjects.VALUE
+        }
+        self.by_statement: dict[tuple[Statement, int | None], list[Execution]] = {}
+        self.by_cause: dict[Cause, list[Execution]] = {}
+        self.steps, self.moment, self.is_cut = 0, sys.maxsize, False
+        self._last_wait = 0
+        self._sent: dict[Cause | None, list[int]] = {}
+        self._originals: dict[Any, int] = {}
+        self._late: list[Happening] = []  # after the run, while results are printed
+
+    def make_index(self) -> None:
+        """Sort the executions `by_statement` and device, and `by_cause`, once the run is over."""
+        for execution in self.executions if not self.by_cause else ():
+            cause = execution.cause
+            self.by_statement.setdefault((execution.statement, cause.device), []).append(execution)
+            self.by_cause.setdefault(cause, []).append(execution)
+
+    def forget(self) -> None:
+        """Free the history at once. It has cycles, for which a collection would take seconds."""
+        for execution in self.executions:
+            call = execution.call
+            call.executions, call.now, call.caller, call.thread.top = [], None, None, None
+            for write in execution.writes:
+                write.before = None
+            execution.inner, execution.writes, execution.cause.origin = None, (), None
+            execution.reads.clear()
+        for name, kept in vars(self).items():
+            if type(kept) in (list, dict) and name != "functions":  # a finalizer may need those
+                kept.clear()
+
+    @property
+    def devices(self) -> list[int]:
+        """The indices of the devices."""
+        return self.run.ids if self.run else []
+
+    @property
+    def is_stuck(self) -> bool:
+        """Whether the run was cut in a task that has executed most statements without a wait."""
+        return self.is_cut and self._last_wait < len(self.executions) // 2
+
+    def events(self, kind: str = "") -> Iterator[RawEvent]:
+        """Return the events, or those of one kind."""
+        known = (*self.happenings, *self._late)
+        return (happening.event for happening in known if kind in ("", happening.event[0]))
+
+    def original_of(self, serial: Any) -> Any:
+        """Return the number of the message of which one is a copy, or else its own."""
+        return self._originals.get(serial, serial)
+
+    def receipt_of(self, serial: Any) -> Cause | None:
+        """Return the receipt of a message, or of a copy of it."""
+        copies = (copy for copy, original in self._originals.items() if original == serial)
+        return next(filter(None, map(self.receipts.get, (serial, *copies))), None)
+
+    def sent_for(self, cause: Cause) -> list[int]:
+        """Return the numbers of the messages that a device has sent for a cause."""
+        return self._sent.get(cause, [])
+
+    def happening_of(self, subject: Subject) -> Happening | None:
+        """Return the event that a subject names."""
+        known = (*self.happenings, *self._late)
+        kind = subject.path[0]
+        same = [
+            other
+            for other in known
+            if other.event[0] == kind and subjects.event(other.event) == subject
+        ]
+        early = [other for other in same if other.clock <= self.moment]
+        return next(reversed(early or same), None)

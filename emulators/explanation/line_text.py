@@ -1,0 +1,347 @@
+"""What has happened in a line, in words: the values of a condition, a write, a send, a result."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator
+from typing import Any
+
+from emulators.explanation.executions import MOST_NOTED, Execution, Write
+from emulators.explanation.snapshots import (
+    ABSENT,
+    OPAQUE,
+    Collection,
+    Record,
+    Word,
+    is_whole,
+    of_message,
+    text_of,
+)
+from emulators.explanation.statements import Kind
+from emulators.inspection.syntax_trees import called_name
+
+_LONGEST = 84
+_MOST_NAMED = 4
+_SIGNS: dict[type, str] = {
+    ast.Lt: "<",
+    ast.LtE: "<=",
+    ast.Gt: ">",
+    ast.GtE: ">=",
+    ast.Eq: "==",
+    ast.NotEq: "!=",
+    ast.Is: "is",
+    ast.IsNot: "is not",
+    ast.In: "in",
+    ast.NotIn: "not in",
+}
+_OPPOSITES = {"==": "!=", "is": "is not", "in": "not in", "<": ">=", ">": "<="}
+_OPPOSITES |= {opposite: sign for sign, opposite in _OPPOSITES.items()}
+_UNKNOWN = object()
+
+
+def message_text(envelope: Any, most: int = 48) -> str:
+    """Return a message with its fields, but without sender and destination."""
+    return text_of(of_message(envelope[4], envelope[5]), most)
+
+
+def values_of(execution: Execution) -> str:
+    """Return what an execution has found or done, with the values that it has used."""
+    return _Line(execution).text()
+
+
+def effect_of(execution: Execution) -> str:
+    """Return only what an execution has found or done."""
+    return "; ".join(_Line(execution).facts())
+
+
+class _Line:
+    """The words for one execution. `_said` has the expressions whose values they show."""
+
+    def __init__(self, execution: Execution) -> None:
+        self._execution, self._statement = execution, execution.statement
+        parts = execution.statement.parts
+        own = (pair for pair in execution.values if pair[0] in parts)  # not a generator's
+        noted = [(parts[int(part)], value) for part, value in own]
+        self._values = dict(noted)
+        self._varying = {part for part, value in noted if self._values[part] != value}
+        if len(execution.values) >= MOST_NOTED:  # later turns of a comprehension are missing
+            self._varying.update(self._values)
+        self._said: set[ast.AST] = set()
+
+    def text(self) -> str:
+        fact = "; ".join(self.facts())
+        named: list[str] = []
+        for pair in dict.fromkeys(self._named()):
+            if len(named) < _MOST_NAMED and len(", ".join([*named, pair])) + len(fact) < _LONGEST:
+                named.append(pair)
+        used = ", ".join(named)
+        return f"with {used}: {fact}" if used and fact else fact or used
+
+    def facts(self) -> Iterator[str]:
+        """Return what the execution has found or done."""
+        execution, statement = self._execution, self._statement
+        node = statement.nodes[0] if statement.nodes else None
+        if statement.kind is Kind.LOOP:
+            turns = execution.outcome or 0
+            if isinstance(node, ast.expr) and True in statement.branches:
+                yield ("ran 0 times", "ran once", f"ran {turns} times")[min(turns, 2)]
+        elif statement.kind in (Kind.TEST, Kind.FILTER) and isinstance(node, ast.expr):
+            if execution.outcome is not None and not isinstance(node, ast.Constant):
+                yield self._condition(node, bool(execution.outcome))
+        else:
+            yield from self._assigned()
+            yield from self._returned(node)
+        yield from self._last_turn()
+        yield from self._written()
+        yield from self._sent()
+
+    # -- conditions
+
+    def _condition(self, test: ast.expr, outcome: bool) -> str:
+        deciding = test
+        while isinstance(deciding, ast.BoolOp) and isinstance(deciding.op, ast.And) and not outcome:
+            done = [part for part in deciding.values if self._is_evaluated(part)]
+            deciding = done[-1] if done else deciding.values[0]
+        if (
+            isinstance(deciding, ast.Compare)
+            and self._values.get(deciding) is outcome
+            and not isinstance(deciding.ops[0], (ast.Is, ast.IsNot, ast.In, ast.NotIn))
+            and (compared := self._compared(deciding, True))
+        ):
+            return f"{compared} is {outcome}"
+        facts = ", ".join(filter(None, self._reasons(test, outcome)))
+        return (
+            f"{outcome}: {facts}"
+            if facts and isinstance(test, (ast.BoolOp, ast.UnaryOp, ast.Compare))
+            else str(outcome)
+        )
+
+    def _last_turn(self) -> Iterator[str]:
+        """Return the last comparison in an ``all`` or ``any``: the one that has ended it."""
+        calls = (node for node in self._values if called_name(node) in ("all", "any"))
+        inside = {part for call in calls for part in ast.walk(call)}
+        parts, values = self._statement.parts, self._execution.values
+        tests = [
+            parts[part] for part, _ in values if isinstance(part, int) and parts.get(part) in inside
+        ]
+        last = next((test for test in reversed(tests) if isinstance(test, ast.Compare)), None)
+        if last is not None and len(values) < MOST_NOTED:
+            self._varying -= {last.left, *last.comparators}
+            if compared := self._compared(last, self._values[last] is True):
+                yield f"in the last iteration {compared}"
+
+    def _is_evaluated(self, node: ast.expr) -> bool:
+        return any(part in self._values for part in ast.walk(node))
+
+    def _reasons(self, test: ast.expr, outcome: bool) -> Iterator[str]:
+        """Return the true facts by which a condition has its outcome."""
+        if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
+            yield from self._reasons(test.operand, not outcome)
+        elif isinstance(test, ast.BoolOp):
+            done = [*filter(self._is_evaluated, test.values)]
+            by_last = isinstance(test.op, ast.And) != outcome
+            if by_last and any(isinstance(part, ast.Constant) for part in test.values):
+                return
+            for part in done[-1:] if by_last else done:
+                yield from self._reasons(part, outcome)
+        elif isinstance(test, ast.Compare):
+            yield self._compared(test, outcome)
+        elif shown := self._shown(test):
+            self._said.add(test)
+            yield f"{_short(test)} is {shown}"
+
+    def _compared(self, test: ast.Compare, holds: bool) -> str:
+        """Return a comparison with the values of its operands; unless it `holds`, its opposite."""
+        operands = [test.left, *test.comparators]
+        shown = [self._shown(operand, 30) for operand in operands]
+        values = [
+            self._values.get(operand, getattr(operand, "value", OPAQUE)) for operand in operands
+        ]
+        if shown[0] == shown[1] and (values[0] != values[1] or not is_whole(values[0])):
+            shown = [repr(value) if type(value) is float else "" for value in values]  # only alike
+        if not all(shown[:2]):
+            return ""
+        self._said.update(operands)
+        signs = [_SIGNS[type(sign)] for sign in test.ops]
+        is_ordered = all(type(self._values.get(operand, 0)) is int for operand in operands)
+        has_opposite = len(signs) == 1 and (is_ordered or signs[0][0] not in "<>")
+        if not holds and has_opposite:
+            signs = [_OPPOSITES[signs[0]]]
+        text = " ".join(
+            [
+                shown[0],
+                *(f"{sign} {value or '…'}" for sign, value in zip(signs, shown[1:], strict=True)),
+            ]
+        )
+        return text if holds or has_opposite else f"not {text}"
+
+    def _shown(self, node: ast.expr, most: int = 40) -> str:
+        value = node.value if isinstance(node, ast.Constant) else self._values.get(node, OPAQUE)
+        return "" if value is OPAQUE or node in self._varying else text_of(value, most)
+
+    # -- effects
+
+    def _assigned(self) -> Iterator[str]:
+        statement = self._statement
+        pairs = [
+            pair
+            for pair in zip(statement.binds, self._execution.bound, strict=False)
+            if pair[1] is not OPAQUE
+        ]
+        value = getattr(statement.nodes[0], "value", None) if statement.nodes else None
+        if not pairs or _is_literal(value):
+            return
+        text = ", ".join(f"{name} = {text_of(taken)}" for name, taken in pairs)
+        if (
+            len(pairs) == 1
+            and type(pairs[0][1]) is bool
+            and isinstance(value, (ast.BoolOp, ast.Compare))
+        ):
+            text += _because(self._reasons(value, pairs[0][1]))
+        yield text
+
+    def _returned(self, node: ast.AST | None) -> Iterator[str]:
+        result = node.value if isinstance(node, ast.Return) else node
+        if (
+            self._statement.kind is Kind.RETURN
+            and isinstance(result, ast.expr)
+            and result in self._values
+            and self._values[result] is not None
+            and (shown := self._shown(result))
+        ):
+            self._said.add(result)
+            is_test = type(self._values[result]) is bool and isinstance(
+                result, (ast.BoolOp, ast.Compare)
+            )
+            because = _because(self._reasons(result, self._values[result])) if is_test else ""
+            yield f"returns {shown}{because}"
+
+    def _written(self) -> Iterator[str]:
+        """Return the last write of each target."""
+        parts = self._statement.parts
+        writes = {write.target: write for write in self._execution.writes if write.target in parts}
+        value = getattr(self._statement.nodes[-1], "value", None) if writes else None
+        for write in [*writes.values()][:3]:
+            is_obvious = write.old is ABSENT and (write.new is ABSENT or _is_literal(value))
+            if write.new is not OPAQUE and not is_obvious:
+                yield change_text(self._name_of(write, parts[write.target]), write.old, write.new)
+
+    def _name_of(self, write: Write, owner: ast.expr) -> str:
+        path = self._path(owner)
+        if write.is_attribute:
+            return f"{path}.{write.key}".removeprefix("self.")
+        items = (
+            node for node in ast.walk(self._statement.nodes[0]) if isinstance(node, ast.Subscript)
+        )
+        self._said.update(
+            item.slice for item in items if item.value is owner and write.key is not None
+        )
+        return path if write.key is None else f"{path}[{write.key!r}]"
+
+    def _path(self, node: ast.expr) -> str:
+        """Return an expression such as ``self.table[key]`` with the values of its keys."""
+        if isinstance(node, ast.Subscript) and (key := self._shown(node.slice)):
+            self._said.add(node.slice)
+            return f"{self._path(node.value)}[{key}]"
+        return _short(node)
+
+    def _sent(self) -> Iterator[str]:
+        sent = [
+            event[3] for event in self._execution.events if event[0] in ("send", "undeliverable")
+        ]
+        if sent:
+            self._said.update(self._values)
+            whom = f"device {sent[0][3]!r}" if type(sent[0][3]) is int else "nobody"
+            yield f"sends {message_text(sent[0], 50)} to {whom}{' and others' * (len(sent) > 1)}"
+
+    # -- the values that were used
+
+    def _named(self) -> Iterator[str]:
+        statement = self._statement
+        if statement.kind is Kind.FILTER:
+            bound = zip(statement.binds, self._execution.bound, strict=False)
+            yield from (
+                f"{name} = {text_of(value, 30)}"
+                for name, value in bound
+                if name in statement.reads and value is not OPAQUE
+            )
+        inner = {
+            part
+            for node in self._values
+            if isinstance(node, _VALUES) and node in self._said
+            for part in ast.walk(node)
+            if isinstance(part, ast.Attribute)
+        }
+        for node, value in self._values.items():
+            is_new = node not in self._said and node not in self._varying and node not in inner
+            is_result = node is getattr(statement.nodes[-1], "value", None)  # shown as the target
+            if (
+                is_new
+                and not is_result
+                and isinstance(node, _VALUES)
+                and _is_informative(node, value)
+            ):
+                yield f"{_short(node)} = {text_of(value, 30)}"
+
+
+_VALUES = (ast.Name, ast.Attribute, ast.Subscript)
+
+
+def change_text(name: str, old: Any, new: Any) -> str:
+    """Return in words that something has a new value, or keeps its old one."""
+    if old == new and not is_whole(new):
+        return f"{name} = {text_of(new)}"
+    if old == new:
+        return f"{name} stays {text_of(new)}" if new is not ABSENT else f"{name} is still not there"
+    if new is ABSENT:
+        return f"{name} is removed, was {text_of(old)}"
+    before, after = text_of(old, 36), text_of(new)
+    if before == after and type(old) is type(new) is float:
+        before, after = repr(old), repr(new)
+    if before == after or "…" in after:
+        return f"{name} {_difference(old, new)}" if _difference(old, new) else f"{name} = {after}"
+    return f"{name} = {after}" if old is ABSENT else f"{name} = {after}, was {before}"
+
+
+def _difference(old: Any, new: Any) -> str:
+    """Return in words how a large collection has changed, if its snapshots show that."""
+    if not isinstance(old, Collection) or not isinstance(new, Collection):
+        return ""
+    if len(old.items) < old.length or len(new.items) < new.length:
+        return f"has {new.length} items, had {old.length}" if new.length != old.length else ""
+    gained = tuple(item for item in new.items if item not in old.items)
+    lost = tuple(item for item in old.items if item not in new.items)
+    parts = (("gets", gained), ("loses", lost))
+    return " and ".join(
+        f"{verb} {text_of(Collection(new.kind, items, len(items)))[1:-1]}"
+        for verb, items in parts
+        if items
+    )
+
+
+def _because(facts: Iterator[str]) -> str:
+    text = ", ".join(filter(None, facts))
+    return f", as {text}" if text else ""
+
+
+def _short(node: ast.AST) -> str:
+    text = ast.unparse(node).removeprefix("self.")
+    if len(text) > 30 and isinstance(node, ast.Call):
+        return f"{called_name(node)}(…)"
+    return text if len(text) <= 40 else f"{text[:39]}…"
+
+
+def _is_literal(node: ast.AST | None) -> bool:
+    return node is not None and not any(isinstance(part, ast.Name) for part in ast.walk(node))
+
+
+def _is_informative(node: ast.expr, value: Any) -> bool:
+    """Return whether a value says more than the expression does."""
+    if getattr(node, "attr", "") in ("index", "_id", "number_of_devices") or (
+        isinstance(node, ast.Name) and type(value) is str and node.id.lower() == value
+    ):
+        return False
+    if isinstance(value, Word):
+        return value is not OPAQUE and value.text != getattr(node, "attr", "")
+    parts = value.items if isinstance(value, Collection) else (value,)
+    return not any(isinstance(part, Record) and not part.fields for part in parts)

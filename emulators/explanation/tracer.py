@@ -1,0 +1,381 @@
+"""Tracer: the observer of a run whose program is instrumented. It writes their history."""
+
+from __future__ import annotations
+
+import ast
+import sys
+from collections.abc import Callable, Hashable, Iterable
+from functools import partial
+from pathlib import Path
+from types import CodeType, FrameType
+from typing import Any
+
+from emulators.Device import Device
+from emulators.events.model import Observer, RawEnvelope, RawEvent, is_step_event
+from emulators.explanation.executions import (
+    BATCH,
+    MESSAGE,
+    OUTSIDE,
+    RESUME,
+    START,
+    TIMER,
+    Call,
+    Cause,
+    Execution,
+    Thread,
+    add_inner,
+)
+from emulators.explanation.history import Happening, History
+from emulators.explanation.instrumentation import TRACER, instrumented
+from emulators.explanation.scope_functions import SCOPE_FUNCTIONS
+from emulators.explanation.snapshots import part_of, snapshot
+from emulators.explanation.watched_values import Change
+from emulators.inspection.attributes import attributes_of, variables_of
+from emulators.inspection.source import read_source
+from emulators.kernel.coroutines import Killed
+from emulators.kernel.scheduler import Task
+from emulators.kernel.thread_state import thread_state
+from emulators.Medium import Timer
+from emulators.properties.subjects import Subject
+from emulators.simulation.port import Port
+from emulators.simulation.simulation import Simulation
+from emulators.stand_ins.loader import RewrittenProgram
+
+MOST_EXECUTIONS = 150_000
+"""Statements that are traced in one run."""
+STEPS = ("send", "receive", "undeliverable")
+_MOST_MESSAGES = 40
+_RING = Timer._ring.__code__
+
+
+class Tracer(History, Observer):
+    """Traces one run, which is loaded with its `program`, and given to `watch` before it begins.
+
+    When `is_enough` says so, after an event or a task, that is the `moment`, and the run ends as
+    soon as it `may_stop`. It is cut after `limit` executions.
+    """
+
+    def __init__(self, about: Iterable[Subject]) -> None:
+        super().__init__(about)
+        self.program = RewrittenProgram(self._compile, {TRACER: self, **SCOPE_FUNCTIONS})
+        self.limit = MOST_EXECUTIONS
+        self.is_enough: Callable[[Happening | None], bool] = lambda happening: False
+        self.may_stop: Callable[[], bool] = lambda: True
+        self._is_reached = self.has_stopped = False
+        self._is_settled = True
+        self._looks = {
+            subject.device: partial(self._look, subject.device) for subject in self.values
+        }
+        self._threads: dict[object, Thread] = {}
+        self._starters: dict[object, Execution | None] = {}  # of timers and threads
+        self._crashed: dict[int, Any] = {}
+        self._kept: list[object] = []  # so that no other object gets their identity
+        self.is_closed = False
+        self._number = 0
+        self._aside: Tracer | None = None
+
+    def _compile(self, path: Path, tree: ast.Module | None) -> CodeType:
+        file = instrumented(read_source(path), str(path), tree)
+        self.functions[str(path)] = file.functions
+        return file.code
+
+    def watch(self, run: Simulation) -> None:
+        """Begin to follow a run whose devices are constructed."""
+        self.run = run
+        kinds: dict[type[Port], type[Port]] = {}
+        for port in run.ports.values():
+            kind = type(port)
+            port.__class__ = kinds.get(kind) or kinds.setdefault(kind, self._reporting(kind))
+        run.set_timer = partial(self._set_timer, run.set_timer)  # type: ignore[method-assign]
+        run.scheduler.spawn = partial(self._spawn, run.scheduler.spawn)  # type: ignore[method-assign]
+        progress = run.scheduler.progress  # hooks take time: an endless loop ends at the limit
+        run.scheduler.progress = lambda: progress() + len(self.executions)  # type: ignore[method-assign]
+        run.scheduler.after_step.append(self._after_task)
+        run.before_close.insert(0, self._close)
+        for index in self._looks:
+            self._look_at_new_device(index, None)
+
+    def _reporting(self, kind: type[Port]) -> type[Port]:
+        """Return a class of ports that tells which object the program gets for each message."""
+
+        def deliver(port: Port, envelope: RawEnvelope) -> Any:
+            message = kind.deliver(port, envelope)
+            if envelope[1] in self.receipts:
+                self.received[id(message)] = self.receipts[envelope[1]]
+                self._kept.append(message)
+            return message
+
+        return type(kind.__name__, (kind,), {"__slots__": (), "deliver": deliver})
+
+    def _set_timer(
+        self, set_timer: Callable[..., None], index: int, delay: float, callback: Any
+    ) -> None:
+        self._starters[id(getattr(callback, "__self__", None))] = self._thread().now
+        set_timer(index, delay, callback)
+
+    def _spawn(self, spawn: Callable[..., Task], *arguments: Any, **named: Any) -> Task:
+        task = spawn(*arguments, **named)
+        self._starters[id(task)] = self._thread().now
+        return task
+
+    def untraced(self, function: Callable[[Any], Any], device: Any) -> Any:
+        """Call a function with a device; the program's code that it runs leaves no history."""
+        self._aside = aside = Tracer(())
+        aside.functions, aside.is_closed = self.functions, True
+        try:
+            return function(device)
+        finally:
+            self._aside = None
+
+    # -- hooks of the program
+
+    def enter(self, file: str, number: int, outer: Call | None, *arguments: Any) -> Call:
+        """Begin a call of a function of a file."""
+        if self._aside is not None:
+            return self._aside.enter(file, number, outer, *arguments)
+        function, thread = self.functions[file][number], self._thread()
+        call, top = Call(self, function, thread, outer), thread.top
+        if top is not None and top.now is not None:
+            call.caller = top.now
+            add_inner(top.now, call)
+        if look := self._looks.get(thread.cause.device):
+            call.look = look
+            if top is None or top.now is None or top.now.statement.may_write:
+                look(call.caller)
+        call.arguments = arguments
+        for argument in arguments:
+            if id(argument) in self.received:
+                call.handles(self.received[id(argument)])
+        call.owner = thread.cause.device
+        if call.owner is None and arguments and issubclass(type(arguments[0]), Device):
+            call.owner = attributes_of(arguments[0]).get("_id")
+        self.calls.setdefault(function.name, []).append(call)
+        return call
+
+    def apply(self, body: Callable[..., Any], *entry: Any) -> Any:
+        """Make a call of a lambda."""
+        call = self.enter(*entry)
+        try:
+            return body(*call.arguments, call)
+        finally:
+            call.leave()
+
+    def at_limit(self) -> None:
+        """End the run, because it has executed `limit` statements."""
+        if not self.is_cut and self.run is not None:
+            self._close()
+            self.run.scheduler.stop("interrupted")
+        self.is_cut = True
+        raise Killed
+
+    # -- threads and their causes
+
+    def _thread(self) -> Thread:
+        """Return the thread that is running: a task, a device outside its tasks, or a check."""
+        scheduler = thread_state.active[0]
+        owner = None if scheduler is None or self.is_closed else scheduler.owner()
+        key = owner and (scheduler.current_task() or (owner, owner.device))
+        thread = self._threads.get(key)
+        if thread is None:
+            thread = self._threads[key] = Thread(self._first_cause(scheduler, owner))
+        elif not thread.cause.number:
+            self.resume(thread)
+        return thread
+
+    def resume(self, thread: Thread) -> Cause:
+        """Give a thread that goes on after a wait its new cause."""
+        time = self.run.scheduler.now if self.run else 0
+        thread.cause = self._cause(RESUME, thread.cause.device, time)
+        return thread.cause
+
+    def join(self, thread: Thread) -> Cause:
+        """Let all messages that a thread has just received be its cause."""
+        last = thread.cause
+        thread.cause, thread.scope = self._cause(BATCH, last.device, last.time), None
+        thread.cause.batch = thread.batch
+        return thread.cause
+
+    def _first_cause(self, scheduler: Any, owner: Port | None) -> Cause:
+        if owner is None:
+            return Cause(OUTSIDE, None, sys.maxsize, 0, 0, 0)
+        task = scheduler.current_task()
+        if task is None or task is owner.main_task:
+            return self._cause(START, owner.index, scheduler.now)
+        frame: FrameType | None = sys._getframe()
+        while frame is not None and frame.f_code is not _RING:
+            frame = frame.f_back
+        cause = self._cause(TIMER if frame else RESUME, owner.index, scheduler.now)
+        cause.origin = self._starters.get(id(frame.f_locals["self"] if frame else task))
+        return cause
+
+    def _cause(self, kind: str, device: int | None, time: int) -> Cause:
+        self._number += 1
+        step = self.steps + (kind not in (MESSAGE, BATCH))
+        return Cause(kind, device, self._number, step, step, time)
+
+    def _after_task(self, task: object) -> None:
+        """Note that a task waits, so that what it does next has another cause."""
+        assert self.run is not None
+        scheduler, thread = self.run.scheduler, self._threads.get(task) if task else None
+        self._last_wait = self._last_wait if self.is_cut else len(self.executions)
+        self._is_settled = not (scheduler.interrupted and task in scheduler.ready)  # or is stepped
+        if thread is not None and self._is_settled:
+            device = thread.cause.device
+            if device in self._looks:
+                self._look(device, thread.now, thread)
+            thread.cause, thread.batch = Cause(RESUME, device, 0, 0, 0, 0), []
+            thread.scope = None
+        self._check(None)
+
+    # -- events
+
+    def on_event(self, event: RawEvent) -> None:
+        """Keep an event, with the execution that has caused it."""
+        kind, time, device, subject = event
+        if self.is_closed:
+            self._late.append(
+                Happening(event, self._number, self.steps, len(self.executions), None, None)
+            )
+            return
+        self.steps += is_step_event(event)
+        self._number += 1
+        thread = self._thread()
+        is_own = device is not None and thread.cause.device == device
+        now = thread.now if is_own else None
+        if kind == "receive" and is_own:
+            self._receive(event, thread, now)
+        elif kind in STEPS and is_own:
+            self._move_changes_to_this_send(thread.cause)
+            thread.cause.step = self.steps
+        elif is_own and is_step_event(event):
+            thread.cause.step = self.steps
+        if now is not None and kind != "receive":
+            now.step = now.cause.step if now.cause is thread.cause else now.step
+            now.events += (event,) * (len(now.events) < 12)
+        cause = thread.cause if is_own else None
+        happening = Happening(
+            event,
+            self._number,
+            self.steps,
+            len(self.executions),
+            self.receipts.get(subject[1]) if kind == "receive" else cause,
+            now,
+        )
+        self.happenings.append(happening)
+        if kind in ("send", "undeliverable"):
+            self.sends[subject[1]] = happening
+            self._sent.setdefault(cause, []).append(subject[1])
+        elif kind == "duplicate":
+            self._originals[subject[1]] = self.original_of(subject.original)
+        elif kind == "crash" and self.run is not None:
+            self._crashed[device] = self.run.ports[device].device
+        elif kind == "restart":
+            self._join_lives(device, happening.number)
+            self._look_at_new_device(device, self._cause(START, device, time))
+        self._check(happening)
+
+    on_call = on_event
+
+    def _receive(self, event: RawEvent, thread: Thread, now: Execution | None) -> None:
+        """Let a message be the cause; several that one statement takes are so together."""
+        _, time, device, envelope = event
+        cause = self.receipts[envelope[1]] = self._cause(MESSAGE, device, time)
+        cause.event = event
+        thread.batch.append(cause)
+        if now is None:
+            thread.cause = cause
+            return
+        is_further = now.number == len(self.executions) - 1 and len(thread.batch) > 1
+        if is_further and thread.batch[-2] in now.messages:
+            now.cause = self.join(thread)
+        else:
+            thread.begin_with(cause, now)
+            now.cause = cause
+        now.step = self.steps
+        now.messages = (*now.messages[-_MOST_MESSAGES:], cause)
+
+    def _join_lives(self, index: int, restart: int) -> None:
+        """Let the attributes of a restarted device go on from their writes before the crash."""
+        assert self.run is not None
+        old, new = self._crashed.get(index), self.run.ports[index].device
+        stable = getattr(type(new), "stable", ())
+        for name, value in variables_of(new).items():
+            before = self.attributes.get((id(old), name))
+            write, was = self.attributes.get((id(new), name)), snapshot(part_of(old, name))
+            if before is not None and isinstance(stable, (list, tuple)) and name in stable:
+                self.attributes[id(new), name] = before
+                if changes := self.collections.get(id(part_of(old, name))):
+                    self.collections[id(value)] = changes
+                    self._kept.append(value)
+            elif write is not None and was != snapshot(value):
+                write.before, write.old, write.restart = before, was, restart
+
+    def _check(self, happening: Happening | None) -> None:
+        """Note the moment, which lasts as long as a message is handled; then stop the run."""
+        if not self._is_reached and self.is_enough(happening):
+            self._is_reached = True
+            if happening is not None and happening.event[0] != "receive":
+                self.moment = len(self.executions)
+        if self._is_reached and happening is None and self._is_settled and self.run is not None:
+            self.moment = min(self.moment, len(self.executions))
+            if self.may_stop():
+                self.has_stopped = True
+                self.run.scheduler.stop("interrupted")
+
+    def _close(self) -> None:
+        """Note where the devices wait, before their tasks are ended."""
+        if self.is_closed or self.run is None:
+            return
+        for index, port in self.run.ports.items():
+            if not port.ended:
+                thread = self._threads.get(port.main_task)
+                self.waiting[index] = thread.now if thread else None
+        self.moment = min(self.moment, len(self.executions))
+        self.is_closed = True
+
+    # -- watched values
+
+    def _look(
+        self, index: int | None, execution: Execution | None, thread: Thread | None = None
+    ) -> None:
+        """Note the changes in the values of a device; `execution` has made them."""
+        port = None if self.run is None or self.is_closed else self.run.ports.get(index)
+        if port is None or port.device is None or port.main_task is None:
+            return
+        for watched in self.values.values():
+            if watched.subject.device != index:
+                continue
+            if (new := watched.read(port.device)) != watched.value or watched.hides(execution):
+                cause = execution.cause if execution else (thread or self._thread()).cause
+                step = execution.step if execution else cause.step
+                watched.changes.append(
+                    Change(len(self.executions), watched.value, new, cause, step, execution)
+                )
+                watched.value = new
+
+    def _move_changes_to_this_send(self, cause: Cause) -> None:
+        """Let what has changed between two sends belong to the second, as the picture has it."""
+        last = next(reversed(self.sends.values()), None) if cause.device in self._looks else None
+        if last is None or last.cause is not cause:
+            return
+        for watched in self.values.values():
+            changes, at = watched.changes, len(watched.changes)
+            while at and changes[at - 1].cause is cause and changes[at - 1].clock > last.clock:
+                at -= 1
+                changes[at] = changes[at]._replace(step=self.steps)
+
+    def _look_at_new_device(self, index: int | None, restart: Cause | None) -> None:
+        """Note the values with which a device begins, at first or after a `restart`."""
+        device = self.run.ports[index].device if self.run and index in self.run.ports else None
+        for watched in self.values.values() if device is not None else ():
+            if watched.subject.device == index and (new := watched.read(device)) != watched.value:
+                writer = self._first_writer(device, watched.path[0])
+                cause = restart or (writer.cause if writer else None)
+                clock, old, watched.value = len(self.executions), watched.value, new
+                change = Change(clock, old, new, cause, self.steps, writer, restart is not None)
+                watched.changes.append(change)
+
+    def _first_writer(self, device: Any, name: Hashable) -> Execution | None:
+        """Return the execution by which a constructor has set an attribute."""
+        writes = (self.attributes.get((id(device), f"{mark}{name}")) for mark in ("", "_"))
+        return next((write.execution for write in writes if write), None)

@@ -1,0 +1,124 @@
+"""Repeats a run, from its configuration or its recording, to get the data of a page."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from emulators.events.recording import Recorded
+from emulators.export.run_data import MOST_EVENTS, RunRecorder
+from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.default_checks import with_default_checks
+from emulators.runs.recording_header import with_recorded_violation
+from emulators.runs.recording_reader import raise_if_damaged, read_recording
+from emulators.runs.run import Result, config_of, prepared
+from emulators.simulation.watchdog import rare_garbage_collection
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.output_capture import suppress_output
+
+
+def run_again(
+    config: RunConfig, recorded: Recorded | None = None, *, for_page: bool = True
+) -> tuple[dict[str, Any], str]:
+    """Repeat a run; return its data, and where the program diverges from its recording.
+
+    Data that are not `for_page` serve all other formats.
+    """
+    with repeated(config, recorded, for_page) as (recorder, result):
+        data = recorder.data(result)
+    if for_page and recorded is None:
+        data |= _why(recorder, result, replace(config, seed=result.seed))
+    return data, result.departure
+
+
+def _why(
+    recorder: RunRecorder, result: Result, config: RunConfig, recording: Path | None = None
+) -> dict[str, Any]:
+    """Return why a run fails as a part of its data, or nothing if it does not."""
+    if recorder.violation is None or result.departure or result.todos:
+        return {}
+    from emulators.explanation.queries import explain
+
+    return {"why": explain(config, recorder.violation, recording=recording).as_dict()}
+
+
+@contextlib.contextmanager
+def repeated(
+    config: RunConfig,
+    recorded: Recorded | None,
+    for_page: bool,
+    most: int = MOST_EVENTS,
+    only_exercise: bool = False,
+    wanted: Collection[int] = (),
+    program: ProgramCode | None = None,
+) -> Iterator[tuple[RunRecorder, Result]]:
+    """Context manager: repeat a run silently; yield what has watched it, and its result.
+
+    The devices are looked at in the `wanted` steps, however late these come. `program` is the code
+    that has run before, whatever its files say by now.
+    """
+    recorder = RunRecorder(most=most, explains=True)
+    if not for_page:
+        recorder.leave_out_devices()
+    if only_exercise:
+        recorder.show_only(exercise_file(config))
+    with (
+        suppress_output(),
+        rare_garbage_collection(),
+        prepared(config, replay=recorded, observers=[recorder], quiet=True, program=program) as run,
+    ):
+        recorder.watch(run.emulator, config.declared_lecture.picture)
+        recorder.look_at(wanted)
+        yield recorder, run.go()
+
+
+def recorded_data(
+    recording: Path,
+    exercises: Path | None = None,
+    checks: tuple[str, ...] = (),
+    *,
+    for_page: bool = True,
+    most: int = MOST_EVENTS,
+) -> tuple[dict[str, Any], str]:
+    """Return the data of a recorded run, and where the program diverges from the recording.
+
+    Without `checks` it is judged by its promises. The data have its first `most` events.
+    """
+    with replayed(recording, exercises, checks, for_page=for_page, most=most) as (recorder, result):
+        data = recorder.data(result)
+    if for_page:
+        data |= _why(recorder, result, result.config, recording)
+    return data, result.departure
+
+
+@contextlib.contextmanager
+def replayed(
+    recording: Path,
+    exercises: Path | None,
+    checks: tuple[str, ...],
+    *,
+    for_page: bool = True,
+    most: int = MOST_EVENTS,
+    only_exercise: bool = False,
+    wanted: Collection[int] = (),
+) -> Iterator[tuple[RunRecorder, Result]]:
+    """Context manager: replay a recording silently; yield what has watched it, and its result.
+
+    The page has the first `most` events. With `only_exercise` a device stands at a line of the
+    exercise, also while given code runs.
+    """
+    with contextlib.closing(read_recording(recording, exercises)) as recorded:
+        config = config_of(recorded.header, exercises)
+        judged = with_default_checks(
+            with_recorded_violation(replace(config, checks=checks), recorded.header)
+        )
+        with repeated(judged, recorded, for_page, most, only_exercise, wanted) as (
+            recorder,
+            result,
+        ):
+            yield recorder, result
+        if result.departure:
+            raise_if_damaged(config, recorded)

@@ -1,0 +1,172 @@
+"""Data of a run for its page and for the other formats: its story, and its events as a table."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from emulators.course.declaration import NO_LECTURE, Picture
+from emulators.events.model import Observer, RawEvent
+from emulators.export.event_table import event_table
+from emulators.properties.property_verdict import BAD, GOOD, VIOLATED, PropertyVerdict
+from emulators.properties.violation import Violation
+from emulators.runs.config import OWN_CLOCKS_LABEL, RunConfig
+from emulators.runs.run import Result
+from emulators.runs.verdict import RunVerdict, verdict_of
+from emulators.simulation.simulation import Simulation
+from emulators.visualization.description import EventRow
+from emulators.visualization.failure.findings import findings_of
+from emulators.visualization.narration.narrator import Narrator
+from emulators.visualization.narration.receive_batch import LONGEST
+from emulators.visualization.packing import packed
+from emulators.visualization.story import Story, illustrated, story_of
+
+MOST_EVENTS = 200_000
+"""Later events are left out."""
+MOST_SEEN = 3_000
+"""Steps of a page that show marks and states; later ones have only sentences and messages."""
+MOST_SEEN_OF_A_GAME, MOST_OF_A_GAME = 1_000, 10_000
+"""Steps of a game that show states, which take most time; and marks, which explain its score."""
+
+
+class RunRecorder(Observer):
+    """Observer that collects what the page of a run shows.
+
+    It is one of the observers of a run; `watch` gets the emulator before the run begins, and `data`
+    the result afterwards. The page begins after `skipped` events of the run, and has the next
+    `most` of them. Only one that `explains` traces the program, to give reasons.
+    """
+
+    def __init__(self, skipped: int = 0, most: int = MOST_EVENTS, explains: bool = False) -> None:
+        narrator = self._narrator = Narrator(explains=explains, skipped=skipped, most=most)
+        narrator.closely = lambda number: len(narrator.steps) <= MOST_SEEN
+        self._result: Result | None = None
+        self._is_playable = True
+        self.violation: Violation | None = None
+        """The failure at which the last story opens."""
+
+    @property
+    def rows(self) -> Sequence[EventRow]:
+        """The events so far."""
+        return self._narrator.rows
+
+    def watch(self, emulator: Simulation, picture: Picture | None = None) -> None:
+        """Take note of the devices before they begin; `picture` is that of their lecture."""
+        narrator, picture = self._narrator, picture or Picture()
+        narrator.looks.states.left_out = picture.bookkeeping
+        if picture.score and self._is_playable:
+            narrator.closely = lambda number: len(narrator.steps) <= MOST_SEEN_OF_A_GAME
+            narrator.roughly = lambda number: len(narrator.steps) <= MOST_OF_A_GAME
+        narrator.watch(emulator, picture)
+        emulator.before_close.append(self._narrator.scene.keep_looks)
+
+    def look_at(self, steps: Collection[int]) -> None:
+        """Show marks and states at some steps and just before them, however long the run is."""
+        usual = self._narrator.closely
+        near = {step - before for step in steps for before in range(LONGEST + 2)}
+        self._narrator.closely = lambda number: number in near or usual(number)
+
+    def leave_out_devices(self) -> None:
+        """Keep only what a diagram or a table of the events needs, which takes much less time."""
+        self._narrator.closely, self._is_playable = (lambda number: number == 0), False
+
+    def show_only(self, *paths: Path) -> None:
+        """Leave out the code and the local variables of all but some files or folders."""
+        shown = {path.resolve() for path in paths}
+        self._narrator.looks.is_shown = cache(
+            lambda file: Path(file).resolve() in shown or Path(file).parent.resolve() in shown
+        )
+
+    def name_no_attributes(self) -> None:
+        """Keep the names of the program's attributes out of the sentences."""
+        self._narrator.names_attributes = False
+
+    def on_event(self, event: RawEvent) -> None:
+        """Add an event to the story."""
+        self._narrator.on_event(event)
+
+    def end(self, result: Result) -> None:
+        """Take a last look at the devices of the run, which is over."""
+        if self._result is None:
+            self._narrator.end()
+        self._result = result
+
+    def story(self, result: Result, verdict: RunVerdict | None = None, about: str = "") -> Story:
+        """Return the story of the run, which is over; by default with its own verdict."""
+        narrator, verdict = self._narrator, verdict or verdict_of(result)
+        self.end(result)
+        if narrator.left_out:
+            note = f"{narrator.left_out} later events are omitted"
+            verdict = replace(verdict, notes=[*verdict.notes, note])
+        findings = findings_of(result, narrator, verdict)
+        self.violation = findings.violation
+        about = about or about_run(result.config, result.seed)
+        return story_of(result.config.algorithm, about, narrator, findings)
+
+    def story_so_far(self, result: Result, is_idle: bool, about: str) -> Story:
+        """Return the story of a live run, without the last steps unless it `is_idle`.
+
+        Those would be shown otherwise when the run has gone on.
+        """
+        narrator = self._narrator
+        last = narrator.count if is_idle else narrator.settled
+        narrator.wait()
+        findings = findings_of(result, narrator)
+        self.violation = findings.violation
+        narrator.steps = {number: step for number, step in narrator.steps.items() if number <= last}
+        return story_of(result.config.algorithm, about, narrator, findings)
+
+    def data(
+        self, result: Result, verdict: RunVerdict | None = None, about: str = ""
+    ) -> dict[str, Any]:
+        """Return the run as JSON values."""
+        return data_of(self.story(result, verdict, about), self._is_playable)
+
+    def data_with(self, wrong: Violation | None) -> dict[str, Any]:
+        """Return the `story_with` a violation as JSON values."""
+        return data_of(self.story_with(wrong), self._is_playable)
+
+    def story_with(self, wrong: Violation | None) -> Story:
+        """Return the story after the `end`, with a violation found afterwards as the verdict."""
+        assert self._result is not None
+        if wrong is None:
+            return self.story(self._result)
+        wrong = replace(wrong, property=wrong.property or "expected")
+        judgement = PropertyVerdict(
+            wrong.property, wrong.sentence, VIOLATED, wrong.reason, "", wrong
+        )
+        reason = wrong.reason.partition("\n")[0]
+        notes = [wrong.hint] if wrong.hint else []
+        own = verdict_of(self._result)
+        others = [other for other in own.judgements if other.name != wrong.property]
+        headline, ending = reason[:1].upper() + reason[1:], own.outcome_text or "The run is over"
+        return self.story(
+            self._result, RunVerdict(BAD, headline, notes, [judgement, *others], ending)
+        )
+
+
+def data_of(story: Story, is_playable: bool = True) -> dict[str, Any]:
+    """Return a story as JSON values: packed for the player, and as a table with its verdict."""
+    end = story.steps[-1]
+    text = end.verdict or "".join(part.text for part in end.sentence)
+    return {
+        "title": story.title,
+        "about": story.about,
+        "story": packed(illustrated(story) if is_playable else story),
+        **event_table(story.rows, len(end.devices)),
+        "properties": [
+            {"name": light.name, "holds": light.holds, "text": light.text} for light in end.lights
+        ],
+        "end": {"good": end.tone == GOOD, "tone": end.tone, "text": text, "detail": end.detail},
+    }
+
+
+def about_run(config: RunConfig, seed: int) -> str:
+    """Return in a few words which run a page shows."""
+    is_script = config.lecture == NO_LECTURE and not config.exercises.is_file()
+    title = "" if is_script else f"{config.declared_lecture.title}, "
+    kind = OWN_CLOCKS_LABEL if config.has_own_clocks else f"{config.type} network"
+    return f"{title}{config.devices} devices, {kind}, seed {seed}"

@@ -1,0 +1,151 @@
+"""The space-time diagram of a run, as SVG."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from html import escape
+from typing import Any
+
+from emulators.export.event_table import UNREAD
+from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Part, Step
+from emulators.visualization.diagram.grid import (
+    Grid,
+    Viewport,
+    focus_of,
+    grid_of,
+    in_groups,
+    lane_names,
+)
+from emulators.visualization.diagram.labels import LINE, wrapped
+from emulators.visualization.diagram.layout import Choices, Diagram
+from emulators.visualization.drawing import Shape
+from emulators.visualization.history import FLYING, EventIndex
+from emulators.visualization.packing import unpacked
+from emulators.visualization.sentences import plain
+from emulators.visualization.story import Story
+
+MOST_DRAWN = 2000
+"""Of longer runs, the last events are drawn."""
+_EM = 16
+_LANE, _WIDEST, _NARROWEST = 4.5, 3.4, 0.8
+_USUAL, _LEAST = 150, 44
+"""The width to which columns get narrower, and the least width of a picture."""
+_COLORS = {
+    "text": "#1d232b",
+    "muted": "#5f6873",
+    "surface": "#ffffff",
+    "on_color": "#ffffff",
+    "line": "#e1e4e0",
+    "lane": "#d3d7d2",
+    "inside": "#7b3fe4",
+    "bad": "#bd2d19",
+    "lit": "#fff0b8",
+    "": "none",
+}
+_DEVICES = ("#05498e", "#894d08", "#067658", "#b3417f", "#4d515a", "#493b01", "#06394f", "#683438")
+_FONT = "'DejaVu Sans', Verdana, system-ui, sans-serif"
+_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\ufffe\uffff\ud800-\udfff]")
+
+
+def svg(data: dict[str, Any]) -> str:
+    """Return the diagram: a lane for each device, an arrow for each message, a column an event."""
+    story = story_in(data)
+    rows = [event.row for event in story.rows if event.kind not in ("round", "pick")]
+    return svg_of(story, rows[-MOST_DRAWN:])
+
+
+def story_in(data: dict[str, Any]) -> Story:
+    """Return as much of the story in the data of a run as a diagram needs."""
+    story: Story = unpacked(
+        data["story"], (Story, Step, DeviceView, EventRow, Failure, Focus, Part)
+    )
+    return story
+
+
+def svg_of(story: Story, rows: Sequence[int]) -> str:
+    """Return the diagram of some rows of a story, with all lanes; below that of its failure."""
+    end, title = story.steps[-1], f"{story.title}: {story.about}"
+    history = EventIndex(len(end.devices))
+    history.extend(story.rows)
+    width = max(_LEAST, 6 + max(_NARROWEST * len(rows), min(_USUAL, _WIDEST * len(rows))))
+    parts = [_heading(title, width, "text")]
+    if end.failure and (focus := focus_of(end)):
+        viewport = Viewport(min(width, 1.5 * _LEAST), 5 + _LANE * len(focus.lanes))
+        parts.append(_heading(f"✗ {plain(end.failure.sentence)}", viewport.width, "bad"))
+        grid = grid_of(history, end, viewport, -1, has_cone=False)
+        parts.append((Diagram(history, end, grid, Choices()).shapes, grid.height))
+    drawn = set(rows)
+    is_unread = any(arrow.fate == FLYING and arrow.start in drawn for arrow in history.arrows)
+    legend = [f"dashed: sent, and {UNREAD}"] * is_unread
+    viewport = Viewport(width, 2 + 2 * is_unread + _LANE * len(end.devices))
+    lanes = in_groups(history, range(len(end.devices)), max(rows, default=0))
+    names = lane_names([end.devices[lane] for lane in lanes], width)
+    grid = Grid(viewport, lanes, names, legend)
+    if rows:
+        grid.fit(history, rows)
+    parts.append((Diagram(history, end, grid, Choices()).shapes, grid.height))
+    return _document(title, width, parts)
+
+
+def _heading(text: str, width: float, ink: str) -> tuple[list[Shape], float]:
+    lines = wrapped(text, width - 1.2, 4, bold=True)
+    places = ((0.6, 1 + LINE * number) for number in range(len(lines)))
+    shapes = [
+        Shape("text", at, ink, "", line, True) for at, line in zip(places, lines, strict=True)
+    ]
+    return shapes, LINE * len(lines) + 0.8
+
+
+def _document(title: str, width: float, parts: Sequence[tuple[list[Shape], float]]) -> str:
+    """Return drawings with their heights, one below the other, as a file."""
+    elements, top = [], 0.0
+    for shapes, height in parts:
+        elements += [
+            f'<g transform="translate(0 {_EM * top:.0f})">',
+            *map(_element, shapes),
+            "</g>",
+        ]
+        top += height
+    wide, high = round(_EM * width), round(_EM * top)
+    size = f'width="{wide}" height="{high}"'
+    head = (
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {wide} {high}" {size} '
+        f'font-family="{_FONT}" font-size="{_EM}" stroke-linecap="round" stroke-linejoin="round">\n'
+        f'<title>{_escaped(title)}</title><rect {size} fill="#ffffff"/>'
+    )
+    return "\n".join([head, *elements, "</svg>"]) + "\n"
+
+
+def _element(shape: Shape) -> str:
+    at, thick = [round(_EM * number, 1) for number in shape.at], _EM * shape.width
+    if shape.kind == "text":
+        weight = ' font-weight="700"' * shape.bold
+        style = f'fill="{_color(shape.ink)}" text-anchor="{shape.anchor}"{weight}'
+        return (
+            f'<text x="{at[0]}" y="{at[1] + 0.35 * _EM:.1f}" {style}>{_escaped(shape.text)}</text>'
+        )
+    outline = {
+        "box": 'rect x="{}" y="{}" width="{}" height="{}" rx="{}"',
+        "disc": 'circle cx="{}" cy="{}" r="{}"',
+        "curve": 'path d="M{} {}Q{} {} {} {}"',
+        "line": 'polyline points="{points}"',
+        "polygon": 'polygon points="{points}"',
+    }[shape.kind].format(*at, points=" ".join(map(str, at)))
+    style = f'fill="{_color(shape.fill)}"'
+    if shape.ink:
+        style += f' stroke="{_color(shape.ink)}" stroke-width="{thick:.1f}"'
+    if shape.dash:
+        dash, gap = (4, 3) if shape.dash == "dashed" else (1, 2)
+        style += f' stroke-dasharray="{dash * thick:.1f} {gap * thick:.1f}"'
+    if shape.opacity < 1:
+        style += f' opacity="{shape.opacity}"'
+    return f"<{outline} {style}/>"
+
+
+def _color(name: str) -> str:
+    return _COLORS.get(name) or _DEVICES[int(name.removeprefix("device ")) % len(_DEVICES)]
+
+
+def _escaped(text: str) -> str:
+    return _CONTROL.sub(" ", escape(text))

@@ -1,0 +1,32 @@
+"""A chain from the process of a submission, or from a stored result: checked, and bounded."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from emulators.base.errors import replace_unprintable
+from emulators.explanation.answer import MOST_LINES, Why
+
+_MOST_TEXT = 500
+"""Characters of each text."""
+
+
+def received_why(plain: Any) -> Why | None:
+    """Return the chain in plain values of which nothing is known; None if they are none."""
+    try:
+        return Why.from_dict(_bounded(Why.from_dict(plain).as_dict()))
+    except (msgspec.MsgspecError, ValueError):
+        return None
+
+
+def _bounded(value: Any) -> Any:
+    """Return plain values with short lists, and texts of one short and legible line."""
+    if isinstance(value, dict):
+        return {key: _bounded(part) for key, part in value.items()}
+    if isinstance(value, list):
+        return [*map(_bounded, value[:MOST_LINES])]
+    if isinstance(value, str):
+        return replace_unprintable(value[:_MOST_TEXT].replace("\n", " "))
+    return value

@@ -1,1 +1,0 @@
-"""Asking why: from what a person types or clicks to the answer of `emulators.why`."""

@@ -1,0 +1,51 @@
+"""Base class of properties that follow a run in the same way, so that one can do it for all."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from emulators.events.model import Event
+from emulators.properties.property import Property
+
+HandlerCall = tuple[str, tuple[Any, ...]]
+"""The name of a method, and its arguments."""
+
+
+class SharingProperty(Property):
+    """The base class of properties that share their records, so that a run updates the records only
+    once.
+
+    Put the bookkeeping into `follow`, and the checks into the methods whose names `follow` yields.
+    If several properties with `events_only` have the same `follow` and `watches`, a run calls
+    `follow` once for all of them. The properties then share the objects in their `shared`
+    attributes, the arguments of the calls, and the copies of devices. The checks must not change
+    any of these.
+    """
+
+    shared: tuple[str, ...] = ()
+    """The names of the attributes that `follow` keeps up to date. They must be collections that
+    `follow` changes in place.
+    """
+
+    def follow(self, event: Event) -> Iterable[HandlerCall]:
+        """Override this to update the records for a `change`, `send` or `receive` event.
+
+        It yields calls such as `("changed", (before, now))`. The method of that name is then called
+        with those arguments on each property that has one.
+        """
+        raise NotImplementedError
+
+    def on_change(self, event: Event) -> None:
+        """Make the calls for an event."""
+        for name, arguments in self.follow(event):
+            if method := getattr(self, name, None):
+                method(*arguments)
+
+    on_send = on_receive = on_change
+
+    def sharing_key(self) -> object:
+        """Return its `follow`, unless a subclass hears one of these events in a way of its own."""
+        kind = type(self)
+        is_usual = kind.on_change is kind.on_send is kind.on_receive is SharingProperty.on_change
+        return kind.follow if is_usual and self.final else None

@@ -1,0 +1,34 @@
+"""Violation of a property: the reason, and the events that show it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from emulators.events.model import Event
+from emulators.properties.subjects import Subject
+
+
+@dataclass(frozen=True)
+class Violation:
+    """A violation of a property, with the reason and the events that prove it."""
+
+    property: str
+    """The name of the property."""
+    sentence: str
+    """What should have held."""
+    reason: str
+    """What happened instead."""
+    events: tuple[Event, ...] = ()
+    """The events that prove it. The last one completes the violation."""
+    hint: str = ""
+    """What to look at, or an empty string."""
+    at_end: bool = False
+    """Whether something is missing, which only the end of the run shows."""
+    notes: tuple[str, ...] = ()
+    """A few words about each event, for the visualization."""
+    changed: int | None = None
+    """The device whose changed attributes completed the violation, if any."""
+    about: tuple[Subject, ...] = ()
+    """The values, messages and calls that the report traces back to the program, in addition to the
+    events.
+    """

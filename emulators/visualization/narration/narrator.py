@@ -1,0 +1,449 @@
+"""Narrator: the observer that describes the steps of a run while it goes on."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from types import FrameType
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from emulators.bootstrap.file_locations import IN_BROWSER
+from emulators.course.declaration import Picture
+from emulators.course.layout import LectureLayout
+from emulators.Device import WorkerDevice
+from emulators.events.model import CHANNEL_FAULT_KINDS, Observer, RawEvent, is_step_event
+from emulators.kernel.scheduler import Resumable, Task
+from emulators.kernel.time_units import seconds
+from emulators.Medium import Medium
+from emulators.simulation.port import Port
+from emulators.simulation.simulation import Simulation
+from emulators.visualization import sentences
+from emulators.visualization.description import (
+    NOBODY,
+    STEPS,
+    Broadcast,
+    EventRow,
+    Part,
+    Place,
+    Sentence,
+    Step,
+)
+from emulators.visualization.narration.batch_tracker import Batches
+from emulators.visualization.narration.controls import Controls
+from emulators.visualization.narration.device_inspection import Look, Looks
+from emulators.visualization.narration.guarded_calls import (
+    StudentCalls,
+    beside_run,
+    call_of,
+    of_program,
+    stack,
+)
+from emulators.visualization.narration.headline import Draft, headline
+from emulators.visualization.narration.program_text import forget_programs
+from emulators.visualization.narration.reasons import Handling
+from emulators.visualization.narration.rows import EventRows
+from emulators.visualization.narration.scene import Scene
+from emulators.visualization.narration.state import with_locals_of
+from emulators.visualization.narration.step_observations import Sightings
+
+_MOST_HANDLED = 40
+"""Steps of one device in a row up to which it is traced."""
+_LEFT_OUT = "Annotations, state and code are omitted this late in a run" + (
+    "" if IN_BROWSER else "; the window shows them"
+)
+_MARKS_ONLY = "State and code are omitted this late in a run"
+_BEGINNING = (Part("Nothing has happened yet"),)
+
+
+class _Open(NamedTuple):
+    """A step whose device has not stopped yet: the row of its message, its line and its reason."""
+
+    event: EventRow
+    place: Place | None = None
+    reason: str = ""
+    look: Look | None = None
+    sends_more: bool = False
+
+
+class Narrator(Observer):
+    """Describes a run: `rows` has its events, and `steps` those of its steps that are `wanted`.
+
+    `watch` gets the run before it begins, and `end` is called after it. A step has neither lights
+    nor a failure yet; `sightings` says at which steps properties were seen violated.
+    Devices are looked at in the steps that are seen `closely`, and where a property is violated.
+    If it `explains`, the program is traced there. Of the other steps, those seen `roughly` still
+    have marks. The first `skipped` events are only counted, and so are all `left_out` after the
+    `most`. Only if it `names_attributes` does a sentence say which of them have changed.
+    """
+
+    def __init__(
+        self,
+        student_calls: StudentCalls | None = None,
+        *,
+        explains: bool = True,
+        skipped: int = 0,
+        most: int = sys.maxsize,
+    ) -> None:
+        self.wanted: Callable[[int], bool] = lambda number: True
+        self.closely: Callable[[int], bool] = lambda number: True
+        self.roughly: Callable[[int], bool] = lambda number: False
+        self.steps: dict[int, Step] = {}
+        self.count = 0
+        self.main_file = ""
+        self.names_attributes = True
+        self._calls, self._layout = student_calls or StudentCalls(), LectureLayout(Picture())
+        self.looks = Looks(self._layout, self._calls)
+        self._rows = EventRows(self._layout, self.looks, self._calls)
+        self.rows = self._rows.rows
+        self.sightings = Sightings(self.rows, lambda: self.count + (self._open is None))
+        self._explains, self._skipped, self._most = explains, skipped, most
+        self.left_out = 0
+        self._drafts: dict[int, Draft] = {}
+        self._early: list[RawEvent] = []
+        self._run: Simulation | None = None
+        self._open: _Open | None = None
+        self._told = 0
+        self._paused: tuple[_Open, int] | None = None
+        """The last step and its first row, if it was over before the run stopped at it."""
+        self._sends: list[EventRow] = []
+        self._last: dict[int, EventRow] = {}
+        self._handling: Handling | None = None
+        self._seen = -1
+        self._rule: Sentence = ()
+        self._is_beginning = False
+
+    def watch(self, run: Simulation, picture: Picture) -> None:
+        """Describe the beginning of a run whose devices are constructed."""
+        self._layout.picture = picture
+        self._run, self.scene = run, Scene(run, self._layout, self.looks, self._calls)
+        self.main_file, rule = _file_of(run.devices), sentences.rule_of(run.devices)
+        self.looks.main_folder = os.path.dirname(self.main_file)
+        self._rule = (Part(rule),) if rule else ()
+        forget_programs()
+        self._batches = Batches(run, self.scene, self._rows, self._layout, self._untraced)
+        self._controls = Controls(run, self._layout.picture.hidden_timers)
+        self.sightings.watch(run)
+        run.scheduler.after_step.append(self._after_task)
+        if not self._skipped:
+            with run.watchdog:
+                self._describe(0, None)
+        for event in self._early:
+            self.on_event(event)
+
+    def begin_with(self, actions: Callable[[], object]) -> None:
+        """Describe the beginning again, after what a person has done before the first step."""
+        assert self._run is not None
+        self._is_beginning = True
+        actions()
+        self._is_beginning = False
+        with self._run.watchdog:
+            self._describe(0, None)
+
+    @property
+    def settled(self) -> int:
+        """The number of steps that nothing later can add to."""
+        batch = self._batches.present
+        first = self.count if batch is None else batch.step
+        return min([first, *self._drafts]) - 1
+
+    def __enter__(self) -> None:
+        if self._handling is not None:
+            self._handling.start(is_suspended=True)
+
+    def __exit__(self, *error: object) -> None:
+        """Leave the thread untraced while the run stands still."""
+        self._untrace()
+
+    def _untrace(self) -> None:
+        if self._handling is not None:
+            self._handling.stop()
+
+    @contextmanager
+    def _untraced(self) -> Iterator[None]:
+        tracer = sys.gettrace()
+        self._untrace()
+        yield
+        if self._handling is not None and sys.gettrace() is not tracer:
+            self._handling.start()
+
+    def end(self) -> Step:
+        """Describe the last step, and return the end of the run, without its verdict."""
+        assert self._run is not None
+        self._untrace()
+        with self._run.watchdog:
+            self._close()
+            self._end_handling()
+            self.scene.stirred.update(self._run.ports)
+            self.wanted = self.closely = lambda number: True
+            self._describe(self.count + 1, None)
+        end = self.steps[self.count + 1] = replace(
+            self.steps[self.count + 1], is_end=True, timers=()
+        )
+        return end
+
+    def pause(self) -> None:
+        """Describe the step at hand now, although its device has not stopped."""
+        self._close()
+
+    def wait(self) -> None:
+        """Describe all steps so far, because a live run waits for the person."""
+        self._close()
+        self._end_handling()
+
+    # -- listening
+
+    def on_event(self, event: RawEvent) -> None:
+        """Add an event to the step at hand, or begin a new step."""
+        self._untrace()
+        if self._run is None:
+            self._early.append(event)
+        else:
+            self._hear(self._run, event)
+        if self._handling is not None:
+            self._handling.start()
+
+    def _hear(self, run: Simulation, event: RawEvent) -> None:
+        kind, _, device, _ = event
+        begins_step = is_step_event(event)
+        if begins_step:
+            self._close(
+                kind == "send" and self._open is not None and self._open.event.device == device
+            )
+            self.count += 1
+            if not (kind in STEPS and self._is_followed() and self._batches.goes_on(event)):
+                self._end_batch()
+        self._controls.note(kind)
+        if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
+            self.scene.note(kind, device)
+        if self._skipped:
+            self._skipped -= 1
+            return
+        if len(self.rows) >= self._most:
+            self.left_out += kind != "round"
+            return
+        if run.is_user_acting and self._open is None and self._paused and not begins_step:
+            self._open, self._told = self._paused  # what a person does there belongs to it
+        number = self.count + (not (begins_step or self._is_beginning) and self._open is None)
+        frames = of_program(stack(sys._getframe())) if self.wanted(number) else []
+        lines = (frame.f_lineno for frame in frames if frame.f_code.co_filename == self.main_file)
+        with beside_run(run.scheduler):
+            self._rows.add(event, number, next(lines, 0), run.is_user_acting)
+            row = self.rows[-1]
+            if begins_step:
+                self._open = self._opened(row, frames)
+        if row.device is not None and kind not in CHANNEL_FAULT_KINDS:
+            self._last[row.device] = row
+        if kind == "enter":
+            self._close()
+            self._end_batch()
+
+    def _after_task(self, item: Resumable | None) -> None:
+        """End the step at hand when its device waits."""
+        if item is None or self._run is None:
+            return
+        if isinstance(item, Task) and item.owner is not None:
+            self.scene.stirred.add(item.owner.index)
+            scheduler = self._run.scheduler
+            if scheduler.interrupted and item in scheduler.ready:  # it is stepped
+                return
+            if (
+                self._open
+                and item.coroutine
+                and call_of(Medium.receive_all, item.coroutine.frames())
+            ):
+                return
+        self._untrace()
+        self._close()
+        self._end_handling()
+
+    def _opened(self, event: EventRow, frames: list[FrameType]) -> _Open:
+        """Begin the step of a message, and follow what its device does with received ones."""
+        number, device, run = self.count, event.device, self._run
+        before = self._last.get(NOBODY if device is None else device)
+        follows = before is not None and before.step == number - 1
+        self._note_broadcast(event)
+        batches = self._batches
+        if batches.present is None and (not follows or len(self._drafts) >= _MOST_HANDLED):
+            self._end_handling()
+        if run is None or device is None or not (self.wanted(number) and self.closely(number)):
+            return _Open(event)
+        place, reason = self.looks.place_of(frames), ""
+        if event.kind not in STEPS:
+            self._end_handling()
+            return _Open(event, place)
+        if event.kind == "receive":
+            giving = call_of(Port.deliver, stack(sys._getframe()))
+            if giving is not None and frames:
+                if self._seen == number - 1:  # or there is nothing to compare with
+                    batches.receives(event, giving, frames)
+                if self._explains:
+                    own = run.ports[device].device
+                    self._handling = self._handling or Handling(own, batches.on_line)
+                    self._handling.receives(number, giving, frames)
+            return _Open(event, place)
+        look, batch = self.scene.look(device, frames), batches.present
+        batches.sends(event, frames, look)
+        if self._handling is not None and before is not None:
+            is_known = batch is not None and bool(batch.in_hand)
+            self._handling.sends(frames, event.destination, is_known or event.time > before.time)
+            is_first = before.kind == "receive" or (batch is not None and batch.begins_turn)
+            reason = self._handling.reason() if is_first else ""
+        return _Open(event, place, reason, look)
+
+    def _is_followed(self) -> bool:
+        """Return whether the devices are looked at in the step that begins."""
+        is_told = self.wanted(self.count) and len(self.rows) < self._most
+        return is_told and self.closely(self.count)
+
+    def _note_broadcast(self, event: EventRow) -> None:
+        if not self._sends or not _goes_on(self._sends, event):
+            self._sends = []
+        elif inner := self.steps.get(event.step - 1):
+            self.steps[inner.number] = replace(inner, is_inner=True)
+        if event.kind == "send":
+            self._sends.append(event)
+
+    # -- describing
+
+    def _close(self, sends_more: bool = False) -> None:
+        """Describe the step at hand. What changes between two sends belongs to the second."""
+        step, self._open = self._open, None
+        if step is None or self._run is None:
+            return
+        self._paused = (step, self._told) if step.event.kind in ("idle", "timeout") else None
+        self._describe(step.event.step, step._replace(sends_more=sends_more))
+
+    def _describe(self, number: int, step: _Open | None) -> None:
+        run, scene, first = self._run, self.scene, self._told
+        assert run is not None
+        self._told = len(self.rows)
+        if not self.wanted(number):
+            return
+        event = step.event if step else None
+        actor = NOBODY if event is None or event.device is None else event.device
+        is_close = self.closely(number) or self.sightings.has_violation_at(number)
+        draft = Draft(self.rows[first:], scene.names)
+        is_seen = is_close or self.roughly(number)
+        if is_seen:
+            scene.read_states(is_close)
+            if self._seen != number - 1:
+                scene.forget()
+            self._seen = number
+            self._look(actor, step)
+            draft = self._with_actor(draft._replace(names=scene.names), actor, step)
+        if is_seen and any(row.kind in ("partition", "heal") for row in draft.events):
+            draft = draft._replace(network=scene.network_in_words())
+        if self._handling is not None:
+            self._drafts[number] = draft
+        if self._batches.present is not None:
+            self._batches.present.drafts[number] = draft
+        if number == 0:  # that a run is live from its beginning is nothing that has happened
+            draft = draft._replace(events=[row for row in draft.events if row.kind != "live"])
+        sentence, above = headline(draft)
+        self.steps[number] = Step(
+            number,
+            len(self.rows),
+            -1 if event is None else event.row,
+            actor,
+            sentence or (_BEGINNING if number == 0 else ()),
+            self._when(event),
+            above or self._rule,
+            scene.devices if is_seen else scene.outlines(),
+            scene.network,
+            is_rule=not above,
+            changes_mark=is_seen and scene.changes_mark,
+            broadcast=None if step is None else self._broadcast(),
+            blocks=scene.blocks if is_seen else (),
+            left_out="" if is_close else _MARKS_ONLY if is_seen else _LEFT_OUT,
+            score=scene.score if is_seen else self._layout.score(run.devices),
+            time=run.scheduler.now if event is None else event.time,
+            timers=self._controls.timers() if is_seen else (),
+            requests=self._controls.requests(),
+            is_live=run.is_live,
+            clients=self._controls.clients,
+        )
+
+    def _with_actor(self, draft: Draft, actor: int, step: _Open | None) -> Draft:
+        if step is None or actor == NOBODY or self._run is None:
+            return draft
+        return draft._replace(
+            actor=self.scene.devices[actor],
+            templates=self._layout.picture.sentences if self.scene.changes_mark else None,
+            is_worker=isinstance(self._run.ports[actor].device, WorkerDevice),
+            reason=step.reason,
+        )
+
+    def _broadcast(self) -> Broadcast | None:
+        if len(self._sends) < 2:
+            return None
+        sentence = sentences.broadcast(self._sends, len(self.scene.devices), self.scene.names)
+        return Broadcast(sentence, tuple(send.row for send in self._sends))
+
+    def _look(self, actor: int, step: _Open | None) -> None:
+        """Bring the scene up to date; the acting device stands at the line of its message."""
+        assert self._run is not None
+        scene, task, seen = self.scene, self._run.scheduler.current_task(), {}
+        running = None if task is None or task.owner is None else task.owner.index
+        with beside_run(self._run.scheduler):
+            if step is not None and step.look is not None and step.sends_more:
+                seen[actor] = step.look
+            elif running == actor and (frames := of_program(stack(sys._getframe()))):
+                seen[actor] = scene.look(actor, frames)
+            if step is not None and actor != NOBODY:
+                look = seen.get(actor) or scene.look(actor)
+                tree = with_locals_of(look.tree, step.look.tree) if step.look else look.tree
+                seen[actor] = look._replace(place=step.place, tree=tree)
+            scene.update(
+                seen, running, self._rows.miners, step is not None and len(self._sends) > 1
+            )
+
+    def _when(self, event: EventRow | None) -> str:
+        if event is None or self._run is None:
+            return ""
+        rounds = self._run.number_of_rounds
+        return f"round {rounds}" if self._run.in_rounds else f"{seconds(event.time):.3f} s"
+
+    def _end_batch(self) -> None:
+        """Tell the steps of a batch anew, now that it is known what each message has done."""
+        for step, draft in self._batches.end(self.steps, self.sightings.has_violation_at):
+            self._retell(step, draft)
+            if draft.batch:  # no silence is told of one among several
+                self._drafts.pop(step.number, None)
+            elif step.number in self._drafts:
+                self._drafts[step.number] = draft
+
+    def _retell(self, step: Step, draft: Draft) -> None:
+        sentence, above = headline(draft._replace(names_attributes=self.names_attributes))
+        step = replace(step, sentence=sentence, above=above or self._rule, is_rule=not above)
+        self.steps[step.number] = step
+
+    def _end_handling(self) -> None:
+        """Let the steps of messages that a device has not answered say why."""
+        self._end_batch()
+        handling, drafts = self._handling, self._drafts
+        self._handling, self._drafts = None, {}
+        if handling is None:
+            return
+        handling.stop()
+        for number, silence in handling.silences().items():
+            if number in drafts and number in self.steps:
+                self._retell(self.steps[number], drafts[number]._replace(silence=silence))
+
+
+def _goes_on(sends: list[EventRow], event: EventRow) -> bool:
+    """Return whether a message belongs to the broadcast that was sent just before it."""
+    last = sends[-1]
+    is_alike = (event.kind, event.device, event.type) == (last.kind, last.device, last.type)
+    is_same = event.text.split()[:1] == last.text.split()[:1] and event.time == last.time
+    return is_alike and is_same and all(send.destination != event.destination for send in sends)
+
+
+def _file_of(devices: Iterable[object]) -> str:
+    """Return the file in which the class of the devices is written."""
+    kinds = (kind for device in devices for kind in type(device).__mro__)
+    codes = (getattr(part, "__code__", None) for kind in kinds for part in vars(kind).values())
+    return next((code.co_filename for code in codes if code is not None), "")

@@ -1,0 +1,170 @@
+"""Rows of events: turns each event of a run into the value that painters show."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from bisect import bisect_right
+from collections.abc import Sequence
+from types import SimpleNamespace
+
+from msgspec.structs import replace
+
+from emulators.base.errors import Unresponsive, safe_str
+from emulators.course.layout import LectureLayout
+from emulators.events.copies import copy_message_fields
+from emulators.events.model import (
+    MESSAGE_KINDS,
+    ForgedEnvelope,
+    RawEnvelope,
+    RawEvent,
+    is_step_event,
+    open_envelope,
+)
+from emulators.events.text_output import format_refusal
+from emulators.MessageStub import MessageStub
+from emulators.operations import Invocation
+from emulators.properties.describe_violations import message_label
+from emulators.visualization.description import EventRow, Mark
+from emulators.visualization.narration.device_inspection import Looks
+from emulators.visualization.narration.guarded_calls import StudentCalls
+from emulators.visualization.sentences import MADE_UP, REFUSED, event_text, shown
+
+
+class EventRows:
+    """The events of a run so far. Rounds in which nothing happens share a row.
+
+    `miners` says who was first to send each block of a chain.
+    """
+
+    def __init__(self, layout: LectureLayout, looks: Looks, student_calls: StudentCalls) -> None:
+        self.rows: list[EventRow] = []
+        self.miners: dict[str, int] = {}
+        self._layout, self._looks, self._student_calls = layout, looks, student_calls
+        self._sent: dict[int, EventRow] = {}
+        self._first_round = 0
+        self._calls: dict[int | None, tuple[str, Invocation]] = {}
+        """The last operation of each client, in words and as it was invoked."""
+
+    def add(self, event: RawEvent, step: int, line: int, is_acting: bool = False) -> None:
+        """Add an event of a step, which has happened at a line, perhaps while a person acts."""
+        self._add(event, step, line)
+        is_sequel = event[0] == "lose" and hasattr(event[3], "reason")  # of a crash or a partition
+        is_asked = event[0] == "request" or (event[0] == "timeout" and event[3] is None)
+        if is_asked or (is_acting and not is_sequel):
+            self.rows[-1] = replace(self.rows[-1], by_person=True)
+
+    def _add(self, event: RawEvent, step: int, line: int) -> None:
+        kind, time, device, subject = event
+        rows, device = self.rows, device if type(device) is int else None
+        if kind in MESSAGE_KINDS:
+            rows.append(self._of_message(event, device, step, line))
+        elif kind in ("invoke", "respond", "refuse"):
+            rows.append(self._of_operation(event, device, step, line))
+        elif kind != "round":
+            text = event_text(kind, subject)
+            text = text if kind in ("partition", "heal") else shown(text)  # groups are read from it
+            where = len(rows), kind, time, device, step
+            rows.append(EventRow(*where, text, line, begins_step=is_step_event(event)))
+        elif rows and rows[-1].kind == kind and rows[-1].step == step:
+            rows[-1] = replace(rows[-1], time=time, text=f"Rounds {self._first_round} to {subject}")
+        else:
+            self._first_round = subject
+            rows.append(EventRow(len(rows), kind, time, None, step, f"Round {subject}"))
+
+    def _of_operation(self, event: RawEvent, device: int | None, step: int, line: int) -> EventRow:
+        """Return the call of an operation, or its answer. Without an argument None is a result."""
+        kind, time, _, subject = event
+        text = shown(event_text(kind, subject))
+        if kind == "invoke":
+            self._calls[device] = text, subject
+        operation, call = self._calls.get(device, ("operation", Invocation("", "")))
+        name, argument, key = call
+        if kind == "refuse":  # it is drawn as an answer
+            return EventRow(
+                *(len(self.rows), "respond", time, device, step, REFUSED, line),
+                operation=operation,
+                is_quiet=getattr(call, "is_quiet", False),
+                wording="{device}'s " + _literal(f"{operation} {format_refusal(subject)}"),
+            )
+        if kind == "respond" and subject is not None:
+            text = text or "''"
+        elif kind == "respond" and argument is None:
+            text = "None"
+        template = (self._layout.picture.sentences or {}).get(f"{kind}:{safe_str(name)}", "")
+        fields = {"key": key, "value": argument, "result": text or None}
+        texts = {field: _literal(safe_str(value)) for field, value in fields.items()}
+        return EventRow(
+            *(len(self.rows), kind, time, device, step, text, line),
+            operation=operation if kind == "respond" else "",
+            begins_step=is_step_event(event),
+            is_quiet=getattr(call, "is_quiet", False),
+            wording=template.format(device="{device}", **texts),
+        )
+
+    def _of_message(self, event: RawEvent, device: int | None, step: int, line: int) -> EventRow:
+        kind, time, _, envelope = event
+        _, serial, sender, to, cls, *_ = envelope
+        before = None if kind == "corrupt" else self._sent.get(serial)
+        text, marks = self._content(envelope) if before is None else (before.text, before.marks)
+        to = int(to) if isinstance(to, int) or (isinstance(to, float) and to.is_integer()) else None
+        where = len(self.rows), kind, time, device, step
+        row = EventRow(*where, text, line, serial, sender, to, cls.__name__, marks)
+        if kind == "corrupt" and isinstance(envelope, ForgedEnvelope):
+            row = replace(row, wording=MADE_UP)
+        if before is None:
+            self._sent[serial] = row
+            if self._layout.picture.chain is not None:
+                self._note_miners(envelope)
+        return row
+
+    def of_kept(self, message: MessageStub) -> EventRow:
+        """Return a row that is none of the run, with the text and the sender of a message."""
+        fields = copy_message_fields(message)
+        source = fields.get("_source") if type(fields.get("_source")) is int else None
+        text, _ = self._content((0, 0, source or 0, None, type(message), fields, False, 0))
+        return EventRow(-1, "receive", 0, None, text=text, source=source)
+
+    def _content(self, envelope: RawEnvelope) -> tuple[str, tuple[Mark, ...]]:
+        """Return a message as one line of text, and its marks."""
+        kind = envelope[4]
+        try:
+            text = self._student_calls.call(kind, "text", lambda: message_label(envelope))
+            has_marks = self._layout.picture.message_marks or hasattr(kind, "appearance")
+            marks = self._looks.marks_of_message(open_envelope(envelope)) if has_marks else ()
+        except (Exception, Unresponsive) as error:
+            return f"<{kind.__name__}: {error}>", ()
+        return shown(text), marks
+
+    def _note_miners(self, envelope: RawEnvelope) -> None:
+        """Note who has mined the blocks of a chain: whoever is the first to send them."""
+
+        def note() -> None:
+            for name, _ in self._layout.chain(SimpleNamespace(**envelope[5])):
+                self.miners.setdefault(name, envelope[2])
+
+        with contextlib.suppress(Exception, Unresponsive):
+            self._student_calls.call(envelope[4], "chain", note)
+
+
+def _literal(text: str) -> str:
+    """Return a text as a part of a template."""
+    return re.sub("[{}]", r"\g<0>\g<0>", shown(text))
+
+
+def row_of(rows: Sequence[EventRow], event: RawEvent) -> EventRow | None:
+    """Return the row of an event, or of a copy of it; None if it has none."""
+    kind, time, device, subject = event
+    serial = subject[1] if kind in MESSAGE_KINDS else 0
+    text = "" if serial else shown(event_text(kind, subject))
+    kind, text = ("respond", REFUSED) if kind == "refuse" else (kind, text)
+    found = None
+    for at in range(bisect_right(rows, time, key=lambda row: row.time) - 1, -1, -1):
+        row = rows[at]
+        if row.time < time:
+            break
+        if (row.kind, row.device, row.message) == (kind, device, serial):
+            if serial or row.text == text:
+                return row
+            found = found or row
+    return found

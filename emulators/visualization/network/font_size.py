@@ -1,0 +1,35 @@
+"""Size of the letters in the network: large for a hall, but never at the price of a mark."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from emulators.visualization.network.layout import NetworkPicture, em_of
+
+_STEP = 2
+"""Pixels between two sizes that are tried."""
+
+
+class TypeSize:
+    """Chooses the largest letters that fold no more than the `least` do.
+
+    Within one frame the letters never grow again, so that the picture keeps still.
+    """
+
+    def __init__(self, least: int) -> None:
+        self._least = least
+        self._frame: object = None
+        self._em = 0.0
+
+    def fitted(
+        self, width: float, height: float, wanted: float, lay_out: Callable[[float], NetworkPicture]
+    ) -> tuple[float, NetworkPicture]:
+        """Return the size of the letters in a frame of so many pixels, and the picture in them."""
+        if self._frame != (width, height, wanted):
+            self._frame, self._em = (width, height, wanted), em_of(width, height, wanted)
+        em, best = self._em, lay_out(self._em)
+        while best.folded and em > self._least:
+            em = max(self._least, em - _STEP)
+            if (picture := lay_out(em)).folded < best.folded:
+                self._em, best = em, picture
+        return self._em, best

@@ -1,0 +1,97 @@
+"""Handle of a run: a text with all that is needed to make it again, and to act in it."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+import msgspec
+
+from emulators.events.recording import Recorded, RecordingHeader
+from emulators.kernel.decisions import Decision
+from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig
+from emulators.runs.default_checks import with_default_checks
+from emulators.runs.loaded_run import ensure_seed
+from emulators.runs.recording_header import build_header, config_of
+from emulators.runs.recording_reader import with_recorded_decisions
+from emulators.scenarios.actions import Action
+
+MOST_SHOWN = 20_000
+"""Events in the picture of a run: a browser takes about a second to draw a thousand."""
+_MORE_MOVES = 2_000
+"""Moves beyond its recording after which a run without a clock is cut off."""
+
+
+class Deed(msgspec.Struct, array_like=True):
+    """An action in a run, and the step from which on its picture shows it."""
+
+    action: Action
+    shown: int
+
+
+class Handle(msgspec.Struct):
+    """A run as the `header` of its recording has it, with `deeds` in place of its actions.
+
+    `decisions` are those that come from no seed. A live run has been done for so many `steps`.
+    """
+
+    header: RecordingHeader
+    checks: list[str]
+    exercises: str | None
+    decisions: list[Decision]
+    deeds: list[Deed]
+    steps: int | None = None
+
+    def __str__(self) -> str:
+        return msgspec.json.encode(self).decode()
+
+    @property
+    def is_live(self) -> bool:
+        """Whether the run is live after its last action."""
+        turns = [deed.action.kind for deed in self.deeds if deed.action.kind in ("live", "end")]
+        return turns[-1:] == ["live"]
+
+    def original(self) -> RunConfig:
+        """Return the run as it was recorded."""
+        return config_of(self.header, None if self.exercises is None else Path(self.exercises))
+
+    def config(self) -> RunConfig:
+        """Return the run in single steps, which goes on where its recording was cut off."""
+        config = self.original()
+        plan, attack = config.plan, config.attack
+        if attack is not None and not attack.stays_open:  # else nothing would end it
+            attack = attack._replace(end=None)
+        in_steps = replace(
+            config.for_stepping(),
+            checks=tuple(self.checks),
+            decisions=tuple(self.decisions),
+            actions=tuple(deed.action for deed in self.deeds),
+            steps=self.steps,
+            plan=plan and plan._replace(moves=(plan.moves or 0) + _MORE_MOVES),
+            attack=attack,
+        )
+        return with_default_checks(in_steps)
+
+
+def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = None) -> str:
+    """Return the handle of a recorded run, or an empty text if nobody can act in it.
+
+    It is judged by `checks`, or else by its promises. `exercises` is where its program is, if not
+    in the usual place.
+    """
+    with contextlib.closing(Recorded(recording)) as recorded:
+        header = recorded.header
+        config = with_recorded_decisions(config_of(header, exercises), recorded)
+    if config.type in REAL_PROCESS_TYPES or config.real_run is not None:
+        return ""
+    deeds = [Deed(action, action.step) for action in config.actions]
+    folder = None if exercises is None else str(exercises)
+    return str(Handle(header, [*checks], folder, [*config.decisions], deeds))
+
+
+def live_handle(config: RunConfig) -> Handle:
+    """Return the handle of a run that is live from its beginning."""
+    header, deeds = build_header(ensure_seed(config)[0]), [Deed(Action(0, "live"), 0)]
+    return Handle(header, [*config.checks], str(config.exercises), [], deeds)

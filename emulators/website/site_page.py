@@ -1,0 +1,53 @@
+"""The page of a run in which a student can act. player/src/offers.ts reads what it has for that."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec import Struct
+
+from emulators.explanation.answer import Why
+from emulators.export.html_page import page_of
+from emulators.visualization.description import Step
+from emulators.visualization.device_menu import Offer, offers
+from emulators.visualization.story import Story
+
+_Menu = tuple[Offer, ...]
+
+
+class Playing(Struct, frozen=True):
+    """What a student can do in a story. `menus` has for each step the menu of each device.
+
+    `deeds` are the actions so far: the step that shows each, its kind and its words. There is a
+    page before this one if the run `has_earlier` steps, and one after it if it `has_later` ones.
+    """
+
+    menus: tuple[tuple[_Menu, ...], ...]
+    deeds: tuple[tuple[int, str, str], ...]
+    has_earlier: bool
+    has_later: bool
+
+
+def site_page(
+    story: Story,
+    why: Why | None = None,
+    deeds: Sequence[tuple[int, str, str]] = (),
+    has_earlier: bool = False,
+    has_later: bool = False,
+) -> str:
+    """Return the page of a story with the menus of its devices."""
+    playing = Playing(tuple(_menus(story.steps)), tuple(deeds), has_earlier, has_later)
+    return page_of(story, why, playing=playing)
+
+
+def _menus(steps: Sequence[Step]) -> Iterator[tuple[_Menu, ...]]:
+    """Return the menus of each step. Few steps change one, and what is unchanged is made once."""
+    known: dict[tuple[int, tuple[str, ...]], _Menu] = {}
+    before = None
+    for step in steps:
+        if (situation := (step.network.splits, step.requests)) != before:
+            known, before = {}, situation
+        for view in step.devices:
+            if (view.index, view.flags) not in known:
+                known[view.index, view.flags] = tuple(offers(step, view.index))
+        yield tuple(known[view.index, view.flags] for view in step.devices)

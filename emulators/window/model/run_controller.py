@@ -1,0 +1,177 @@
+"""Walk through a run: besides moving in it, a person can act on it, save it, and open another."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from emulators.base.errors import UsageError
+from emulators.export.formats import FORMATS, SLIDES, check_path, write
+from emulators.export.repeated_run import run_again
+from emulators.export.run_data import data_of
+from emulators.export.saved_run import left_out_of_watch, save_run, story_of_branch
+from emulators.runs.default_checks import with_default_checks
+from emulators.runs.program import UnknownAlgorithm
+from emulators.runs.recording_header import UnnamedFile
+from emulators.runs.recording_reader import locate_recorded_program
+from emulators.runs.run import in_steps, open_recording
+from emulators.runs.stepping.action_syntax import describe_action
+from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
+from emulators.runs.untolerated_faults import describe_untolerated_action
+from emulators.scenarios.actions import LINK_BASE, Action
+from emulators.visualization.sentences import names_of, with_names
+from emulators.window.model.navigation import Goal, Navigation
+
+_BY_HAND = "The run is live: press Play, and right-click a device whenever you like"
+
+
+class Walk(Navigation):
+    """All that the window can ask of a run, in the thread of that run."""
+
+    # -- acting
+
+    def act(self, kind: str, subject: int = 0) -> None:
+        """Carry out an action on a message, a device or the network."""
+        numbers = divmod(subject, LINK_BASE) if kind == "cut" else (subject,) * (kind != "swap")
+        self._do(" ".join([kind, *map(str, numbers)]))
+
+    def deliver(self, serial: int) -> None:
+        """Let a message be the next that is received, and run until it is."""
+        self.act("pick", serial)
+        if not self.is_playing:
+            self._set_goal(Goal(message=serial))
+
+    def act_as_typed(self, line: str) -> None:
+        """Carry out an action as it is typed in the terminal; confirm one that is no event."""
+        self._do(line, confirms=True)
+
+    def act_for_form(self, line: str) -> None:
+        """Carry out a typed action; why that cannot be done is reported as `refused`."""
+        try:
+            self.act_as_typed(line)
+        except UsageError as error:
+            self.report("refused", str(error))
+
+    def _do(self, line: str, confirms: bool = False) -> None:
+        """Carry out an action, go to the step that shows it, and say what else has to be known."""
+        self.rebuild_if_closed()
+        stepper = self.stepper
+        position, events = stepper.position, len(stepper.trace)
+        try:
+            with self.output.capture():
+                action = stepper.do(line)
+        finally:
+            if stepper.position < position:
+                self._reported = False
+                self.output.truncate(stepper.emulator.steps)
+        remarks = [stepper.action_note, describe_untolerated_action(self.config, action)]
+        with self.output.capture():
+            stepper.follow()
+        self._report_end()
+        if stepper.ended:
+            self.goal = None
+        self.use_filter(self.stops)  # the next stop may be another one now
+        self.report("acted", action.kind)
+        if action.kind == "live":
+            remarks.append(_BY_HAND)
+        elif confirms and (stepper.position, len(stepper.trace)) == (position, events):
+            remarks.insert(0, f"Done: {self._in_words(action)}")
+        if any(remarks):
+            self.report("noted", ". ".join(filter(None, remarks)))
+
+    def undo(self) -> None:
+        """Take back the last action; the run with it stays in the history."""
+        self.rebuild_if_closed()
+        left = self.stepper.branch.number
+        with self.output.capture():
+            action = self.stepper.undo()
+        self.maker.undone = (self.maker.undone | {left}) - {self.stepper.branch.number}
+        self._leave()
+        self.output.truncate(self.stepper.emulator.steps)
+        self.report("noted", f"Undone: {self._in_words(action)}")
+
+    def _in_words(self, action: Action) -> str:
+        names = names_of(self.step_at(self.stepper.position).devices)
+        return with_names(describe_action(action), names)
+
+    def inspect(self, index: int) -> None:
+        """Choose the device whose attributes are updated at each step."""
+        self.maker.lookahead.select(self.config, index)
+
+    # -- files
+
+    def save(self, path: str) -> None:
+        """Write the present branch as a recording, with the bookmarks."""
+        self.rebuild_if_closed()
+        save_run(self.config, self.stepper, path)
+        self.report("saved", path)
+        self.report(
+            "noted", "; ".join(filter(None, [f"Saved as {path}", left_out_of_watch(self.stepper)]))
+        )
+
+    def export(self, path: str) -> None:
+        """Write the present branch as a page, as slides, or in the format of another program."""
+        self.rebuild_if_closed()
+        check_path(Path(path), *FORMATS, *SLIDES)
+        ending, stepper = Path(path).suffix.lower(), self.stepper
+        if ending in SLIDES:
+            self.report("slides_wanted", (story_of_branch(self.config, stepper), Path(path)))
+            return
+        if ending == ".html" and stepper.bookmarks.on_branch(stepper.branch):
+            data = data_of(story_of_branch(self.config, stepper))
+        else:
+            data, _ = run_again(config_of_branch(self.config, stepper))
+        self.report("noted", export_run(data, Path(path)))
+
+    def open(self, path: str | Path | None, program: str = "", step: int | None = None) -> None:
+        """Begin the run, or open a recorded one at a `step`, its failure, or before bookmarks.
+
+        If that cannot be done, the present run stays. A recording whose `program` is not named, and
+        cannot be found, is reported as `program_missing`.
+        """
+        config = with_default_checks(replace(self.config, finding=None))
+        try:
+            with self.output.capture():
+                if path is None:
+                    config, stepper = in_steps(config, source_lines=False, operations=True)
+                else:
+                    found = (
+                        Path(program)
+                        if program
+                        else locate_recorded_program(Path(path), config.exercises)
+                    )
+                    config, stepper = open_recording(
+                        Path(path), found, checks=config.checks, source_lines=False, operations=True
+                    )
+        except (OtherProgram, UnknownAlgorithm, UnnamedFile) as error:
+            if path is None:
+                raise
+            self.report("failed", getattr(error, "problem", str(error)))
+            self.report("program_missing", str(path))
+            return
+        self._leave()
+        if self.is_loaded:
+            self.stepper.close()
+            self.output.clear()
+        self.config, self.stepper, self.is_loaded = config, stepper, True
+        self.maker.ends = {stepper.branch.number: stepper.position} if stepper.ended else {}
+        self.maker.undone = set()
+        self.report("config", config)
+        failure = None if path is None else self.step_at(stepper.position).failure
+        if step is not None:
+            self.go_to(step)
+        elif stepper.bookmarks.on_branch(stepper.branch):
+            self.go_to(0)
+        elif failure is not None:
+            self.go_to(failure.step)
+        self._report_end()
+
+
+def export_run(data: dict[str, Any], path: Path) -> str:
+    """Write the data of a run in the format of a file; return what to tell of that."""
+    try:
+        warning = write(data, path)
+    except OSError as error:
+        raise UsageError(f"cannot write {path}: {error.strerror}") from None
+    return f"Saved, but {warning}" if warning else f"Saved as {path}"

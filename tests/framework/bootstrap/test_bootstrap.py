@@ -1,0 +1,351 @@
+"""The first start: what is installed when, and what a person reads when that fails.
+
+Most tests start a small project with a bare Python and a stand-in for pip, without any network.
+"""
+
+import ast
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import venv
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from emulators.bootstrap import virtualenv
+from emulators.bootstrap.required_packages import OPTIONAL_REQUIREMENTS
+
+if sys.version_info >= (3, 11):
+    import tomllib
+else:
+    import tomli as tomllib
+
+from emulators.bootstrap import dependencies
+from emulators.bootstrap.required_packages import (
+    ALL_PACKAGES,
+    AUTO_INSTALLED_PACKAGES,
+    PACKAGE_GROUPS,
+)
+from tests.framework.commands import PING
+from tests.framework.commands import process as run_python
+
+ROOT = Path(__file__).resolve().parents[3]
+SCRIPT = """
+import signal, sys
+signal.signal(signal.SIGINT, signal.default_int_handler)
+from emulators.bootstrap.dependencies import ensure
+ensure()
+for name in sys.argv[1:]:
+    try:
+        __import__(name)
+    except ImportError:
+        print("no", name)
+print("ran in", sys.prefix)
+"""
+PIP = """
+import os, sys, sysconfig, time
+from pathlib import Path
+
+packages = [word for word in sys.argv if ">=" in word]
+with open(os.environ["CALLS"], "a") as calls:
+    print(*packages, file=calls)
+mode, _, name = os.environ["MODE"].partition(" ")
+if mode == "hangs":
+    print("Downloading thing-1.whl (99.9 MB)", flush=True)
+    time.sleep(100)
+if mode == "offline":
+    sys.exit("ERROR: No matching distribution found (from versions: none)")
+if mode == "says":
+    sys.exit(name)
+if "PIP_TARGET" in os.environ:
+    sys.exit()
+if mode == "fails" and any(name in package for package in packages):
+    sys.exit("error: subprocess-exited-with-error")
+other = sys.argv.index("--python") + 1 if "--python" in sys.argv else 0
+python = Path(sys.argv[other] if other else sys.executable)
+site = Path(sysconfig.get_path("purelib", vars={"base": python.parent.parent}))
+site.mkdir(parents=True, exist_ok=True)
+for package in packages:
+    name = package.partition(">")[0]
+    (site / ({"pyzmq": "zmq"}.get(name, name) + ".py")).write_text("")
+"""
+
+
+class Project:
+    """A folder with a script that uses the bootstrap, and a Python without any package."""
+
+    def __init__(self, root):
+        self.root = root
+        self.venv = root / ".venv"
+        self.calls = root / "calls"
+        self.python = root / "own" / ("Scripts/python.exe" if os.name == "nt" else "bin/python")
+        venv.create(root / "own", symlinks=os.name != "nt")
+        shutil.copytree(ROOT / "emulators" / "bootstrap", root / "emulators" / "bootstrap")
+        (root / "go.py").write_text(SCRIPT)
+        (root / "fake" / "pip").mkdir(parents=True)
+        (root / "fake" / "pip" / "__init__.py").touch()
+        (root / "fake" / "pip" / "__main__.py").write_text(PIP)
+
+    def popen(self, *modules, mode="works"):
+        fake = {"PYTHONPATH": str(self.root / "fake"), "CALLS": str(self.calls), "MODE": mode}
+        return subprocess.Popen(
+            [self.python, "go.py", *modules],
+            cwd=self.root,
+            env={**os.environ, **fake},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            text=True,
+        )
+
+    def start(self, *modules, mode="works"):
+        with self.popen(*modules, mode=mode) as process:
+            out, err = process.communicate()
+        return process.returncode, out, err.splitlines()
+
+    def installed(self):
+        return self.calls.read_text().splitlines()
+
+
+@pytest.fixture
+def project(tmp_path):
+    return Project(tmp_path)
+
+
+RUN = " ".join(
+    AUTO_INSTALLED_PACKAGES[name][0]
+    for name in PACKAGE_GROUPS["run"]
+    if sys.version_info < (3, 11) or name != "tomli"
+)
+
+
+@pytest.mark.slow
+def test_the_first_start_installs_what_a_run_needs_and_the_second_nothing(project):
+    code, out, err = project.start()
+    assert (code, out) == (0, f"ran in {project.venv}\n")
+    assert err[0].startswith("Installing greenlet")
+    assert err[0].endswith("for a run into .venv, once.")
+    assert err[-1].startswith(f"{project.root / 'own'} stays as it is.")
+    assert err[-1].endswith("-m pip install NAME")
+    assert project.start() == (0, f"ran in {project.venv}\n", [])
+    assert project.installed() == [RUN]
+
+
+@pytest.mark.slow
+def test_an_optional_package_is_installed_when_it_is_first_imported(project):
+    project.start()
+    installing = "Installing PyQt6 (90 MB) for the window into .venv, once."
+    offline = "PyQt6 could not be installed: no connection to the package index."
+    without, there = f"no PyQt6\nran in {project.venv}\n", f"ran in {project.venv}\n"
+    assert project.start("PyQt6", mode="offline") == (0, without, [installing, offline])
+    assert project.start("PyQt6") == (0, there, [installing])
+
+
+def test_an_environment_that_has_what_a_run_needs_is_used(project):
+    site = next((project.root / "own").glob("[Ll]ib/**/site-packages"))
+    for name in PACKAGE_GROUPS["run"]:
+        (site / f"{name}.py").touch()
+    assert project.start("zmq") == (
+        0,
+        f"ran in {project.root / 'own'}\n",
+        ["Installing pyzmq (1 MB) for real networks into own, once."],
+    )
+
+
+@pytest.mark.sampled(every=5)
+@pytest.mark.parametrize(
+    ("mode", "reason"),
+    [
+        ("offline", "no connection to the package index."),
+        ("says connection broken by [SSL: CERTIFICATE_VERIFY_FAILED]", "the certificate of the"),
+        ("says ERROR: Failed building wheel for greenlet", "there is no wheel for Python 3."),
+        ("says Could not find a version that (from versions: none)", "the package index has no"),
+        ("fails greenlet", "error: subprocess-exited-with-error; to see why: "),
+    ],
+)
+def test_a_first_start_that_fails_ends_with_one_line_and_the_next_begins_anew(
+    project, mode, reason
+):
+    code, out, err = project.start(mode=mode)
+    assert (code, out, len(err)) == (2, "", 2)
+    assert f"could not be installed: {reason}" in err[1]
+    assert not project.venv.exists()
+    assert project.start()[0] == 0
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(os.name == "nt", reason="Windows interrupts all processes of a terminal")
+def test_a_package_whose_installation_was_interrupted_is_installed_again(project):
+    project.start()
+    with project.popen("zmq", mode="hangs") as process:
+        assert process.stderr
+        while "downloading" not in process.stderr.readline():
+            pass
+        next(project.venv.glob("lib/**/site-packages")).joinpath("zmq.py").write_text("half a")
+        process.send_signal(signal.SIGINT)
+        process.communicate()
+    assert project.start("zmq")[:2] == (0, f"ran in {project.venv}\n")
+    assert project.installed()[1:] == ["pyzmq>=26.2"] * 2
+
+
+def through_a_zip(folder):
+    archive = shutil.make_archive(str(folder.parent / "packed"), "zip", folder)
+    shutil.rmtree(folder)
+    shutil.unpack_archive(archive, folder)
+
+
+def of_a_python_that_is_gone(folder):
+    settings = folder / "pyvenv.cfg"
+    if os.name == "nt":  # which names its Python there, and not in links
+        settings.write_bytes(settings.read_bytes().replace(b"home = ", b"home = nowhere"))
+    for program in (folder / "bin").glob("python*"):
+        program.unlink()
+        program.symlink_to(folder / "nowhere")
+
+
+def of_an_older_python(folder):
+    if os.name == "nt":
+        pytest.skip("Windows has no folder of packages for each version")
+    (library,) = (folder / "lib").iterdir()
+    library.rename(library.with_name("python3.9"))
+
+
+@pytest.mark.sampled(every=3)
+@pytest.mark.parametrize("change", [through_a_zip, of_a_python_that_is_gone, of_an_older_python])
+def test_an_environment_that_no_longer_works_is_mended_and_keeps_its_files(project, change):
+    project.start()
+    (project.venv / "mine.txt").touch()
+    change(project.venv)
+    assert project.start()[:2] == (0, f"ran in {project.venv}\n")
+    assert (project.venv / "mine.txt").exists()
+
+
+def test_a_setting_that_sends_packages_elsewhere_is_overruled(project, monkeypatch):
+    monkeypatch.setenv("PIP_TARGET", "elsewhere")
+    assert project.start()[0] == 0
+
+
+def test_a_path_in_which_python_makes_no_environment_is_named_with_a_way_out(project):
+    folder = project.root / f"a{os.pathsep}b"
+    shutil.copytree(project.root / "emulators", folder / "emulators")
+    shutil.copy(project.root / "go.py", folder)
+    done = subprocess.run([project.python, "go.py"], cwd=folder, capture_output=True, text=True)
+    (line,) = done.stderr.splitlines()
+    assert done.returncode == 2
+    assert "colon: rename the folder; or to create an environment elsewhere, type: " in line
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells of a disk with noexec")
+def test_a_disk_that_may_not_hold_programs_is_named_before_anything_is_installed(monkeypatch):
+    monkeypatch.setattr(os, "statvfs", lambda path: SimpleNamespace(f_flag=os.ST_NOEXEC))
+    with pytest.raises(dependencies.SetupError, match=r"\(noexec\): move the folder; or to create"):
+        virtualenv._make([], "")
+
+
+def test_a_package_of_another_system_is_one_line(tmp_path):
+    (tmp_path / "greenlet").mkdir()
+    (tmp_path / "greenlet" / "__init__.py").write_text("from ._greenlet import greenlet")
+    done = run_python("exercise_runner.py", *PING, environment={"PYTHONPATH": str(tmp_path)})
+    (line,) = done.stderr.splitlines()
+    assert done.returncode == 2
+    assert line.startswith("greenlet cannot be loaded (")
+
+
+@pytest.mark.slow
+def test_starts_at_the_same_time_install_once(project):
+    both = [project.popen(), project.popen()]
+    assert [process.communicate()[0] for process in both] == [f"ran in {project.venv}\n"] * 2
+    assert len(project.installed()) == 1
+
+
+def test_an_old_python_is_told_so_in_one_line(monkeypatch, capsys):
+    monkeypatch.setattr(dependencies, "MIN_PYTHON_VERSION", (9, 8))
+    monkeypatch.setattr(sys, "argv", ["exercise_runner.py", "--lecture", "0"])
+    with pytest.raises(SystemExit) as exit_:
+        dependencies.ensure()
+    line = capsys.readouterr().err
+    assert exit_.value.code == 2
+    assert line.startswith("This needs Python 9.8 or newer, but this is 3.")
+    assert line.endswith("exercise_runner.py --lecture 0\n")
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "emulators/__init__.py",
+        "emulators/__main__.py",
+        "emulators/bootstrap/__init__.py",
+        "emulators/bootstrap/dependencies.py",
+        "emulators/bootstrap/required_packages.py",
+        "emulators/bootstrap/file_locations.py",
+        "tests/__main__.py",
+        "exercise_runner.py",
+        "exercise_runner_overlay.py",
+    ],
+)
+def test_what_an_old_python_reads_it_can_read(name):
+    ast.parse((ROOT / name).read_text(encoding="utf-8"), feature_version=(3, 7))
+
+
+def test_where_the_packages_are_there_nothing_heavy_is_loaded():
+    code = (
+        "import sys; before = set(sys.modules)\n"
+        "from emulators.bootstrap.dependencies import ensure; ensure()\n"
+        "print(*set(sys.modules) - before)"
+    )
+    loaded = set(subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True).split())
+    heavy = {"subprocess", "shutil", "pathlib", "re", "typing", "emulators.bootstrap.virtualenv"}
+    assert "emulators.bootstrap.dependencies" in loaded
+    assert not loaded & heavy
+
+
+def test_all_lists_of_packages_say_the_same():
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    lines = (ROOT / "requirements.txt").read_text(encoding="utf-8").splitlines()
+    extras = project["optional-dependencies"]
+    groups = {
+        name: {ALL_PACKAGES[one][0] for one in modules} for name, modules in PACKAGE_GROUPS.items()
+    }
+    assert bare(lines) == groups["all"]
+    assert bare(project["dependencies"]) == groups["run"]
+    rest = groups["all"] - groups["run"]
+    for name in ("window", "real", "grading", "laws", "figures", "animations"):
+        assert bare(extras.pop(name)) == groups[name]
+        rest -= groups[name]
+    assert bare(extras.pop("all")[1:]) == rest
+    assert extras == {}
+
+
+def bare(lines):
+    """Return requirements without comments and without the systems that they are for."""
+    return {re.split("[;#]", line)[0].strip() for line in lines} - {""}
+
+
+def test_one_package_that_cannot_be_built_costs_no_other(monkeypatch, tmp_path, capsys):
+    installed = []
+
+    def pip(python, packages):
+        if "pynput>=1.7.7" in packages:
+            return "error: no compiler"
+        installed.extend(packages)
+        return ""
+
+    monkeypatch.setattr(virtualenv, "_pip", pip)
+    monkeypatch.setattr(sys, "prefix", str(tmp_path))
+    virtualenv._install(sys.executable, ["pyzmq>=26.2", *OPTIONAL_REQUIREMENTS, "tqdm>=4.66"])
+    assert installed == ["pyzmq>=26.2", "tqdm>=4.66"]
+    assert "pynput could not be installed: error: no compiler" in capsys.readouterr().err
+
+
+def test_where_nothing_may_be_installed_the_command_that_does_it_is_named(
+    monkeypatch,
+):
+    monkeypatch.setattr(virtualenv, "IS_INSTALLED", True)
+    monkeypatch.setattr(virtualenv, "_is_managed", lambda: True)
+    monkeypatch.setattr(virtualenv, "VENV", Path("elsewhere"))
+    with pytest.raises(dependencies.SetupError) as caught:
+        virtualenv.install_packages(["PyQt6>=6.7"])
+    assert str(caught.value).endswith("-m pip install --break-system-packages PyQt6")

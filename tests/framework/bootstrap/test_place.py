@@ -1,0 +1,71 @@
+"""Which exercises are run, how the program is called, and what a student's folder gets."""
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+from emulators.bootstrap.file_locations import format_command_line
+from tests.framework.commands import ROOT, refusal
+from tests.manual.pages import LINK
+
+
+def linked(source, target):
+    """Make a folder that has everything of another one."""
+    target.mkdir(parents=True)
+    for path in source.iterdir():
+        (target / path.name).symlink_to(path)
+
+
+@pytest.fixture
+def installed(tmp_path):
+    """Return an empty folder, and what types commands in it as if the framework were installed."""
+    package = tmp_path / "site" / "emulators"
+    linked(ROOT / "emulators", package)
+    (package / "course").unlink()
+    linked(ROOT / "emulators" / "course", package / "course")
+    (package / "course" / "files").symlink_to(ROOT)
+    home = tmp_path / "home"
+    home.mkdir()
+
+    def typed(*words, at="."):
+        return subprocess.check_output(
+            [sys.executable, "-m", "emulators", *words],
+            cwd=home / at,
+            env={**os.environ, "PYTHONPATH": str(package.parent)},
+            text=True,
+        )
+
+    return home, typed
+
+
+def test_new_gives_lectures_exercises_books_and_networks_but_no_answers(installed):
+    home, typed = installed
+    (home / "exercises" / "drafts").mkdir(parents=True)
+    (home / "exercises" / "demo.py").write_text("from emulators import Device\n")
+    assert "1 already existed" in typed("new")
+    assert (home / "exercises" / "demo.py").read_text() == "from emulators import Device\n"
+    assert {path.name for path in home.iterdir()} >= {"docs", "exercises", "ex9data", "networks"}
+    assert not (home / "tests").exists()
+    assert not (home / "docs/lectures/teaching.md").exists()
+    links = {
+        (page, link)
+        for page in (home / "docs").rglob("*.md")
+        for link in LINK.findall(page.read_text("utf-8"))
+    }
+    assert [(page, file) for page, (file, _) in links if not (page.parent / file).exists()] == []
+    # the nearest exercises above the current folder are run
+    assert "demo.py: no device class" in typed("--list", at="exercises/drafts")
+
+
+def test_a_command_in_a_hint_names_the_script_where_it_is(monkeypatch, tmp_path):
+    for folder, script in ((tmp_path, ROOT / "exercise_runner.py"), (ROOT, "exercise_runner.py")):
+        monkeypatch.chdir(folder)
+        assert f" {format_command_line([script])} --lecture 0 --algorithm" in refusal(
+            "--lecture", 0
+        )
+
+
+def test_a_copy_of_the_project_has_its_exercises_already():
+    assert refusal("new").startswith("new: the exercises are already in ")

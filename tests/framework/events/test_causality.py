@@ -1,0 +1,60 @@
+"""Clocks of a trace agree with what could have caused what."""
+
+import itertools
+
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from emulators.events.causality import concurrent, happened_before, lamport_clocks, vector_clocks
+from tests.framework.making import Note, both, device, run
+
+
+def traced(emulator, seed, devices=3):
+    @device
+    def kind(self):
+        for number in range(4):
+            self.medium.send(Note(self.index, (self.index + number) % self.number_of_devices))
+            self.medium.wait_for_next_round()
+            self.medium.receive()
+
+    return list(run(emulator, kind, devices, seed).trace)
+
+
+def causes(events):
+    """Return the pairs of places where the first event happened before the second."""
+    direct = set()
+    latest, sends = {}, {}
+    for place, event in enumerate(events):
+        if event.device is None:
+            continue
+        if event.device in latest:
+            direct.add((latest[event.device], place))
+        latest[event.device] = place
+        if event.kind == "send":
+            sends[event.envelope.serial] = place
+        if event.kind == "receive":
+            direct.add((sends[event.envelope.serial], place))
+    for middle, one, other in itertools.product(range(len(events)), repeat=3):
+        if (one, middle) in direct and (middle, other) in direct:
+            direct.add((one, other))
+    return direct
+
+
+@both
+@settings(max_examples=6)
+@given(seed=st.integers(0, 1000))
+def test_clocks_tell_exactly_what_happened_before_what(emulator, seed):
+    events = traced(emulator, seed)
+    before, times, clocks = (
+        causes(events),
+        list(lamport_clocks(events)),
+        list(vector_clocks(events)),
+    )
+    assert all(times[one] < times[other] for one, other in before)
+    placed = [place for place, event in enumerate(events) if event.device is not None]
+    for one, other in itertools.product(placed, repeat=2):
+        assert happened_before(clocks[one], clocks[other]) == ((one, other) in before)
+        unordered = one != other and not {(one, other), (other, one)} & before
+        assert concurrent(clocks[one], clocks[other]) == unordered
+    beside = {place for place, _ in enumerate(events)} - set(placed)  # such as a new round
+    assert all((times[place], len(clocks[place])) == (0, 0) for place in beside)

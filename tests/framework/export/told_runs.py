@@ -1,0 +1,92 @@
+"""Runs as the window tells them and as their pages do.
+
+``python3 -m tests.framework.export.told_runs FOLDER`` writes both for the tests of the player.
+"""
+
+import json
+import re
+import sys
+from contextlib import closing
+from dataclasses import replace
+from itertools import product
+from pathlib import Path
+
+from emulators.export.html_page import page
+from emulators.export.repeated_run import run_again
+from emulators.runs.default_checks import with_default_checks
+from emulators.runs.run import RunConfig, in_steps
+from emulators.scenarios.network import Network
+from emulators.visualization import description, story
+from emulators.visualization.failure.indicators import lines_of
+from emulators.visualization.failure.wording import headed_by_failure, heading_of, is_headline
+from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.packing import unpacked
+from emulators.visualization.step_filter import StepFilter
+from tests.framework.commands import ROOT
+
+RUN = re.compile(r'<script type="application/json" id="run">(.*?)</script>', re.DOTALL)
+KINDS = [kind for kind in (vars(description) | vars(story)).values() if isinstance(kind, type)]
+SOLVED = {"seed": 1, "exercises": ROOT / "tests/solutions", "max_messages": 30}
+RUNS = {
+    "loss": RunConfig(1, "Gossip", "async", 4, network=Network(loss=0.3), **SOLVED),
+    "reasons": RunConfig(4, "Maekawa", "async", 3, **SOLVED),
+    "violation": RunConfig(4, "Rude", "async", 3, 1, Path(__file__).with_name("rude.py")),
+    "rounds": RunConfig(6, "King", "sync", 5, **SOLVED),
+    "tree": RunConfig(6, "PAXOS", "async", 3, **SOLVED),
+}
+RUNS["violation"] = replace(RUNS["violation"], checks=("mutual_exclusion",))
+
+
+def story_in(html):
+    return unpacked(json.loads(RUN.search(html)[1])["story"], KINDS)
+
+
+def page_of(config):
+    return page(run_again(with_default_checks(config))[0])
+
+
+def in_window(config):
+    """Return the steps and the events of a run, for who walks through it in the window."""
+    config, stepper = in_steps(with_default_checks(config))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        steps = [lookahead.step(config, stepper, 0)]
+        while not steps[-1].is_end:
+            steps.append(lookahead.step(config, stepper, len(steps)))
+        return steps, list(lookahead.rows)
+
+
+def words(sentence):
+    return "".join(part.text for part in sentence)
+
+
+def _seen(step, rows, last):
+    failure, step = None if is_headline(step) else step.failure, headed_by_failure(step, rows)
+    return {
+        "count": f"step {min(step.number, last)} of {last}",
+        "above": words(step.above),
+        "sentence": words(step.sentence),
+        "detail": step.detail,
+        "failure": heading_of(step, failure) + words(failure.sentence) if failure else "",
+        "lights": [label.text for label in lines_of(step.lights, step.is_end)[0]],
+    }
+
+
+def _stops(steps, rows):
+    types = ["", *sorted({row.type for row in rows} - {""})]
+    for stops in map(StepFilter._make, product((False, True), (False, True), (-1, 0, 2), types)):
+        events = (rows[step.event] if step.event >= 0 else None for step in steps)
+        yield stops._asdict(), list(map(stops.stops_at, steps, events))
+
+
+def write(folder):
+    told = {}
+    for name, config in RUNS.items():
+        (folder / f"{name}.html").write_text(page_of(config), encoding="utf-8")
+        steps, rows = in_window(config)
+        seen = [_seen(step, rows, steps[-2].number) for step in steps]
+        told[name] = {"steps": seen, "stops": [*_stops(steps, rows)]}
+    (folder / "window.json").write_text(json.dumps(told), encoding="utf-8")
+
+
+if __name__ == "__main__":
+    write(Path(sys.argv[1]))

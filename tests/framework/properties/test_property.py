@@ -1,0 +1,62 @@
+"""The base of all properties: the first violation counts, forks are independent, states compare."""
+
+import pytest
+
+from emulators.properties.guard import takes_raw_events
+from emulators.properties.property import Property
+from tests.framework.properties.histories import event, told
+
+
+class Greeted(Property):
+    """Everybody sends at most once."""
+
+    name = "greeted"
+    sentence = "Nobody speaks twice."
+
+    def __init__(self):
+        super().__init__()
+        self.spoken: dict[int, list[int]] = {}
+        self.silent = {0, 1, 2}
+        self._first: dict[int, object] = {}
+
+    def on_send(self, event):
+        _, _, device, envelope = event
+        if device in self.spoken:
+            self.violated(f"device {device} speaks twice", event)
+        self.spoken.setdefault(device, []).append(envelope[3])
+        self.silent -= {device}
+        self._first.setdefault(device, event)
+
+
+def sent(sender, to, serial):
+    return ("send", sender, to, serial)
+
+
+def test_the_first_violation_is_kept_and_a_fork_shares_nothing_that_changes():
+    one = told(Greeted(), [sent(0, 1, 1)])
+    other = one.fork()
+    assert isinstance(one, Greeted)
+    assert isinstance(other, Greeted)
+    for serial in (2, 3):
+        other.on_send(event(0, *sent(0, 2, serial)))
+    other.on_send(event(0, *sent(1, 2, 4)))
+    assert (one.spoken, one.silent, one.violation) == ({0: [1]}, {1, 2}, None)
+    assert other.violation is not None
+    assert (other.violation.property, other.violation.sentence) == (other.name, other.sentence)
+    assert other.violation.events[0][3][1] == 2
+
+
+def test_states_are_equal_where_the_future_is_judged_alike():
+    one = told(Greeted(), [sent(0, 1, 1), sent(1, 0, 2)])
+    other = told(Greeted(), [("log", 0, "later"), sent(1, 0, 5), sent(0, 1, 9)])
+    third = told(Greeted(), [sent(0, 1, 1)])
+    assert one.state() == other.state()
+    assert hash(one.state()) == hash(other.state())
+    assert one.state() != third.state()
+
+
+@pytest.mark.parametrize("flag", ["events_only", "raw_events"])
+def test_events_only_is_inherited_only_in_the_same_file(flag):
+    base = type("Base", (Property,), {flag: True, "__module__": "here"})
+    heirs = (type("Heir", (base,), {"__module__": module}) for module in ("here", "elsewhere"))
+    assert [takes_raw_events(heir()) for heir in heirs] == [True, False]

@@ -1,0 +1,102 @@
+"""Properties of real runs: of small devices, and of the lectures."""
+
+import pytest
+
+from emulators.Device import Device, WorkerDevice
+from emulators.kernel.time_units import Limits
+from emulators.MessageStub import MessageStub
+from tests.framework.making import both, run
+from tests.framework.properties.histories import asked
+from tests.running import run as run_lecture
+
+
+class Short(Device):
+    def run(self):
+        pass
+
+
+class Listening(Device):
+    """Waits for a message; device 1 ends at once."""
+
+    def run(self):
+        if self.index != 1:
+            self.medium.wait_for_message()
+
+
+class Greedy(WorkerDevice):
+    """Enters without asking anybody."""
+
+    def run(self):
+        self.do_work()
+
+
+class Polite(WorkerDevice):
+    """Asks, and then waits for somebody else to go first."""
+
+    def run(self):
+        while not self.has_work:
+            self.medium.wait_for_next_round()
+        while True:
+            self.wait()
+
+    def wait(self):
+        self.medium.wait_for_next_round()
+
+
+class Talking(Polite):
+    """The same, but somebody still sends."""
+
+    def wait(self):
+        self.medium.send(MessageStub(self.index, 0))
+        self.medium.receive()
+        self.medium.wait_for_next_round()
+
+
+SILENCE = "wait for the critical section, no device is inside, no message is in transit"
+
+
+class Stuck(Polite):
+    """The same, but nothing can come."""
+
+    def wait(self):
+        self.medium.wait_for_message()
+
+
+@both
+@pytest.mark.parametrize(
+    ("name", "kind", "told", "events"),
+    [
+        ("mutual_exclusion", Greedy, "while device 0 is inside", ["enter 0", "enter 1"]),
+        ("everyone_enters", Stuck, "asks for the critical section and waits forever", ["ask 1"]),
+        ("deadlock", Listening, "devices 0 and 2 wait forever, and no message can arrive", []),
+        ("deadlock", Polite, SILENCE, ["ask 0", "ask 1", "ask 2"]),
+        ("deadlock", Talking, "", []),
+        ("termination", Talking, "devices 0, 1 and 2 had not ended when the run was over", []),
+        ("termination", Short, "", []),
+    ],
+)
+def test_a_run_is_judged_by_its_events_and_its_end(emulator, name, kind, told, events):
+    one = asked(name)
+    ran = run(emulator, kind, 3, properties=[one], limits=Limits(rounds=100, time=10.0))
+    ran.simulation.judge()
+    violation = one.violation
+    assert (violation is None) == (told == "")
+    if violation is not None:
+        assert told in violation.reason
+        assert [f"{event[0]} {event[2]}" for event in violation.events] == events
+        if kind is Talking:
+            place = "device 0 was at tests/framework/properties/test_runs.py, line"
+            assert place in violation.hint
+
+
+# -- lectures
+
+
+@pytest.mark.parametrize(
+    ("traitor", "devices", "violated"),
+    [(-1, 4, []), (2, 4, []), (2, 3, ["agreement", "byzantine_integrity"])],
+)
+def test_a_traitor_named_by_the_exercise_is_not_judged(traitor, devices, violated):
+    checks, settings = ("agreement,byzantine_integrity",), {"TRAITOR": traitor}
+    ran = run_lecture(6, "SingleByzantine", "sync", devices, 3, settings=settings, checks=checks)
+    assert [one.property for one in ran.violations] == violated

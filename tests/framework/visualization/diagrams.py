@@ -1,0 +1,123 @@
+"""Stories to draw. As a program it writes their diagrams to a file, for the player's tests."""
+
+import json
+import sys
+from pathlib import Path
+
+import msgspec
+from msgspec.structs import replace
+
+from emulators.visualization.causes import relation_to
+from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Step
+from emulators.visualization.diagram.grid import Viewport, grid_of
+from emulators.visualization.diagram.layout import Choices, Diagram
+from emulators.visualization.history import EventIndex
+from emulators.visualization.story import story_from
+
+HALL, PHONE = Viewport(42, 24), Viewport(24, 20)
+
+
+def story(devices, *events, name=""):
+    """Return a story in which each event is a step: its kind, its device, and its text; for a
+    message, its kind, its number, and when it is sent also source, destination and text.
+    """
+    rows, sent = [], {}
+    for row, (kind, subject, *more) in enumerate(events):
+        if kind == "send":
+            source, to, text = more
+            sent[subject] = EventRow(row, kind, 0, source, row, text, 0, subject, source, to)
+        if kind in ("send", "receive", "lose"):
+            event = sent[subject]
+            device = event.source if kind == "send" else event.destination
+            rows.append(replace(event, row=row, kind=kind, device=device, step=row))
+        else:
+            rows.append(EventRow(row, kind, 0, subject, row, *more))
+    views = tuple(DeviceView(at, str(at), name and f"{name} {at}") for at in range(devices))
+    steps = tuple(Step(row, row + 1, row, devices=views) for row in range(len(rows)))
+    return story_from("", "", steps, rows)
+
+
+def failing(told, focus):
+    """Return a story whose last step shows a failure."""
+    last = replace(told.steps[-1], failure=Failure("wrong", (), 0, (), focus), is_focused=True)
+    return replace(told, steps=(*told.steps[:-1], last))
+
+
+def history_of(told):
+    history = EventIndex(len(told.steps[-1].devices))
+    history.extend(told.rows)
+    return history
+
+
+def drawn(told, number=-1, viewport=HALL, device=-1, causes=False):
+    """Return the diagram of a step as the window draws it, which knows no later event."""
+    step = told.steps[number]
+    history = history_of(replace(told, rows=told.rows[: step.rows]))
+    relation = relation_to(history, step.event) if causes else None
+    grid = grid_of(history, step, viewport, device, relation is not None)
+    return Diagram(history, step, grid, Choices(device, relation=relation))
+
+
+def talk(devices, count):
+    """Return rounds in which two messages are sent; some are lost, and some are long."""
+    for number in range(1, count, 2):
+        yield "round", None, f"Round {number // 2}"
+        for serial in (number, number + 1):
+            text = f"Vote {serial}" + ", and a lot more" * (serial % 4)
+            yield "send", serial, 7 * serial % devices, 3 * serial**2 % devices, text
+        yield from (("lose" if number % 5 == 0 else "receive", number + 1), ("receive", number))
+
+
+TALK = story(
+    5,
+    *(("enter", 1), ("cut", 0, "1"), ("partition", None, "0 | 1"), ("cut", 2, "1"), ("crash", 4)),
+    *(("heal", None, "0 | 1"), ("leave", 1), ("invoke", 2, "read"), ("restart", 4)),
+    *talk(5, 40),
+    *(("respond", 2, "7"), ("end", 3)),
+)
+CROWD = story(25, *talk(25, 60))
+CONFLICT = failing(
+    TALK, Focus((0, *range(45, 59)), (0, 1, 2, 3), (0, 52), 58, "Folded: 9", ((52, "decides A"),))
+)
+REGISTER = failing(
+    story(
+        4,
+        *(("invoke", 1, "write 101"), ("respond", 1), ("invoke", 2, "write 201")),
+        *(("invoke", 3, "read"), ("respond", 3, "201"), ("invoke", 1, "read")),
+        ("respond", 1, "101"),
+        name="client",
+    ),
+    Focus((*range(7),), (1, 2, 3), (4, 6), 6, "Folded: 64 messages", ((6, "fits no order"),)),
+)
+_TWO_FACED = story(
+    3, ("send", 1, 0, 1, "yes"), ("send", 2, 0, 2, "yes"), ("receive", 1), ("receive", 2)
+)
+LIE = replace(_TWO_FACED, rows=(*_TWO_FACED.rows[:-1], replace(_TWO_FACED.rows[-1], text="no")))
+GIVEN_UP = failing(
+    story(2, ("invoke", 1, "write 101"), *[("invoke", 1, "read")] * 2, ("respond", 1, "7")),
+    Focus((0, 2, 3), (1,), (3,), 3),
+)
+_SPLIT = story(
+    5,
+    *(("send", 1, 1, 0, "ping"), ("partition", None, "1 2 | 0 3 4"), ("lose", 1)),
+    *(("request", 1, "submit X"), ("timeout", 4), ("send", 2, 4, 1, "vote"), ("lose", 2)),
+    *(("crash", 3), ("heal", None, "1 2 | 0 3 4"), ("partition", None, "3 | 4"), ("restart", 3)),
+)
+PLAYED = replace(_SPLIT, rows=tuple(replace(row, by_person=not row.message) for row in _SPLIT.rows))
+
+
+def cases(told):
+    """Return some ways to look at a story, each with the shapes that are seen."""
+    for number in range(len(told.steps) - 1, 0, -13):
+        late = HALL._replace(first=max(0, number - 19.5), is_unfolded=True)
+        looks = (HALL, -1, False), (PHONE, 2, False), (late, 3, True)
+        for viewport, device, causes in (*looks, (late._replace(column=0.1, first=0), -1, False)):
+            shapes = drawn(told, number, viewport, device, causes).shapes
+            yield number, viewport._asdict(), device, causes, shapes
+
+
+if __name__ == "__main__":
+    found = [
+        (told, [*cases(told)]) for told in (TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED)
+    ]
+    Path(sys.argv[1]).write_text(json.dumps(msgspec.to_builtins(found)), encoding="utf-8")

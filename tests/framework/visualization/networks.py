@@ -1,0 +1,131 @@
+"""Networks with all marks. As a program it writes some to a file, for the player's tests."""
+
+import json
+import random
+import sys
+from pathlib import Path
+from types import SimpleNamespace
+
+from msgspec import to_builtins
+from msgspec.structs import replace
+
+from emulators.course.declaration import Picture
+from emulators.course.layout import LectureLayout, column, row
+from emulators.scenarios.topology import circle
+from emulators.visualization.block_tree import blocks
+from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Network, Step
+from emulators.visualization.marks import compared, marks_of
+from emulators.visualization.network.board import Boards
+from emulators.visualization.network.layout import NetworkPicture, positions
+from emulators.visualization.network.link_layout import Flight
+from emulators.visualization.network.links import pill_of
+from emulators.visualization.packing import packed
+
+HALLS = [(32.2, 27.0), (35.4, 33.0), (42.0, 41.0)]
+"""Sizes of the frame in em: in the page and the window at 1280 x 720, and at 1920 x 1080."""
+ARRANGEMENTS = ["circle", "row", "column", "grid", "map", "ring"]
+WORDS = ["A", "x=17", "leader", "candidate", "4: blue", "a rather long text, with W and M in it"]
+
+
+def network(arrangement, count, dice=random):
+    if arrangement == "ring":
+        addresses = [None, *dice.sample(range(64), count - 1)]
+        layout = LectureLayout(
+            Picture(address=lambda device: device.id, addresses=lambda device: 64)
+        )
+        devices = [SimpleNamespace(id=address) for address in addresses]
+        return Network(layout.positions(devices), ring=tuple(layout.ring_fractions(devices)))
+    places = {
+        "circle": lambda: circle(count),
+        "row": lambda: row(range(count)),
+        "column": lambda: column(range(count)),
+        "grid": lambda: positions(count, "grid"),
+        "map": lambda: [(dice.random(), dice.random()) for _ in range(count)],
+    }
+    return Network(tuple(places[arrangement]()))
+
+
+def step_of(appearances, arrangement="circle", **fields):
+    views = (DeviceView(at, str(at), marks=marks_of(said)) for at, said in enumerate(appearances))
+    return Step(
+        1, 0, devices=tuple(views), network=network(arrangement, len(appearances)), **fields
+    )
+
+
+def _all_marks(dice, count):
+    log = [(dice.choice(WORDS[:3]), f"term {at // 9}") for at in range(dice.choice((0, 3, 50)))]
+    return marks_of(
+        {
+            "role": dice.choice(WORDS),
+            "bold": dice.random() < 0.5,
+            "holds": ["token"] * (dice.random() < 0.3),
+            "values": {name: dice.choice(WORDS) for name in ("term", "promised", "a", "b")},
+            "dots": {"knows": dice.sample(range(count), dice.randrange(count))},
+            "pips": {"votes": (dice.randrange(count), count)},
+            "cells": {"log": (log, dice.randrange(9))},
+            "points": {"vote": dice.randrange(count)},
+        }
+    )
+
+
+def busy(seed, count, arrangement):
+    """Return a step in which everything happens, its rows, and the messages on their way."""
+    dice = random.Random(seed)
+    views = []
+    for index in range(count):
+        flags = dice.choice([(), (), (), ("crashed",), ("liar",), ("inside",)])
+        marks = _all_marks(dice, count)
+        marks = compared(_all_marks(dice, count), marks) if index == 1 else marks
+        condition = "" if flags == ("liar",) else "".join(flags)
+        views.append(DeviceView(index, str(index), f"node {index}", flags, condition, marks))
+    rows = [
+        EventRow(
+            *(at, kind, 0, 1, 1, dice.choice(WORDS), 0, at + 1),
+            *(dice.randrange(count), dice.randrange(count), "Message"),
+            marks_of(dice.choice([{}, {"holds": "token"}, {"dots": {"knows": [0, 2]}}])),
+        )
+        for at, kind in enumerate(["send", "send", "send", "receive", "lose"])
+    ]
+    failure = Failure("wrong", (), 1, (0, 2), Focus((), (), decisive=3), ((0, 2), (2, 0)))
+    chains = [[("0", ""), (f"{index % 3}a", "0")] for index in range(count)] * (seed % 4 == 3)
+    step = Step(
+        *(1, len(rows), 3, 1),
+        devices=tuple(views),
+        network=network(arrangement, count, dice),
+        blocks=blocks(chains, {}),
+        failure=failure,
+        is_focused=seed % 2 == 0,
+    )
+    return step, rows, [Flight(sent.source, sent.destination, sent.row) for sent in rows[:3]]
+
+
+def parted(step, *splits):
+    """Return a step with some partitions."""
+    return replace(step, network=replace(step.network, splits=splits))
+
+
+def picture_of(step, rows=(), flights=(), size=HALLS[1], **options):
+    pills = [pill_of(event.text, event.marks, len(step.devices)) for event in rows]
+    board = Boards().of(step, rows, len(flights))
+    return NetworkPicture(board, size, flights, pills.__getitem__, rows=step.rows, **options)
+
+
+def _case(seed, count, arrangement, size):
+    step, rows, flights = busy(seed, count, arrangement)
+    splits = [((1,), (0, *range(2, count)))] * (seed % 2) + [((0,), (2,))] * (seed % 3 == 0)
+    step = parted(step, *splits)
+    pills = [pill_of(event.text, event.marks, count) for event in rows]
+    pieces = picture_of(step, rows, flights, size, selected=2).pieces
+    return {
+        "given": packed((Boards().of(step, rows, len(flights)), pills)),
+        "size": size,
+        "flights": flights,
+        "pieces": to_builtins([piece._asdict() for piece in pieces]),
+    }
+
+
+if __name__ == "__main__":
+    cases = [(count, name) for count in (3, 10, 25) for name in ARRANGEMENTS]
+    found = [_case(seed, *case, HALLS[seed % 4 % 3]) for seed, case in enumerate(cases)]
+    found += [_case(seed, 5, "column", (33.0, low)) for seed, low in enumerate((12.5, 14.5, 21.0))]
+    Path(sys.argv[1]).write_text(json.dumps(found), encoding="utf-8")

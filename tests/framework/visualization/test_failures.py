@@ -1,0 +1,224 @@
+"""Every way to fail has its step, one sentence, and a focus; the window and the page agree."""
+
+import re
+from dataclasses import replace
+
+import pytest
+
+from emulators.runs.run import RunConfig
+from emulators.scenarios.network import Network
+from tests.framework.commands import ROOT, command
+from tests.framework.export.told_runs import RUNS, in_window, page_of, story_in, words
+
+PROGRAM = '''
+from emulators.properties.property import Property
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+from emulators.operations import invoke, respond
+
+
+class Word(MessageStub):
+    def __str__(self):
+        return f"Word {self.source} -> {self.destination}"
+
+
+class Application:
+    def deliver(self, content):
+        pass
+
+
+class Relay(Device):
+    """A word goes round twice."""
+
+    leads = False
+
+    def run(self):
+        if self.index == 0:
+            self.pass_on()
+        for _ in range(2):
+            self.medium.wait_for_message()
+            self.hear()
+            self.pass_on()
+
+    def pass_on(self):
+        self.medium.send(Word(self.index, (self.index + 1) % self.number_of_devices))
+
+    def hear(self):
+        self.leads = self.index > 0
+        Application().deliver(self.index)
+
+    def print_result(self):
+        pass
+
+
+class Clumsy(Relay):
+    def hear(self):
+        return 1 // (self.index - 2)
+
+
+class Impatient(Relay):
+    def run(self):
+        self.leads = self.index == 0
+        if self.leads:
+            self.pass_on()
+        elif self.index == 1:
+            self.leads = self.medium.wait_for_message(timeout=2) is None
+
+
+class Stale(Relay):
+    def hear(self):
+        for _ in range(25):
+            invoke(self, "read")
+            respond(self, 7 if self.index == 2 else None)
+
+
+class Asking(Relay):
+    """Device 0 asks by way of device 1; device 2 answers when it has heard device 3."""
+
+    def run(self):
+        if self.index == 0:
+            invoke(self, "read")
+            self.pass_on()
+        if self.index < 3:
+            self.medium.wait_for_message()
+        if self.index in (1, 2):
+            self.pass_on()
+        if 0 < self.index < 4:
+            self.medium.wait_for_message()
+            self.medium.send(Answer(self.index, self.index - 1, 7 if self.index < 3 else 8))
+        if self.index == 0:
+            respond(self, 7)
+
+
+class Answer(MessageStub):
+    def __init__(self, source, destination, value):
+        super().__init__(source, destination)
+        self.value = value
+
+
+def one_leader(devices):
+    return sum(device.leads for device in devices) <= 1
+
+
+class Odd(Property):
+    """Only odd numbers are delivered."""
+
+    calls = ("deliver",)
+
+    def on_call(self, event):
+        if event.subject[1] % 2 == 0:
+            self.violated(f"device {event.device} delivers an even number\\nin detail", event)
+'''
+
+
+@pytest.fixture
+def relay(tmp_path):
+    file = tmp_path / "relay.py"
+    file.write_text(PROGRAM, encoding="utf-8")
+
+    def config(algorithm, check):
+        check = f"{file}{check}" if check.startswith(":") else check
+        return RunConfig(0, algorithm, "async", 3, 1, file, checks=(check,))
+
+    return config
+
+
+def opened(config):
+    """Return the page of a run, and the failure at which it opens."""
+    story = story_in(page_of(config))
+    assert story.steps[story.start].is_focused
+    return story, story.steps[story.start].failure
+
+
+@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize(
+    ("algorithm", "check", "sentence", "note"),
+    [
+        (
+            "Relay",
+            ":one_leader",
+            "“One leader” is false when device 2 has leads True and device 1 has leads True",
+            "violates one leader",
+        ),
+        ("Relay", ":Odd", "Device 2 delivers an even number", "deliver 2"),
+        ("Clumsy", "none", "Device 2 fails in line 44 of relay.py: ZeroDivisionError", "fails"),
+        ("Stale", "linearizable", "Device 2 reads 7, which was never written", "fits no order"),
+    ],
+)
+def test_a_failure_opens_at_the_step_that_leads_to_it(relay, algorithm, check, sentence, note):
+    story, failure = opened(relay(algorithm, check))
+    step = "asks: read" if algorithm == "Stale" else "receives Word from device 1"
+    assert story.words[story.steps[failure.step].event] == f"Device 2 {step}"
+    assert words(failure.sentence).startswith(sentence)
+    assert 2 in failure.devices
+    assert failure.focus.notes[-1][1].startswith(note)
+    assert words(story.steps[-1].sentence) == f"The run went wrong at step {failure.step}"
+
+
+@pytest.mark.parametrize("check", [":one_leader", ":Odd"])
+def test_a_light_is_there_from_the_beginning_and_turns_red_at_the_failure(relay, check):
+    story, failure = opened(relay("Relay", check))
+    for steps in (story.steps, in_window(relay("Relay", check))[0]):
+        seen = [(step.lights[0].holds, step.failure) for step in steps]
+        assert seen[: failure.step] == [(None, None)] * failure.step
+        assert set(seen[failure.step :]) == {(False, failure)}
+
+
+@pytest.mark.slow
+def test_a_focus_is_small_and_counts_all_that_it_leaves_out():
+    story, failure = opened(replace(RUNS["violation"], devices=12))
+    focus = failure.focus
+    sends = [row.row for row in story.rows if row.kind == "send" and row.step <= failure.step]
+    *messages, devices = map(int, re.findall(r"\d+", focus.folded))
+    assert len(focus.rows) <= 24
+    assert sum(messages) == len(set(sends) - set(focus.rows))
+    assert devices == 12 - len(focus.lanes) >= 4
+
+
+def test_an_answer_is_told_with_its_operation(relay):
+    story, failure = opened(relay("Stale", "linearizable"))
+    assert words(story.steps[failure.step].sentence) == "Device 2's read returns 7"
+
+
+def test_a_wrong_answer_names_who_has_given_it_and_not_who_has_passed_it_on(relay):
+    _, failure = opened(replace(relay("Asking", "linearizable"), devices=5))
+    assert [note for _, note in failure.focus.notes] == ["from devices 2 and 3", "fits no order"]
+
+
+def test_the_end_leaves_to_the_lights_what_they_say():
+    config = RunConfig(0, "PingPong", "async", 2, 1, ROOT / "exercises", checks=("termination",))
+    end = story_in(page_of(config)).steps[-1]
+    assert (words(end.sentence), end.detail) == ("Finished", "all checked properties hold")
+
+
+def test_a_run_that_is_stuck_after_a_loss_shows_the_lost_message():
+    config = RunConfig(4, "RicartAgrawala", "async", 2, 1, ROOT / "exercises")
+    story, failure = opened(replace(config, network=Network(loss=0.2)))
+    lost = story.rows[failure.focus.decisive]
+    assert lost.kind == "lose"
+    assert f"forever, after {lost.text} from device {lost.source} to" in words(failure.sentence)
+
+
+def test_devices_that_wait_for_each_other_are_named_as_a_circle():
+    _, failure = opened(RunConfig(4, "Maekawa", "async", 4, 1, ROOT / "exercises"))
+    waiters, awaited = zip(*failure.waits, strict=True)
+    assert set(failure.devices) <= set(waiters) & set(awaited)
+    assert "each wait for the" in words(failure.sentence)
+    assert any(note.startswith("last reply: to") for _, note in failure.focus.notes)
+
+
+@pytest.mark.parametrize(
+    ("fault", "note"),
+    [(("--crash", "1@1"), "; device 1 crashed"), (("--loss", 1), " other message were lost")],
+)
+def test_the_verdict_of_a_run_that_is_stuck_names_what_has_happened_to_it(fault, note):
+    run = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--devices", 2, "--seed", 1, "--quiet")
+    assert note in command(*run, "--type", "async", *fault).out.splitlines()[-1]
+
+
+def test_a_timeout_after_a_loss_blames_the_lost_message(relay):
+    config = replace(relay("Impatient", ":one_leader"), network=Network.parse({"loss": 1.0}))
+    story = story_in(page_of(config))
+    failure = story.steps[-1].failure
+    assert story.rows[failure.focus.decisive].kind == "lose"
+    assert words(failure.sentence).endswith("after Word from device 0 was lost")

@@ -1,0 +1,72 @@
+"""A table of logs: its legend, its terms, a crashed server, and the messages beside it."""
+
+import pytest
+from msgspec.structs import replace
+
+from emulators.course.declaration import Picture
+from emulators.export.run_data import RunRecorder
+from emulators.runs.run import RunConfig, prepared
+from emulators.visualization.network.board import Boards
+from emulators.visualization.network.font_size import TypeSize
+from emulators.visualization.network.link_layout import Flight
+from emulators.visualization.shapes import Box
+from tests.framework.visualization.networks import picture_of, step_of
+from tests.framework.visualization.test_network import event, shapes, texts
+
+LOG = [("X", "term 1"), ("Y", "term 3")]
+SERVER = {"role": "leader", "bold": True, "values": {"term": 7}, "cells": {"log": (LOG, 1)}}
+STEP = step_of([SERVER] * 5, "column")
+
+
+def test_the_legend_has_the_word_of_the_lecture():
+    recorder = RunRecorder()
+    with prepared(RunConfig(0, "PingPong", devices=2), observers=[recorder], quiet=True) as run:
+        recorder.watch(run.emulator, Picture(marks=lambda device: SERVER, final="chosen"))
+        story = recorder.story(run.go())
+    assert "chosen" in texts(picture_of(story.steps[-1]))
+
+
+def test_entries_look_as_the_legend_says_and_have_the_color_of_no_device():
+    boxes = [box for box in shapes(picture_of(STEP), kind="box") if box.fill and box.at[4] == 0.15]
+    legend, entries = ({(box.fill, box.opacity) for box in part} for part in (boxes[:2], boxes[2:]))
+    assert legend == entries
+    assert not any(fill.startswith("device") for fill, _ in entries)
+
+
+def test_the_type_gets_smaller_before_the_legend_is_left_out():
+    def lay_out(em):
+        return picture_of(STEP, size=(740 / em, 400 / em))
+
+    assert "not yet" not in texts(lay_out(22))
+    assert {"not yet", "term 3"} <= {*texts(TypeSize(16).fitted(740, 400, 22, lay_out)[1])}
+
+
+def test_a_row_of_one_line_says_the_terms_in_short():
+    said = texts(picture_of(STEP, size=(33.0, 13.0)))
+    assert [said.count(text) for text in ("Y", "t1", "t3", "term 3")] == [5, 5, 5, 0]
+
+
+@pytest.mark.parametrize("height", [13.0, 27.0])
+def test_a_crashed_server_keeps_its_term_and_looks_like_no_leader(height):
+    crashed = replace(STEP.devices[0], flags=("crashed",), condition="crashed")
+    step = replace(STEP, devices=(crashed, *STEP.devices[1:]))
+    picture = picture_of(step, size=(33.0, height))
+    assert (texts(picture).count("7"), texts(picture).count("crashed")) == (5, 1)
+    assert len(shapes(picture, kind="box", fill="text")) == 4
+    assert [shape.kind for shape in Boards().of(step, (), 0).cards[0].disc][:2] == ["disc", "line"]
+
+
+def test_short_logs_leave_room_for_whole_messages_and_ask_for_no_more():
+    sent = replace(event("send"), text="Ack up to 1, term 2")
+    picture = picture_of(STEP, [sent], [Flight(0, 2, 0)], size=(34.0, 27.0))
+    assert sent.text in " ".join(texts(picture))
+    assert not picture.is_cramped
+
+
+def test_a_message_in_a_corner_has_a_line_to_its_arrow():
+    step = replace(step_of([{"values": {"a": 1}}] * 10, "column"), rows=1, event=0)
+    picture = picture_of(step, [replace(event("receive"), text="W" * 6)], size=(32.2, 22.0))
+    (pill,) = (piece.box for piece in picture.pieces if piece.row == 0)
+    (tie,) = shapes(picture, kind="line", width=0.07)
+    assert pill.y > picture.centers[-1].y
+    assert Box(*tie.at[2:], 0, 0).is_inside(pill)

@@ -1,0 +1,208 @@
+"""What the description of a step says: its marks, its moment and its sentences."""
+
+import random
+import re
+import sys
+import textwrap
+from contextlib import closing
+
+import pytest
+
+from emulators.export.repeated_run import run_again
+from emulators.runs.run import RunConfig, in_steps, prepared
+from emulators.visualization.lookahead import Lookahead
+
+PROGRAM = """
+import random, time
+from collections import defaultdict
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Hello(MessageStub):
+    def __str__(self):
+        return "Hello"
+
+class Shown(Device):
+    heard = 0
+    @property
+    def lucky(self):
+        return random.random() < 2
+    def run(self):
+{run}
+    def appearance(self):
+        return {appearance}
+"""
+GREETS = """
+if self.index == 0:
+    for other in (1, 2):
+        self.medium.send(Hello(0, other))
+else:
+    self.medium.wait_for_message()
+    self.heard += 1
+    self.medium.wait_for_message(timeout=1)
+    self.heard = 9
+    self.medium.send(Hello(self.index, 0))
+"""
+HEARD = '{"values": {"heard": self.heard}}'
+
+
+@pytest.fixture
+def program(tmp_path):
+    def program(appearance=HEARD, run=GREETS):
+        source = PROGRAM.format(run=textwrap.indent(run, " " * 8), appearance=appearance)
+        (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
+        return RunConfig(1, "Shown", "async", 3, seed=1, exercises=tmp_path)
+
+    return program
+
+
+def steps(config, numbers):
+    config, stepper = in_steps(config)
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        return [lookahead.step(config, stepper, number) for number in numbers]
+
+
+def words(sentence):
+    return "".join(part.text for part in sentence)
+
+
+def marks(program, appearance):
+    return steps(program(appearance), [0])[0].devices[0].marks
+
+
+@pytest.mark.parametrize(
+    ("appearance", "seen"),
+    [
+        ('{"role": "leader", "bold": True}', {"text": "leader", "bold": True}),
+        ('{"values": {"term": None}}', {"name": "term", "text": "–"}),
+        ('{"values": {"balance": 12345.5}}', {"text": "12345.5"}),
+        ('{"dots": {"knows": {2, 0}}}', {"numbers": (0, 2)}),
+        ('{"pips": {"votes": (2, 5)}}', {"numbers": (2, 5)}),
+        ('{"cells": {"log": ("ABC", 2)}}', {"numbers": (2,)}),
+        ('{"cells": {"log": list(range(1000))}}', {"numbers": (), "skipped": 800}),
+        ('{"points": {"vote": 2}}', {"numbers": (2,)}),
+        ('{"points": {"vote": None}}', {"numbers": ()}),
+        ('{"holds": ["token"]}', {"kind": "holds", "name": "token"}),
+    ],
+)
+def test_plain_data_becomes_a_mark(program, appearance, seen):
+    (mark,) = marks(program, appearance)
+    assert {name: getattr(mark, name) for name in seen} == seen
+
+
+@pytest.mark.parametrize(
+    ("appearance", "said"),
+    [
+        ('{"pips": {"votes": 2}}', '"pips" must look like {"votes": (2, 5)}'),
+        ('{"dots": {"knows": ["a"]}}', '"dots" must look like'),
+        ('{"value": {"term": 2}}', 'did you mean "values"?'),
+        ('{"dots": {"yes": {0: True, 1: False}}}', '"dots" must look like'),
+        ('{"points": {"vote": 7}}', "names device 7, which does not exist"),
+        ("self.medium.send(Hello(0, 1))", "it must only read"),
+        ("__import__('sys').exit()", "SystemExit"),
+        ('"leader"', "must return a dictionary"),
+    ],
+)
+def test_a_wrong_mark_is_told_beside_its_device(program, appearance, said):
+    assert said in steps(program(appearance), [0])[0].devices[0].text
+
+
+def test_a_step_shows_what_its_message_changes_and_not_what_a_later_timeout_does(program):
+    told = [step for step in steps(program(), range(1, 7)) if step.actor == 1]
+    assert [step.devices[1].marks[0].text for step in told] == ["1", "9"]
+    assert all(step.devices[1].marks[0].changed and step.changes_mark for step in told)
+
+
+def test_a_change_is_marked_for_one_step_only(program):
+    received, after = steps(program(), [3, 4])
+    assert after.actor != received.actor
+    assert not after.devices[received.actor].marks[0].changed
+
+
+def test_messages_sent_in_a_row_are_one_broadcast(program):
+    first, last = steps(program(), [1, 2])
+    assert (first.is_inner, last.is_inner) == (True, False)
+    assert words(last.broadcast.sentence) == "Device 0 sends Hello to all others"
+
+
+@pytest.mark.slow
+def test_a_step_is_the_same_however_one_has_come_to_it(program):
+    config = program(run="for _ in range(20):" + textwrap.indent(GREETS, "    "))
+    forwards, order = steps(config, range(90)), random.Random(1).sample(range(90), 12)
+    assert steps(config, order) == [forwards[number] for number in order]
+
+
+def test_an_appearance_that_draws_numbers_and_reads_the_clock_leaves_the_run_alone(program):
+    run = "self.medium.send(Hello(self.index, random.randrange(3)))\n" * 5
+    restless = '{"values": {"luck": random.random(), "time": time.time()}}'
+    calm = run_again(program(run=run))[0]
+    assert run_again(program(restless, run))[0]["events"] == calm["events"]
+
+
+def test_describing_a_run_leaves_the_thread_untraced(program):
+    before = sys.gettrace()
+    steps(program(), [3])
+    run_again(program())
+    assert sys.gettrace() is before
+
+
+ANSWERS = """
+self.term, self.seats, self.log, self.votes = 1, 0, [3, 9], defaultdict(int)
+if self.index == 0:
+    self.medium.send(Hello(0, 1))
+elif self.index == 1:
+    message = self.medium.wait_for_message()
+    if {condition}:
+        self.term = 5
+        self.medium.send(Hello(1, random.randrange(3)))
+    self.medium.log(f"{{random.random()}} {{dict(self.votes)}}")
+"""
+
+
+@pytest.mark.parametrize(
+    ("condition", "said"),
+    [
+        ("self.term < 5", "Because its term 1 < 5:"),
+        ("max(self.log) > self.term", "Because its term 1 < its max(log) 9:"),
+        ("self.seats > 0", "Device 1 sends nothing: its seats 0 ≤ 0"),
+        ("self.lucky", None),
+    ],
+)
+def test_a_reason_has_the_values_that_were_tested(program, condition, said):
+    told = steps(program("{}", ANSWERS.format(condition=condition)), [2, 3])
+    text = " ".join(words(line) for step in told for line in (step.above, step.sentence))
+    assert re.findall("Because .*?:|Device 1 sends nothing.*?≤ 0", text) == ([said] if said else [])
+
+
+@pytest.mark.parametrize("condition", ["self.lucky", "self.term > 1 or self.votes.pop(2, 1)"])
+def test_finding_a_reason_leaves_the_run_alone(program, condition):
+    config = program("{}", ANSWERS.format(condition=condition))
+    with prepared(config, quiet=True, trace=True) as run:
+        run.go()
+    assert next(run.trace.of("log")).subject in run_again(config)[0]["texts"]
+
+
+def test_an_appearance_reads_the_clock_of_the_run(program):
+    (end,) = steps(program('{"values": {"now": int(time.monotonic())}}'), [99])
+    assert end.devices[0].marks[0].text == "1"
+
+
+def test_a_send_shows_the_local_variables_of_its_line(program):
+    (step,) = steps(program(), [2])
+    assert ("other", "2") in [(line.name, line.text) for line in step.devices[0].state]
+
+
+def test_a_program_that_does_not_repeat_itself_is_shown_as_it_really_runs(program, tmp_path):
+    counts = f"""
+with open({str(tmp_path / "count")!r}, "a") as file:
+    file.write("x")
+    count = file.tell()
+for _ in range(count):
+    self.medium.send(Hello(self.index, 0))
+"""
+    config, stepper = in_steps(program(run=counts))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        while stepper.step():
+            step = lookahead.step(config, stepper, stepper.position)
+            assert (step.number, step.is_end) == (stepper.position, stepper.ended)
+            assert step.is_end or step.actor == stepper.last.device

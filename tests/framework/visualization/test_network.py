@@ -1,0 +1,280 @@
+"""The picture of the network: marks, crowds, tables and messages."""
+
+import itertools
+import math
+from types import SimpleNamespace
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from msgspec.structs import replace
+
+from benchmarks.stress_raft import DATA, NO_LECTURE
+from emulators.course.declaration import Picture
+from emulators.course.layout import LectureLayout
+from emulators.export.run_data import RunRecorder
+from emulators.runs.run import RunConfig, prepared
+from emulators.visualization.description import EventRow, Failure, Focus
+from emulators.visualization.drawing import text_width
+from emulators.visualization.marks import compared, marks_of
+from emulators.visualization.network.link_layout import Flight
+from emulators.visualization.shapes import Box, Point
+from emulators.visualization.tiles import shifted, wrapped
+from tests.framework.visualization.networks import ARRANGEMENTS, HALLS, busy, picture_of, step_of
+
+
+def shapes(picture, **wanted):
+    found = (shape for piece in picture.pieces for shape in shifted(piece.shapes, *piece.at))
+    return [shape for shape in found if all(getattr(shape, key) == wanted[key] for key in wanted)]
+
+
+def texts(picture):
+    return [shape.text for shape in shapes(picture, kind="text")]
+
+
+def box_of(text):
+    width = text_width(text.text, text.bold) * text.size
+    left = text.at[0] - width * {"start": 0, "middle": 0.5, "end": 1}[text.anchor]
+    return Box(left, text.at[1] - text.size / 2, width, text.size).grown(-0.02)
+
+
+def assert_tidy(seed, count, arrangement, size):
+    picture = picture_of(*busy(seed, count, arrangement), size, selected=seed % count)
+    discs = [piece.box for piece in picture.pieces if piece.device >= 0]
+    written = [shape for shape in shapes(picture, kind="text") if shape.text]
+    boxes = {box_of(shape): shape.text for shape in written}
+    assert len(discs) == count
+    assert all(shape.size >= 1 for shape in written)
+    assert all(box.is_inside(Box(0, 0, *size)) for box in (*boxes, *discs))
+    assert not [(boxes[a], boxes[b]) for a, b in itertools.combinations(boxes, 2) if a.overlaps(b)]
+    assert all(
+        math.dist(a.center, b.center) >= a.width for a, b in itertools.combinations(discs, 2)
+    )
+    for index, disc in enumerate(discs):
+        assert [text for box, text in boxes.items() if box.overlaps(disc.grown(-0.3))] == [
+            str(index)
+        ]
+
+
+@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize(("count", "arrangement"), [(3, "row"), (10, "circle"), (25, "ring")])
+def test_no_texts_or_discs_overlap_and_none_leaves_the_frame(count, arrangement):
+    assert_tidy(0, count, arrangement, HALLS[0])
+
+
+@pytest.mark.slow
+@settings(max_examples=100, deadline=None)
+@given(st.integers(0, 9999), *map(st.sampled_from, ([3, 10, 25], ARRANGEMENTS, HALLS)))
+def test_whatever_the_marks_say_nothing_overlaps_or_leaves_the_frame(
+    seed, count, arrangement, size
+):
+    assert_tidy(seed, count, arrangement, size)
+
+
+VALUES = {"role": "peer", "values": {"a": 1, "b": 2, "c": 3, "d": 4}}
+
+
+@pytest.mark.parametrize(
+    ("count", "roles", "firsts", "folded"),
+    [
+        (6, 6, 6, "+1 more"),
+        (12, 12, 12, "click to show everything"),
+        (13, 1, 1, "12 others folded"),
+    ],
+)
+def test_a_crowd_folds_and_counts_all_but_the_acting_device(count, roles, firsts, folded):
+    said = texts(picture_of(step_of([VALUES] * count, actor=0), size=(38, 41)))
+    assert (said.count("peer"), said.count("a"), said.count("d")) == (roles, firsts, 1)
+    assert folded in said
+
+
+def test_a_larger_frame_shows_more_marks():
+    step = step_of([{"values": {"a": 1, "b": 2}}] * 8)
+    assert ["b" in texts(picture_of(step, size=size)) for size in HALLS[1:]] == [False, True]
+
+
+def test_a_text_is_broken_between_words_only():
+    lines = wrapped("a commander in chief", 5)
+    assert [line.shapes[0].text for line in lines] == ["a", "comma…"]
+
+
+def test_the_selected_and_the_guilty_devices_show_everything():
+    step = step_of([VALUES] * 8, failure=Failure("wrong", (), 1, (4,)), is_focused=True)
+    picture = picture_of(step, selected=0)
+    assert texts(picture).count("d") == 2
+    (sign,) = shapes(picture, kind="disc", fill="bad")
+    assert math.dist(sign.at[:2], picture.centers[4]) < 2
+
+
+@pytest.mark.parametrize(("count", "has_bar"), [(8, False), (9, True)])
+def test_more_than_eight_dots_are_a_bar(count, has_bar):
+    said = texts(picture_of(step_of([{"dots": {"knows": {0, 2}}}] * count)))
+    assert (f"2 of {count}" in said) == has_bar
+
+
+def test_only_the_new_dot_is_yellow_and_underlined():
+    step = step_of([{}] * 4)
+    marks = compared(*(marks_of({"dots": {"knows": known}}) for known in ({2}, {1, 2})))
+    views = (replace(step.devices[0], marks=marks), *step.devices[1:])
+    picture = picture_of(replace(step, devices=views))
+    (ground,), (line,) = shapes(picture, fill="lit"), shapes(picture, kind="line", ink="text")
+    area = Box(*ground.at[:4])
+    assert [text.text for text in shapes(picture, kind="text") if box_of(text).overlaps(area)] == [
+        "1"
+    ]
+    assert Box(*line.at[:2], 0, 0).is_inside(area)
+
+
+def test_of_many_pointers_only_the_route_of_the_selected_device_is_drawn():
+    def drawn(count):
+        step = step_of([{"points": {"next": at - 1 if at else None}} for at in range(count)])
+        return len(shapes(picture_of(step, selected=3), dash="dotted"))
+
+    assert (drawn(9), drawn(10)) == (8, 3)
+
+
+def test_long_logs_are_aligned_around_their_first_difference():
+    logs = ["a" * 42 + "B" + "c" * 15, "a" * 42 + "X"]
+    picture = picture_of(step_of([{"cells": {"log": log}} for log in logs], "column"))
+    said = texts(picture)
+    assert (said.count("1–40"), said.count("+12"), said.count("c")) == (2, 1, 3)
+    assert len({round(shapes(picture, text=text)[0].at[0], 1) for text in ("43", "B", "X")}) == 1
+
+
+def test_the_cells_of_a_set_have_no_indices():
+    step = step_of([{"cells": {"knows": {"x", "y", "z"}}}] * 2, "column")
+    assert "3" not in texts(picture_of(step))
+
+
+def test_in_a_row_names_stand_once_and_values_below_their_devices():
+    picture = picture_of(step_of([{"values": {"promised": f"#{at}"}} for at in range(5)], "row"))
+    assert texts(picture).count("promised") == 1
+    for index, center in enumerate(picture.centers):
+        assert box_of(shapes(picture, text=f"#{index}")[0]).center.x == pytest.approx(
+            center.x, abs=0.1
+        )
+
+
+def test_devices_and_cards_stay_where_they_are_from_step_to_step():
+    steps = [step_of([{"values": {"term": 7**at}}] * 5, actor=at) for at in range(5)]
+    pictures = [*map(picture_of, steps)]
+    assert len({tuple(picture.centers) for picture in pictures}) == 1
+    assert (
+        len({tuple(sorted(text.at[1] for text in shapes(p, text="term"))) for p in pictures}) == 1
+    )
+
+
+def event(kind, **marks):
+    return EventRow(0, kind, 0, 0, 1, "Hello", 0, 1, 0, 2, "Hello", marks_of(marks))
+
+
+def test_a_lost_message_is_crossed_and_the_decisive_one_is_red():
+    step = replace(step_of([{}] * 3), rows=1)
+    assert {"lost", "Hello"} <= {*texts(picture_of(step, [event("lose")]))}
+    failure = Failure("wrong", (), 1, focus=Focus((), (), decisive=0))
+    for is_focused in (True, False):
+        picture = picture_of(
+            replace(step, event=0, failure=failure, is_focused=is_focused), [event("receive")]
+        )
+        assert bool(shapes(picture, kind="curve", ink="bad")) == is_focused
+
+
+@pytest.mark.parametrize("arrangement", ["row", "column"])
+def test_the_message_at_hand_is_said_in_full_beside_a_table(arrangement):
+    step = replace(step_of([VALUES] * 5, arrangement), rows=1, event=0)
+    text = "Promise number 2, nothing accepted"
+    assert text in texts(picture_of(step, [replace(event("receive"), text=text)]))
+
+
+def test_a_message_is_said_in_the_last_line_if_a_table_fills_the_frame():
+    step = replace(step_of([VALUES] * 10, "column"), rows=1, event=0)
+    assert "Hello there" in texts(
+        picture_of(step, [replace(event("receive"), text="Hello there")], size=HALLS[0])
+    )
+
+
+def test_a_message_does_not_cover_a_pointer():
+    step = replace(step_of([{"points": {"vote": 2}}, {}, {}]), rows=1, event=0)
+    picture = picture_of(step, [event("receive")])
+    pointer, message = shapes(picture, kind="curve", ink="device 0")
+    assert math.dist(pointer.at[2:4], message.at[2:4]) > 2
+
+
+def test_a_token_that_has_arrived_is_not_on_its_arrow():
+    step = replace(step_of([{}, {}, {"holds": "token"}]), rows=1, event=0)
+    polygons = shapes(picture_of(step, [event("receive", holds="token")]), kind="polygon")
+    assert [len(shape.at) for shape in polygons].count(12) == 1
+
+
+def test_a_token_is_seen_on_its_way():
+    picture = picture_of(step_of([{}] * 3), [event("send", holds="token")], [Flight(0, 2, 0)])
+    (hexagon,) = (shape for shape in shapes(picture, kind="polygon") if len(shape.at) == 12)
+    assert picture.pieces_at(Point(hexagon.at[0], hexagon.at[1] - 0.6))[0].row == 0
+
+
+def test_close_nodes_of_a_ring_move_just_enough():
+    layout = LectureLayout(Picture(address=lambda device: device.id, addresses=lambda device: 64))
+    places = layout.positions([SimpleNamespace(id=address) for address in (63, 1, 16, None)])
+    assert places[2] == pytest.approx((1, 0.5))
+    assert places[0] == pytest.approx((1 - places[1][0], places[1][1]))
+    assert math.dist(*places[:2]) == pytest.approx(math.sin(math.pi / 14))
+
+
+def test_a_thousand_devices_are_dots_beside_an_enlarged_one():
+    picture = picture_of(step_of([{"role": "peer"}] * 1000, actor=7))
+    assert texts(picture) == ["999 others folded", "7", "peer"]
+
+
+def test_declared_marks_can_name_the_devices():
+    recorder = RunRecorder()
+    with prepared(RunConfig(0, "PingPong", devices=2), observers=[recorder], quiet=True) as run:
+        recorder.watch(run.emulator, Picture(marks=lambda device: {"name": f"bat {device.index}"}))
+        story = recorder.story(run.go())
+    assert [view.name for view in story.steps[-1].devices] == ["bat 0", "bat 1"]
+
+
+def test_devices_that_begin_with_logs_stand_in_a_column():
+    recorder = RunRecorder()
+    config = RunConfig(NO_LECTURE, "Raft", devices=5, exercises=DATA / "raft.py", max_messages=2)
+    with prepared(config, observers=[recorder], quiet=True) as run:
+        recorder.watch(run.emulator)
+        steps = recorder.story(run.go()).steps
+    assert {x for step in steps for x, _ in step.network.places} == {0.5}
+
+
+def test_a_log_tells_what_has_been_overwritten_and_what_has_become_final():
+    before, now = (marks_of({"cells": {"log": log}}) for log in ((["A", "B"], 0), (["A", "C"], 1)))
+    (mark,) = compared(before, now)
+    assert (mark.replaced, mark.newly_final, mark.new) == ("B", 1, (1,))
+
+
+def test_a_log_names_all_entries_that_it_loses():
+    before, now = (marks_of({"cells": {"log": ([*log], 0)}}) for log in ("ADE", "AF"))
+    assert compared(before, now)[0].replaced == "D, E"
+
+
+@pytest.mark.parametrize("arrangement", ["circle", "row", "column"])
+def test_a_point_on_a_mark_tells_its_device_and_its_name(arrangement):
+    looks = [
+        {"role": f"r{at}", "values": {"term": f"t{at}"}, "cells": {"log": [f"c{at}"]}}
+        for at in range(3)
+    ]
+    picture = picture_of(step_of(looks, arrangement))
+    for at, (letter, name) in itertools.product(
+        range(3), {"r": "role", "t": "term", "c": "log"}.items()
+    ):
+        (text,) = shapes(picture, kind="text", text=f"{letter}{at}")
+        assert picture.mark_at(box_of(text).center) == (at, name)
+    assert picture.mark_at(picture.centers[0]) is None
+
+
+@pytest.mark.parametrize("size", [(24.5, 27.5), (28.0, 20.0)])
+def test_the_marks_of_a_device_are_nearer_to_it_than_to_its_neighbor(size):
+    plain = {"values": {"balance": 100}}
+    step = step_of([{"role": "coordinator"}, plain, plain, {**plain, "role": "committed for good"}])
+    places = ((0.5, 0.0), (0.0, 1.0), (0.5, 1.0), (1.0, 1.0))
+    step = replace(step, actor=3, network=replace(step.network, places=places))
+    picture = picture_of(step, size=size)
+    for area, owner, _ in picture.mark_areas():
+        gaps = [math.dist(at, Box(*at, 0, 0).moved_into(area).center) for at in picture.centers]
+        assert sorted(gaps)[1] > gaps[owner] + 0.5

@@ -1,0 +1,163 @@
+"""A partition is drawn once, as groups; timers are rings; a person's actions are events."""
+
+import itertools
+import math
+
+import pytest
+from msgspec.structs import replace
+
+from emulators.visualization.description import EventRow, RunningTimer
+from emulators.visualization.history import EventIndex, lanes_at
+from emulators.visualization.network.board import Boards
+from emulators.visualization.partitions import partition_of
+from emulators.visualization.shapes import Box, Point, distance_to_line
+from tests.framework.visualization.diagrams import HALL, PLAYED, drawn, history_of, story
+from tests.framework.visualization.networks import (
+    ARRANGEMENTS,
+    HALLS,
+    busy,
+    parted,
+    picture_of,
+    step_of,
+)
+from tests.framework.visualization.test_network import box_of, shapes, texts
+
+SPLIT = (1, 2), (0, 3, 4)
+SIX_CUTS = tuple(((one,), (other,)) for one, other in itertools.product(*SPLIT))
+LOG = {"role": "follower", "values": {"term": 1}, "cells": {"log": ([("A", "term 1")], 1)}}
+
+
+@pytest.mark.parametrize(
+    ("splits", "devices", "name"),
+    [
+        ((SPLIT,), 5, "partition 1 2 | 0 3 4"),
+        (SIX_CUTS, 6, "partition 1 2 | 0 3 4"),
+        ((((0, 1, 2), (3, 4)), ((0,), (1, 2, 3, 4))), 5, "partition 0 | 1 2 | 3 4"),
+        ((((3,), (4,)),), 5, "cut link 3–4"),
+        ((((0,), (1,)),), 2, "partition 0 | 1"),
+        ((((0,), (1,)), ((3,), (2,))), 5, "cut links 0–1, 2–3"),
+        ((((*range(30),), (*range(30, 99),)),), 99, "partition of 30 | 69 devices"),
+    ],
+)
+def test_a_partition_has_one_name_however_it_was_made(splits, devices, name):
+    assert partition_of(splits, devices).name([*map(str, range(devices))]) == name
+
+
+@pytest.mark.parametrize("arrangement", ARRANGEMENTS)
+def test_a_line_runs_between_devices_of_different_groups_in_every_layout(arrangement):
+    picture = picture_of(parted(step_of([LOG] * 5, arrangement), *SIX_CUTS), can_heal=True)
+    lines = [line.at for line in shapes(picture, kind="line", ink="bad")]
+    for one, other in itertools.product(*SPLIT):
+        ends = picture.centers[one], picture.centers[other]
+        way = [ends[0].part_way(ends[1], part / 100) for part in range(100)]
+        aways = (distance_to_line(at, Point(*ln[:2]), Point(*ln[2:])) for at in way for ln in lines)
+        assert min(aways) < 0.25
+    assert texts(picture).count("partition 1 2 | 0 3 4") == 1
+    assert box_of(*shapes(picture, text="Heal")).is_inside(picture.heal)
+
+
+def test_the_devices_of_a_group_stand_together_in_a_table_but_not_in_a_topology():
+    step = parted(step_of([LOG] * 5, "column"), SPLIT)
+    chain = replace(step, network=replace(step.network, edges=((0, 1), (1, 2), (2, 3), (3, 4))))
+    for shown, order in ((step, [1, 2, 0, 3, 4]), (chain, [0, 1, 2, 3, 4])):
+        centers = picture_of(shown).centers
+        assert sorted(range(5), key=lambda at: centers[at].y) == order
+
+
+@pytest.mark.parametrize("arrangement", ARRANGEMENTS)
+def test_the_name_of_a_partition_and_its_button_cover_no_text(arrangement):
+    step, rows, flights = busy(1, 5, arrangement)
+    picture = picture_of(parted(step, SPLIT), rows, flights, HALLS[0], can_heal=True)
+    boxes = [box_of(shape) for shape in shapes(picture, kind="text") if shape.text]
+    assert not any(one.overlaps(other) for one, other in itertools.combinations(boxes, 2))
+    assert picture.heal.is_inside(Box(0, 0, *HALLS[0]))
+
+
+@pytest.mark.parametrize("height", [12.5, 14.5, 18.0, 21.0])
+def test_logs_stay_logs_in_a_low_frame_and_show_their_newest_entries(height):
+    long = {**LOG, "cells": {"log": ([(f"e{at}", "term 1") for at in range(40)], 9)}}
+    step = parted(step_of([*[long] * 5, {"role": "client"}], "column"), SPLIT)
+    assert texts(picture_of(step, size=(33.0, height + 1.5))).count("e39") == 5
+
+
+@pytest.mark.parametrize("count", [3, 5])
+def test_a_replicated_set_shows_its_value_and_the_tags_of_all_its_parts(count):
+    cells = {"added": {("tea", "1,1"), ("jam", "2,1")}, "removed": {("tea", "0,7")}}
+    step = step_of([{"values": {"value": "{jam, milk, tea}"}, "cells": cells}] * count, "column")
+    said = texts(picture_of(step, size=(33.0, 22.0)))
+    assert [said.count(text) for text in ("{jam, milk, tea}", "1,1", "0,7")] == [count] * 3
+
+
+def test_a_ring_runs_down_around_its_device():
+    picture = picture_of(step_of([{}] * 3), timers=[RunningTimer(1, 100, 200)], time=100)
+
+    def length(time):
+        rings = [piece for piece in picture.at_time(time) if piece not in picture.at_time(200)]
+        assert all(ring.at == picture.centers[1] for ring in rings)
+        at = [number for ring in rings for number in ring.shapes[0].at]
+        points = zip(at[::2], at[1::2], strict=True)
+        return sum(itertools.starmap(math.dist, itertools.pairwise(points)))
+
+    assert length(175) == pytest.approx(length(100) / 4, rel=0.01)
+    assert length(100) > length(250) == 0
+
+
+def test_the_diagram_has_one_line_between_groups_at_which_lost_messages_end():
+    diagram = drawn(PLAYED, 7)
+    grid = diagram.grid
+    (line,) = (shape for shape in diagram.shapes if (shape.ink, shape.dash) == ("bad", "dashed"))
+    assert grid.lanes == [1, 2, 0, 3, 4]
+    assert grid.y(2) < line.at[1] == line.at[3] < grid.y(0)
+    assert [arrow.tip.y for arrow in diagram.lines] == [line.at[1]] * 2
+    assert [shape.text for shape in diagram.shapes].count("partition 1 2 | 0 3 4") == 1
+
+
+def test_a_partition_that_has_healed_is_named_only_while_its_line_is_seen():
+    told = story(
+        3,
+        ("partition", None, "0 | 1 2"),
+        *[("pick", 0)] * 9,
+        ("heal", None, "0 | 1 2"),
+        ("pick", 0),
+    )
+    said = [
+        {shape.text for shape in drawn(told, -1, HALL._replace(first=at)).shapes} for at in (0, 10)
+    ]
+    assert ["partition 0 | 1 2" in texts for texts in said] == [True, False]
+
+
+def test_a_table_keeps_the_order_of_the_lanes_after_healing():
+    lanes = lanes_at(history_of(PLAYED).partitions, 8)
+    board = Boards().of(step_of([LOG] * 5, "column"), (), 0, lanes)
+    assert [*board.stage.order] == drawn(PLAYED, 8).grid.lanes == [1, 2, 0, 3, 4]
+
+
+@pytest.mark.parametrize("height", [12.5, 15.0, 20.5, 23.0])
+def test_the_rings_of_neighbors_do_not_touch(height):
+    timers = [RunningTimer(at, 0, 9) for at in range(5)]
+    picture = picture_of(step_of([LOG] * 5, "column"), size=(33.0, height), timers=timers)
+    ring, *_ = (piece.shapes[0] for piece in picture.pieces if piece not in picture.at_time(9))
+    assert 2 * max(ring.at) + ring.width < math.dist(*picture.centers[:2]) - 0.05
+
+
+def test_messages_that_are_lost_at_one_place_share_a_cross():
+    rows = [
+        EventRow(at, "lose", 0, 0, 1, "Hi", 0, at + 1, *ends)
+        for at, ends in enumerate([(0, 3), (4, 1)])
+    ]
+    step = parted(replace(step_of([LOG] * 5, "column"), rows=2), ((0, 1), (2, 3, 4)))
+    assert len(shapes(picture_of(step, rows, size=(25.0, 27.0)), kind="line", width=0.28)) == 2
+
+
+def test_the_diagram_says_what_the_person_has_done():
+    said = {shape.text for shape in drawn(PLAYED).shapes}
+    assert {"you: submit X", "you: time out", "you: crash", "you: heal", "cut link 3–4"} <= said
+
+
+def test_links_that_are_cut_at_one_moment_are_one_partition_also_after_going_back():
+    history = EventIndex(5)
+    cuts = (f"{one[0]} | {other[0]}" for one, other in SIX_CUTS)
+    history.extend(EventRow(at, "partition", 0, None, 1, text) for at, text in enumerate(cuts))
+    assert [(span.start, span.partition.groups) for span in history.partitions] == [(0, SPLIT)]
+    history.truncate(1)
+    assert [span.partition.cuts for span in history.partitions] == [((0, 1),)]

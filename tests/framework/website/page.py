@@ -1,0 +1,49 @@
+"""What the page asks of Python, and the run that it gets, for tests."""
+
+import json
+import shlex
+
+from emulators.visualization.description import EventRow, RequestView, Step
+from emulators.visualization.device_menu import Offer
+from emulators.visualization.packing import unpacked
+from emulators.visualization.story import Story
+from emulators.website import answer
+from emulators.website.site_page import Playing
+
+PING_PONG = "--lecture 0 --algorithm PingPong"
+
+
+def ask(**request):
+    return json.loads(answer(json.dumps(request), lambda news: None))
+
+
+def do(command):
+    return ask(kind="command", words=shlex.split(command))
+
+
+def act(outcome, step, kind, *subjects):
+    action = {"kind": kind, "subjects": subjects}
+    return ask(kind="act", handle=outcome["run"]["handle"], step=step, action=action)
+
+
+def data_of(outcome):
+    return json.loads(outcome["run"]["page"].partition('id="run">')[2].partition("</script>")[0])
+
+
+def story(outcome):
+    return unpacked(data_of(outcome)["story"], [Story, Step, EventRow])
+
+
+def playing(outcome):
+    return unpacked(data_of(outcome)["playing"], [Playing, Offer, RequestView])
+
+
+def lines_of(why):
+    """Return the code that an answer shows, as one text."""
+    return "\n".join(line["code"] for line in why["lines"])
+
+
+def said(outcome):
+    """Return the tone of a verdict, and its text with its hint."""
+    verdict = outcome["verdict"]
+    return verdict["tone"], f"{verdict['text']} | {verdict['hint']}"
