@@ -37,9 +37,7 @@ def _symlink_to(path, *arguments, real=Path.symlink_to, **named):
     except OSError as error:
         if error.winerror != _NO_PRIVILEGE:
             raise
-        pytest.skip(
-            "Windows lets only administrators and developers make symbolic links"
-        )
+        pytest.skip("Windows lets only administrators and developers make symbolic links")
     if not os.path.lexists(path):
         pytest.skip("Wine makes no symbolic links")
 

@@ -593,13 +593,14 @@ MOVED = {
     "explore.answer": "runs.replay_hint",
     "explore.counterexample.shrink": "explore.counterexample.delta_debugging",
     "explore.explorer": "explore.run_search",
+    "explore.search.strategies": "simulation.memory",
     "export.formats": "export.html_page export.notebook_cell export.repeated_run "
     "export.text_formats",
     "export.run_data": "visualization.sentences properties.describe_violations export.event_table "
     "runs.verdict",
     "grading.batch.isolated_process": "grading.batch.supervision",
     "grading.batch.submitted_files": "grading.downloads.paths",
-    "grading.graded_run": "grading.resource_limits",
+    "grading.graded_run": "grading.resource_limits runs.recorded_violation",
     "grading.grader": "grading.error_verdicts",
     "grading.parallel.case_worker": "workers.worker",
     "grading.parallel.judging": "workers.local",
@@ -607,23 +608,31 @@ MOVED = {
     "grading.verdict": "grading.outcome",
     "handout.front_pages": "course.manual",
     "handout.missing_files": "workers.worker",
+    "inspection.class_source": "inspection.source",
+    "inspection.device_classes": "inspection.source",
     "inspection.own_attributes": "inspection.attributes",
+    "processes.codec": "inspection.attributes",
     "properties.property": "properties.method_calls inspection.tolerant_readers base.cannot_tell "
     "properties.mistakes compat.envelope_readers",
+    "properties.run_watcher": "events.model",
     "properties.violation": "base.cannot_tell",
     "runs.config": "runs.program runs.run_network runs.schedule runs.run",
     "runs.run": "runs.prepared_run runs.recording_reader runs.stepping.run_in_steps",
     "runs.stepping.stepper": "runs.stepping.action_syntax runs.stepping.value_text "
     "stand_ins.output_capture",
+    "scenarios.attack": "scenarios.actions",
     "simulation.faults.cues": "scenarios.actions",
     "simulation.hints.exceptions": "simulation.hints.error_hints",
     "simulation.hints.failing_line": "inspection.attributes inspection.syntax_trees base.errors",
     "simulation.stepping_emulator": "scenarios.actions",
     "simulation.timing": "simulation.timing.interface",
+    "simulation.timing.event_timing": "kernel.time_units",
     "stand_ins": "stand_ins.from_source",
     "stand_ins.loader": "stand_ins.built_ins stand_ins.output_capture",
     "stand_ins.threads": "stand_ins.synchronization",
+    "stress.model": "runs.failure_model",
     "todo": "course.unfinished inspection.class_source inspection.fingerprints",
+    "visualization.narration.condition_text": "inspection.safe_evaluation",
     "website.messages": "checklists.results",
     "window.actions": "window.widgets.basic window.views.device_menu",
     "window.main_window": "window.run_files",
@@ -636,6 +645,7 @@ MOVED = {
     "window.views.network_view": "window.views.network_canvas",
     "window.views.strips": "window.views.caption",
     "window.widgets": "window.widgets.basic",
+    "workers.cluster": "workers.pool",
 }
 """For each module that still exists but has lost names, the modules that have them now."""
 
@@ -958,6 +968,7 @@ RENAMED = {
     "events.model": {
         "CopiedEnvelope": "DuplicateEnvelope",
         "FAULT": "INTERNAL_ERROR",
+        "FAULTS_OF_CHANNELS": "CHANNEL_FAULT_KINDS",
         "KINDS": "EVENT_KINDS",
         "copied_envelope": "duplicate_envelope",
         "is_of_framework": "is_framework_class",
@@ -1429,6 +1440,7 @@ RENAMED = {
         "attribute_of": "get_static_attribute",
         "has": "has_static_attribute",
         "has_slots": "has_slots_or_is_frozen",
+        "slots": "slots_of",
     },
     "inspection.class_source": {
         "Function": "FunctionNode",
@@ -1462,7 +1474,12 @@ RENAMED = {
     },
     "inspection.safe_evaluation": {
         "Names": "Variables",
+        "is_true": "is_true_in_frame",
         "value_of": "evaluate_in_frame",
+    },
+    "inspection.source": {
+        "source_of_file": "read_source",
+        "syntax_tree": "cached_syntax_tree",
     },
     "inspection.syntax_trees": {
         "ParsedFile.around": "ancestors",
@@ -1496,6 +1513,9 @@ RENAMED = {
     "kernel.thread_state": {
         "in_this_thread": "thread_state",
         "repeats_first_release": "is_replaying_first_release",
+    },
+    "kernel.time_units": {
+        "LATENCY": "DEFAULT_LATENCY",
     },
     "monitor.distributed_monitor": {
         "State": "SerializableState",
@@ -1827,6 +1847,9 @@ RENAMED = {
         "Reporter": "SupervisorReporter",
         "Text": "ForwardedOutput",
     },
+    "runs.failure_model": {
+        "Model": "FailureModel",
+    },
     "runs.loaded_run": {
         "LoadedRun.emulator": "build_emulator",
         "with_seed": "ensure_seed",
@@ -1842,6 +1865,9 @@ RENAMED = {
     "runs.program": {
         "check": "validate_config",
         "usual_devices": "default_device_count",
+    },
+    "runs.recorded_violation": {
+        "identity": "event_key",
     },
     "runs.recording_header": {
         "check_origin": "require_recorded_program",
@@ -1934,6 +1960,7 @@ RENAMED = {
     "scenarios.actions": {
         "ACTIONS": "ACTION_KINDS",
         "LINK": "LINK_BASE",
+        "Word": "Scalar",
         "is_plain": "is_recordable",
     },
     "scenarios.attack": {
@@ -2087,6 +2114,7 @@ RENAMED = {
     "simulation.memory": {
         "MOST_GROWTH": "MAX_MEMORY_GROWTH",
         "growth_of_memory": "track_memory_growth",
+        "memory_is_short": "is_memory_low",
     },
     "simulation.observers": {
         "Observers.failed": "handle_listener_error",
@@ -2392,6 +2420,9 @@ RENAMED = {
     },
     "workers.local": {
         "FORKS": "CAN_FORK",
+    },
+    "workers.pool": {
+        "Purpose": "ClusterErrorText",
     },
     "workers.process": {
         "WorkerProcess.hear": "receive",

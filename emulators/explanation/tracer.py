@@ -173,7 +173,7 @@ class Tracer(History, Observer):
     def _thread(self) -> Thread:
         """Return the thread that is running: a task, a device outside its tasks, or a check."""
         scheduler = thread_state.active[0]
-        owner = None if scheduler is None or self.is_closed else scheduler.owner()
+        owner = None if scheduler is None or self.is_closed else scheduler.current_owner()
         key = owner and (scheduler.current_task() or (owner, owner.device))
         thread = self._threads.get(key)
         if thread is None:

@@ -94,8 +94,8 @@ class Transition(NamedTuple):
     def fault(self) -> str:
         """The kind of fault with which the transition ends, or an empty text."""
         for step in reversed(self.steps):
-            if step.stops or step.kind != "draw":  # a constructor may draw after a restart
-                return FAULTS_AT_SEND.get(step.stops) or (
+            if step.stop_kind or step.kind != "draw":  # a constructor may draw after a restart
+                return FAULTS_AT_SEND.get(step.stop_kind) or (
                     step.kind if step.kind in FAULT_STEP_KINDS else ""
                 )
         return ""

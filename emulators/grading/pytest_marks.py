@@ -48,8 +48,4 @@ def _applies(mark: Any, suite: ModuleType) -> bool:
 def pytest_outcomes() -> tuple[type[BaseException], ...]:
     """Return what ``pytest.skip`` and ``pytest.fail`` raise, which is no `Exception`."""
     pytest: Any = sys.modules.get("pytest")
-    return (
-        (pytest.skip.Exception, pytest.fail.Exception)
-        if hasattr(pytest, "skip")
-        else ()
-    )
+    return (pytest.skip.Exception, pytest.fail.Exception) if hasattr(pytest, "skip") else ()

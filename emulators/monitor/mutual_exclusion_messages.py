@@ -307,7 +307,7 @@ _KINDS: dict[
     HelloFrame: (1, lambda one: _longs(one.incarnation), lambda s, r: HelloFrame(s, r.long())),
     HeartbeatFrame: (
         2,
-        lambda one: _longs(one.incarnation, one.age, one.holds, one.seen),
+        lambda one: _longs(one.incarnation, one.age, one.holds, one.knows_token),
         lambda s, r: HeartbeatFrame(s, r.long(), r.long(), bool(r.long()), bool(r.long())),
     ),
     TokenCopy: (
@@ -317,7 +317,7 @@ _KINDS: dict[
     ),
     CopyAck: (
         4,
-        lambda one: _longs(one.number, one.taken),
+        lambda one: _longs(one.number, one.received_token_age),
         lambda s, r: CopyAck(s, r.long(), r.long()),
     ),
     CopyRequest: (5, lambda one: b"", lambda s, r: CopyRequest(s)),

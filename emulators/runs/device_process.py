@@ -71,7 +71,7 @@ class DeviceProcess:
     def run(self) -> None:
         """Carry out the supervisor's `Job`: connect the device, run it, and report its end."""
         job = self._received(pipes.DeviceJob)
-        self._folder, self._index = job.folder, job.index
+        self._folder, self._index = job.socket_folder, job.index
         threading.Thread(target=self._listen, name="orders", daemon=True).start()
         self._redirect(job)
         watchdog.on_unresponsive = self._give_up
@@ -91,8 +91,8 @@ class DeviceProcess:
         self._reports.write(pipes.BuiltReport(float(lingers(device)) if serves(device) else None))
         begin = self._wait_for_order(pipes.BeginOrder)
         if begin is not None:
-            if job.began is None:
-                timing.scheduler.start_time = begin.began
+            if job.start_time is None:
+                timing.scheduler.start_time = begin.start_time
             timing.wait_for_others(_PATIENCE)
             self._reports.write(pipes.RendezvousReport())
             timing.simulation.run()

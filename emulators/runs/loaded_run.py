@@ -142,7 +142,7 @@ def _judges(
     report_method_calls(loader.modules(), judges)
     known = []
     if config.real_run is not None:  # each device has modules of its own
-        kind.prepare(lambda modules: report_method_calls(modules, judges))
+        kind.set_prepare_hook(lambda modules: report_method_calls(modules, judges))
         known = loader.modules()
     guards = [
         PropertyGuard(judge, known, patience=DEFAULT_CHECK_TIMEOUT if is_unasked else None)

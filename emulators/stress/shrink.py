@@ -384,7 +384,7 @@ def _causal_past(moves: list[Move]) -> Iterator[list[Move]]:
     for move in reversed(moves[1:]):
         if move.device in devices or move.number in senders or move.shows_violation:
             devices.add(move.device)
-            senders.add(move.message and move.message.move)
+            senders.add(move.message and move.message.sending_move)
             kept.append(move)
     yield [moves[0], *reversed(kept)]
 
@@ -409,7 +409,7 @@ def _without_idle(moves: list[Move], may_go: Callable[[Move], bool]) -> Iterator
         for move in reversed(moves):
             is_idle = may_go(move) and device in (None, move.device) and not move.shows_violation
             if not is_idle or move.number in senders:
-                senders.add(move.message and move.message.move)
+                senders.add(move.message and move.message.sending_move)
                 kept.append(move)
         if len(kept) < len(moves):
             yield kept[::-1]

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.framework.commands import ROOT, command, process, refusal, words_of
-from tests.framework.page.told_runs import story_in
+from tests.framework.export.told_runs import story_in
 
 COURSE = Path(__file__).with_name("own_course")
 LARGEST = ("--lecture", 42, "--algorithm", "Largest")

@@ -18,8 +18,8 @@ def test_the_package_imports_nothing_but_its_hooks():
     code = "import sys, emulators; print([n for n in sys.modules if n.startswith('emulators.')])"
     root = Path(__file__).resolve().parents[2]
     found = subprocess.check_output([sys.executable, "-c", code], cwd=root, text=True)
-    hooks = ["compat", "base", "base.former_names", "compat.import_hook"]
-    hooks += ["simulation", "simulation.notebook_hook", "bootstrap", "bootstrap.version"]
+    hooks = ["bootstrap", "bootstrap.version", "compat", "base", "base.former_names"]
+    hooks += ["compat.import_hook", "simulation", "simulation.notebook_hook"]
     assert found.strip() == str([f"emulators.{name}" for name in hooks])
 
 

@@ -144,7 +144,7 @@ def test_the_engine_names_no_lecture():
 @pytest.mark.parametrize(
     "reading",
     [
-        r"ast\.parse\(|symtable\.symtable\(|decode_source|linecache\.(getlines|checkcache)",
+        r"ast\.parse\(|symtable\.symtable\(|decode_source\b|linecache\.(getlines|checkcache)",
         r"[\"']__slots__[\"'](?!:)|\.__slots__|getattr_static",
     ],
     ids=["source", "slots"],

@@ -26,7 +26,7 @@ def other_value(option):
     words = re.findall(r"\w+", option.help)
     for text in [True] if option.is_switch else [*_TEXTS, *words]:
         with contextlib.suppress(UsageError):
-            if not option.is_default(value := option.checked(text)):
+            if not option.is_default(value := option.parse(text)):
                 return value
     pytest.fail(f"no value is known for {option.flag}")
 
@@ -44,7 +44,7 @@ def test_it_is_in_the_help_of_the_commands_that_take_it(option):
 
 def test_a_command_that_it_is_not_for_refuses_it(option):
     for name in {"explore", "stress"}.intersection(option.not_for):
-        assert option.flag in refusal(name, *PING, *option.words(other_value(option)))
+        assert option.flag in refusal(name, *PING, *option.to_arguments(other_value(option)))
 
 
 def test_a_recording_keeps_it(option, tmp_path):
@@ -54,14 +54,14 @@ def test_a_recording_keeps_it(option, tmp_path):
 
 
 def test_a_sweep_varies_it(option):
-    flags = option.words(other_value(option))
+    flags = option.to_arguments(other_value(option))
     swept = in_one_process("sweep", *PING, "--type", "async", "--seeds", 1, *flags, "--json")
     assert option.flag.removeprefix("--") in json.loads(swept.out)["rows"][0]["options"]
 
 
 def test_a_captioned_run_can_have_it(option, tmp_path):
     value = other_value(option)
-    watched = WatchFile("PingPong", 3, "async", 1, tuple(option.words(value)))
+    watched = WatchFile("PingPong", 3, "async", 1, tuple(option.to_arguments(value)))
     assert getattr(config_of_watched(BUILTIN_COURSE[0], watched, tmp_path), option.name) == value
 
 
@@ -70,7 +70,9 @@ def test_a_request_is_made_again_from_its_words_and_from_its_json():
     request = RunRequest(
         lecture=1, seed=-4, settings=settings, latency=(1, 2.5), crashes=["1@2", "0@3"], fifo=True
     )
-    assert request_from(parser().read(request.words()), RunRequest).given() == request.given()
+    assert (
+        request_from(parser().read(request.to_arguments()), RunRequest).given() == request.given()
+    )
     assert RunRequest(**json.loads(json.dumps(request.plain()))).given() == request.given()
 
 

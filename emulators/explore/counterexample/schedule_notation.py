@@ -109,7 +109,9 @@ def format_step(step: ScheduleStep, in_rounds: bool = False) -> str:
     task = f":{step.task}" if step.task else ""
     text = f"{mark}{step.device}{task}" if step.kind != "draw" else ""
     if position := step.message:
-        text += f"<{position.sender}" + (f".{position.before}" if position.before else "")
+        text += f"<{position.sender}" + (
+            f".{position.index_in_channel}" if position.index_in_channel else ""
+        )
     text += {"nothing": "-", "alarm": "@", **_SIGNS}.get(step.kind, "")
     if any(step.draws) or (step.draws and in_rounds):
         text += f"({','.join(map(str, step.draws))})"

@@ -230,7 +230,7 @@ class RoundBasedSystem(TransitionSystem):
             path, begun = self.construction_paths.pop(state), self._next_round(state)
             self.construction_paths[begun] = [*path, Transition(-1, steps=(_ROUND,))]
             for one, name in product(path, ("before_round", "after_round")):
-                device = self.automata[one.device].inspect(one.state).device
+                device = self.automata[one.device].inspect(one.device_state).device
                 if getattr(type(device), name, None) is not getattr(Device, name):
                     raise Unsupported(f"device {one.device} has a hook {name}")
             yield begun
@@ -277,7 +277,7 @@ class RoundBasedSystem(TransitionSystem):
             return False
         for states, local in zip(self.local_states, state, strict=False):
             turns = states.transitions(local, shared) if states.has_turn(local, False) else ()
-            if states.has_turn(local, True) or any(one.changes(local, shared) for one in turns):
+            if states.has_turn(local, True) or any(one.has_effect(local, shared) for one in turns):
                 return False
         monitors = self.monitors
         return (

@@ -240,7 +240,7 @@ def find_livelock(
         waiting = [
             device
             for device, states in enumerate(zip(*map(judge.device_states, cycle), strict=True))
-            if all(one.busy if judge.has_workers else not one.is_over for one in states)
+            if all(one.has_work if judge.has_workers else not one.has_ended for one in states)
             and not system.automata[device].is_server
         ]
         if waiting:

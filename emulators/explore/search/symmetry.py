@@ -72,7 +72,7 @@ class DevicePermutation:
         if known is None:
             table = self.system.message_table
             device, stimulus, place = table.origins[message]
-            before = self.system.automata[device].known[stimulus].outputs[: place + 1]
+            before = self.system.automata[device].step_cache[stimulus].outputs[: place + 1]
             destination = table.destinations[message]
             number = len(self._messages_to(destination, before)) - 1
             if destination in range(len(self.mapping)):

@@ -74,9 +74,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         case = judging.cases.get(collected.name, collected)
         if not judging.is_asked_for(case):
             is_named = bool(judging.submission.names)
-            pytest.skip(
-                "--algorithm asks for another one" if is_named else "given, and unchanged"
-            )
+            pytest.skip("--algorithm asks for another one" if is_named else "given, and unchanged")
         verdict = judging.verdict(case)
         grade["outcome"], grade["happened"] = str(verdict.outcome), verdict.happened
         grade["only_rule"] = verdict.only_rule

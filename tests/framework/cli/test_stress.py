@@ -163,7 +163,7 @@ def test_json_has_the_steps_of_a_find():
 @pytest.mark.slow
 def test_the_faults_that_a_chain_lacks_are_listed(monkeypatch):
     monkeypatch.setattr(
-        "emulators.stress.counterexamples.StressCounterexample.trace",
+        "emulators.stress.counterexamples.StressCounterexample.explain_failure",
         lambda find: Why(steps=(WhyStep("x"),)),
     )
     told = stress("Ballot --faults delay,restart --runs 500").out
@@ -172,7 +172,7 @@ def test_the_faults_that_a_chain_lacks_are_listed(monkeypatch):
 
 def test_the_long_story_of_a_run_that_cannot_be_traced_is_folded(monkeypatch):
     monkeypatch.setattr(
-        "emulators.stress.counterexamples.StressCounterexample.trace",
+        "emulators.stress.counterexamples.StressCounterexample.explain_failure",
         lambda find: Why(problem="no"),
     )
     folded, whole = (stress("Late --runs 1", *more).out for more in ([], ["--show-all"]))

@@ -168,5 +168,5 @@ def test_a_recording_cut_anywhere_has_the_events_before_the_cut(tmp_path):
     content = recorded_run()[0].rstrip(b"\n")
     for length in range(content.index(b"\n") + 1, len(content), 7):
         recorded, [*events, end] = read(tmp_path / "run", content[:length])
-        assert recorded.is_cut
+        assert recorded.is_truncated
         assert content[:length].count(b"\n") - 1 <= len(events) == end.s[1]

@@ -25,7 +25,7 @@ def sender(self):
 
 def test_a_run_is_counted_in_all_per_device_and_per_type():
     counted = run(SyncEmulator, sender, 3).simulation.statistics
-    lines = list(counted.lines())
+    lines = list(counted.format_lines())
     assert counted.as_dict()["virtual_seconds"] == 0.2
     assert counted.elapsed > 0
     assert any(f"took {counted.elapsed:.3f} s" in line for line in lines)

@@ -16,7 +16,7 @@ def test_a_mistake_is_found_within_the_budget(one, tmp_path):
     answer = one.answer(one.write(tmp_path))
     assert answer.verdict == VIOLATED
     if one.best is not None:
-        assert answer.counterexample.events <= one.best + 1
+        assert answer.counterexample.message_event_count <= one.best + 1
 
 
 @pytest.mark.parametrize("lecture", [4, 5, 6])

@@ -52,7 +52,7 @@ def test_a_vote_that_is_announced_before_it_is_stored_is_found(strategy, tmp_pat
     events = [line.text for line in example.lines]
     crash = events.index("device 0 crashes")
     assert events[crash - 1].startswith("device 0 sends")
-    assert (events[crash + 1], example.events) == ("device 0 restarts", 8)
+    assert (events[crash + 1], example.message_event_count) == ("device 0 restarts", 8)
 
 
 def test_random_runs_find_it_where_no_search_is_possible(tmp_path):

@@ -205,7 +205,9 @@ def test_a_fault_of_ours_is_neither_the_submissions_nor_the_suites(tmp_path, mon
         """Nothing is ever known."""
         submission.runs(seeds=1).satisfy()
 
-    monkeypatch.setattr("emulators.runs.config.RunConfig.options", partial({}.pop, "nothing"))
+    monkeypatch.setattr(
+        "emulators.runs.config.RunConfig.emulator_options", partial({}.pop, "nothing")
+    )
     (verdict,) = verdicts(handed_in(tmp_path), cases_of(test_it))
     assert verdict.outcome is Outcome.FRAMEWORK_ERROR
     assert "please report it" in verdict.hint

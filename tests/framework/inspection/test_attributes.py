@@ -23,10 +23,10 @@ from emulators.inspection.attributes import (
     variables_of,
 )
 from emulators.inspection.own_attributes import OwnAttributes
+from emulators.inspection.tolerant_readers import parts
 from emulators.Medium import Medium
 from emulators.processes.codec import ClassRegistry, Codec, NotSerializable
 from emulators.properties.property import frozen
-from emulators.properties.readers import parts
 from emulators.properties.snapshots.plain_snapshot import SnapshotCache
 from emulators.properties.snapshots.value_snapshot import ValueSnapshot
 from emulators.runs.stepping.condition_expressions import read_attribute

@@ -108,7 +108,7 @@ def test_waiting_ends_when_it_is_told_to_or_its_time_is_over(pair):
 
 def test_a_frame_over_the_limit_or_to_nobody_is_dropped_and_counted(pair, monkeypatch):
     for module in (sockets, zeromq):
-        monkeypatch.setattr(module, "MOST_BYTES", 100)
+        monkeypatch.setattr(module, "MAX_FRAME_BYTES", 100)
     assert not pair[0].send(1, b"x" * 101)
     assert not pair[0].send(7, b"hello")
     assert pair[0].dropped == {

@@ -78,7 +78,7 @@ class Stuck(Polite):
 def test_a_run_is_judged_by_its_events_and_its_end(emulator, name, kind, told, events):
     one = asked(name)
     ran = run(emulator, kind, 3, properties=[one], limits=Limits(rounds=100, time=10.0))
-    ran.simulation.judge()
+    ran.simulation.run_final_checks()
     violation = one.violation
     assert (violation is None) == (told == "")
     if violation is not None:

@@ -101,7 +101,7 @@ def test_a_restarted_client_stays_switched_off():
 
 def test_a_request_of_an_automatic_client_makes_the_run_live():
     _, walked = after(STORE, "request 4 put k v")
-    assert (walked.is_live, walked.remark) == (True, "The automatic clients are switched off")
+    assert (walked.is_live, walked.action_note) == (True, "The automatic clients are switched off")
 
 
 def test_one_that_is_refused_does_not():
@@ -183,7 +183,7 @@ def test_everything_in_a_menu_can_be_done():
 
 def test_a_device_moves_to_the_other_side():
     _, walked = after(RAFT, "partition 0 1 | 2 3 4", "move 3 to 0")
-    assert walked.emulator.fault_injector.splits == [[[0, 1, 3], [2, 4]]]
+    assert walked.emulator.fault_injector.partition_sides == [[[0, 1, 3], [2, 4]]]
 
 
 def test_undo_leaves_the_run_as_if_nothing_had_been_done():

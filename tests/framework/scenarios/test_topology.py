@@ -87,8 +87,8 @@ def test_a_file_has_a_channel_in_each_line_or_says_where_not(tmp_path, text, com
 @pytest.mark.parametrize("shape", ["line", "star", "tree", "tree:3", "grid", "geometric:1"])
 @pytest.mark.parametrize("devices", [2, 3, 7, 16])
 def test_each_device_has_a_place_of_its_own_in_a_picture(shape, devices):
-    places = connected(Network.parse({"topology": shape}), devices).graph.places
+    places = connected(Network.parse({"topology": shape}), devices).graph.layout
     assert len({(round(x, 9), round(y, 9)) for x, y in places}) == devices
     assert all(0 <= x <= 1 and 0 <= y <= 1 for x, y in places)
     ring = connected(Network.parse({"topology": "ring"}), devices)
-    assert ring.graph.places == ()  # they stand in a circle
+    assert ring.graph.layout == ()  # they stand in a circle

@@ -45,7 +45,7 @@ def test_a_message_that_the_code_of_a_liar_never_sends_is_made_up(algorithm):
 
 
 def test_the_chain_says_who_has_made_a_message_up():
-    assert "lies: it makes up Order(" in "\n".join(find_of("Obedient").trace().text())
+    assert "lies: it makes up Order(" in "\n".join(find_of("Obedient").explain_failure().text())
 
 
 def test_a_made_up_message_is_replayed(tmp_path):

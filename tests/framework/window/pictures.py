@@ -22,9 +22,7 @@ MOST_ON_AVERAGE = 2.5
 def set_font(view):
     """Use the letters of the stored pictures, or skip where they are not installed."""
     if FAMILY not in QFontDatabase.families():
-        pytest.skip(
-            f"the font {FAMILY} of the stored pictures is missing, as on Windows"
-        )
+        pytest.skip(f"the font {FAMILY} of the stored pictures is missing, as on Windows")
     font = QFont(FAMILY)
     font.setPixelSize(14)
     view.setFont(font)

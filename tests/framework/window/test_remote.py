@@ -41,7 +41,7 @@ class InThisProcess:
         self.reports = queue.Queue()
         key_listener.listen(self.reports.put)
 
-    def hear(self):
+    def receive(self):
         if self.is_busy:
             self.reports.task_done()
         self.is_busy = True

@@ -95,9 +95,9 @@ def test_an_exception_that_cannot_be_sent_is_told_in_words(forks):
 @forking
 def test_a_job_that_is_stopped_returns_what_it_has(forks):
     future = forks.submit(count_until_stopped)
-    until(lambda: forks.steps)
+    until(lambda: forks.checkpoint_count)
     forks.stop([future])
-    assert future.result() == forks.steps
+    assert future.result() == forks.checkpoint_count
 
 
 @forking

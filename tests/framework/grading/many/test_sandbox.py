@@ -22,10 +22,7 @@ from tests.framework.grading.many.attacking import RIGHT, entry, judged, outcome
 on_both_sides = pytest.mark.parametrize("wall", sorted({NONE, strongest()}))
 behind_every_wall = pytest.mark.parametrize(
     "wall",
-    [
-        pytest.param(one, marks=[] if one == strongest() else pytest.mark.slow)
-        for one in walls()
-    ],
+    [pytest.param(one, marks=[] if one == strongest() else pytest.mark.slow) for one in walls()],
 )
 SOON = {"patience": 0.15}
 """How patient the watchdog is with what hangs anyway."""
