@@ -7,7 +7,8 @@ from functools import cache
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import Failure, NotInitialised, location_of_function, make_warning
+from emulators.base.errors import Failure, NotInitialised, make_warning
+from emulators.base.source_locations import location_of_function
 from emulators.base.usage_error import closest_match
 from emulators.inspection.legacy_syntax import CallableFlag, CallableInt, class_uses_calls
 from emulators.Medium import Medium, callable_medium

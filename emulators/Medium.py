@@ -6,7 +6,8 @@ from collections.abc import Callable, Collection
 from typing import Any
 
 from emulators.base.blame import calls_program
-from emulators.base.errors import StudentError, describe_type
+from emulators.base.errors import StudentError
+from emulators.base.phrases import describe_type
 from emulators.EmulatorStub import EmulatorStub
 from emulators.inspection.legacy_syntax import CallableList
 from emulators.kernel.drifting_clock import DriftingClock

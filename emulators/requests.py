@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from emulators.base.blame import calls_program
-from emulators.base.errors import StudentError, describe_type
+from emulators.base.errors import StudentError
+from emulators.base.phrases import describe_type
 from emulators.Device import Device
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub

@@ -13,17 +13,13 @@ from traceback import walk_tb
 from types import CodeType, FrameType
 from typing import Any, TypeVar
 
-from emulators.base.errors import (
-    Failure,
+from emulators.base.errors import Failure, StudentError, UsageError, describe, location_of_error
+from emulators.base.source_locations import (
     SourceLocation,
-    StudentError,
-    UsageError,
-    describe,
     display_path,
     is_engine_file,
     is_framework_file,
     is_library_file,
-    location_of_error,
 )
 from emulators.bootstrap.file_locations import PACKAGE_DIR
 

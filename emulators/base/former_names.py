@@ -573,6 +573,7 @@ FORMER = {
 
 MOVED = {
     "EmulatorStub": "kernel.thread_state",
+    "base.errors": "base.source_locations base.phrases",
     "cli.handlers": "cli.handlers.command_table",
     "cli.handlers.explore": "commands.explore compat.command_functions",
     "cli.handlers.grade": "cli.handlers.grade_mutants commands.grade_class "
@@ -672,19 +673,9 @@ RENAMED = {
     "base.errors": {
         "DEADLOCK": "DEADLOCK_PROBLEM",
         "Failure.whereabouts": "location_lines",
-        "IsGiven": "ProvidedCodeTest",
-        "callers": "caller_locations",
-        "calls_devices": "is_device_runner_file",
         "file_hiding_a_library": "find_file_shadowing_stdlib",
         "group_reports": "format_grouped_failures",
-        "is_students": "is_program_file",
-        "kind_of": "describe_type",
-        "legible": "replace_unprintable",
-        "location_among": "first_student_location",
         "missing_package": "explain_missing_package",
-        "nothing_given": "never_provided",
-        "shown_path": "display_path",
-        "wait": "wait_or_waits",
         "warning": "make_warning",
     },
     "base.files": {
@@ -724,6 +715,20 @@ RENAMED = {
         "is_deeper": "is_nested_deeper_than",
         "literal": "parse_literal",
         "too_large": "too_large_error",
+    },
+    "base.phrases": {
+        "kind_of": "describe_type",
+        "legible": "replace_unprintable",
+        "wait": "wait_or_waits",
+    },
+    "base.source_locations": {
+        "IsGiven": "ProvidedCodeTest",
+        "callers": "caller_locations",
+        "calls_devices": "is_device_runner_file",
+        "is_students": "is_program_file",
+        "location_among": "first_student_location",
+        "nothing_given": "never_provided",
+        "shown_path": "display_path",
     },
     "base.spreadsheet_cells": {
         "harmless": "escape_formula",

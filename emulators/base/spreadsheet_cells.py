@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from emulators.base.errors import replace_unprintable
+from emulators.base.phrases import replace_unprintable
 
 
 def escape_formula(text: str) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from emulators.base.errors import SourceLocation, is_library_file
+from emulators.base.source_locations import SourceLocation, is_library_file
 from emulators.checklists.results import CaseResult, Place
 from emulators.checklists.wording import sentence, sentences
 from emulators.grading.grader import Judging

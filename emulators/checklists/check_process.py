@@ -17,7 +17,8 @@ from importlib import import_module
 from pathlib import Path
 
 from emulators.base.blame import framework_failure
-from emulators.base.errors import SourceLocation, UsageError
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.dependencies import ensure
 from emulators.checklists.case_results import OF_COURSE
 from emulators.checklists.checklist import Checklist

@@ -6,7 +6,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.base.errors import UsageError, listed
+from emulators.base.errors import UsageError
+from emulators.base.phrases import listed
 from emulators.checklists.case_results import result_of
 from emulators.checklists.results import CaseNews, CaseResult, Verdict
 from emulators.checklists.verdicts import refusal

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from emulators.base.errors import SourceLocation, is_library_file
+from emulators.base.source_locations import SourceLocation, is_library_file
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.checklists.results import Place, Verdict
 from emulators.commands.result import CommandResult

@@ -9,7 +9,8 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TypeVar
 
-from emulators.base.errors import UsageError, replace_unprintable
+from emulators.base.errors import UsageError
+from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.commands.grade_request import ClassRequest

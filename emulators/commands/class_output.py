@@ -6,7 +6,7 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.commands.class_input import ClassInput
 from emulators.commands.grade_request import ClassRequest
 from emulators.grading.downloads.file_names import portable

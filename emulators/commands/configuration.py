@@ -8,8 +8,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import UsageError, display_path
+from emulators.base.errors import UsageError
 from emulators.base.input_limits import read_text
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import command
 from emulators.commands.example_commands import first_runs, options_that_run

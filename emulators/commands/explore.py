@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base import input_limits
-from emulators.base.errors import SourceLocation
+from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import config_for, prepare_data

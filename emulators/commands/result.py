@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.base.errors import SourceLocation
+from emulators.base.source_locations import SourceLocation
 from emulators.commands.request import Request
 from emulators.properties.property_verdict import BAD, GOOD
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 
-from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures, listed
+from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures
+from emulators.base.phrases import listed
 from emulators.events.model import Event
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import has_chain, indented, marked_lines

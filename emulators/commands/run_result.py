@@ -6,7 +6,8 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import Failure, devices, format_grouped_failures
+from emulators.base.errors import Failure, format_grouped_failures
+from emulators.base.phrases import devices
 from emulators.commands.result import CommandResult
 from emulators.course.declaration import NO_LECTURE, Score
 from emulators.events.statistics import Statistics

@@ -16,7 +16,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from emulators.base.errors import describe, is_framework_file, is_library_file
+from emulators.base.errors import describe
+from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 from emulators.course.catalog import current_course

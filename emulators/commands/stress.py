@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from emulators.base.errors import SourceLocation
+from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress

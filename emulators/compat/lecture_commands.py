@@ -16,7 +16,7 @@ from emulators.options.values import output_path
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from emulators.base.errors import SourceLocation
+    from emulators.base.source_locations import SourceLocation
     from emulators.cli.options.parser import Options
     from emulators.events.recording import Recorded
     from emulators.runs.config import RunConfig

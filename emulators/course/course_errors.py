@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 from traceback import walk_tb
 
-from emulators.base.errors import describe, display_path
+from emulators.base.errors import describe
+from emulators.base.source_locations import display_path
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, course_roots
 
 _PARTS = {SUITES_FOLDER: "suite", LECTURES_FOLDER: "declaration"}

@@ -21,7 +21,7 @@ from pathlib import Path
 from traceback import walk_stack
 from typing import Any
 
-from emulators.base.errors import is_library_file
+from emulators.base.source_locations import is_library_file
 from emulators.bootstrap.file_locations import PACKAGE_DIR
 
 FileUse = tuple[str, str]

@@ -8,7 +8,8 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import TextIO
 
-from emulators.base.errors import replace_unprintable, safe_str
+from emulators.base.errors import safe_str
+from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEnvelope, RawEvent, open_envelope
 from emulators.kernel.time_units import seconds

@@ -23,7 +23,7 @@ from matplotlib.style import context as style_context
 from matplotlib.ticker import FuncFormatter, MaxNLocator, NullLocator, PercentFormatter
 from matplotlib.transforms import ScaledTranslation
 
-from emulators.base.errors import replace_unprintable
+from emulators.base.phrases import replace_unprintable
 from emulators.experiments.findings import GrowthFinding
 from emulators.experiments.labels import shorten_labels
 from emulators.experiments.measures import MESSAGE_CLASS_PREFIX, NOT_FINITE_WARNING, measure_label

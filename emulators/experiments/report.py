@@ -6,7 +6,7 @@ import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from emulators.base.errors import replace_unprintable
+from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import closest_match
 from emulators.experiments.findings import GrowthFinding, has_size_axis, needs_fit
 from emulators.experiments.measures import (

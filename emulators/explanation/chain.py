@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from msgspec import structs
 
-from emulators.base.errors import replace_unprintable
+from emulators.base.phrases import replace_unprintable
 from emulators.explanation.answer import MOST_LINES, Why
 from emulators.explanation.answer_sentence import sentence_on
 from emulators.explanation.dependences import Graph, IsGiven, Link, may_have_effect

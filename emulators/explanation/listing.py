@@ -9,7 +9,8 @@ from collections.abc import Iterator
 
 from msgspec import structs
 
-from emulators.base.errors import display_path, replace_unprintable
+from emulators.base.phrases import replace_unprintable
+from emulators.base.source_locations import display_path
 from emulators.explanation.answer import MOST_ROWS, Why, WhyLine
 from emulators.explanation.executions import Cause, Execution
 from emulators.explanation.line_text import effect_of, values_of

@@ -8,7 +8,8 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
-from emulators.base.errors import Unresponsive, describe, is_library_file
+from emulators.base.errors import Unresponsive, describe
+from emulators.base.source_locations import is_library_file
 from emulators.explanation.answer import Why
 from emulators.explanation.tracer import Tracer
 from emulators.kernel.coroutines import Killed

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
-from emulators.base.errors import SourceLocation, is_program_file
+from emulators.base.source_locations import SourceLocation, is_program_file
 from emulators.explanation.answer import Why, WhyLine
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from emulators.base.errors import replace_unprintable
+from emulators.base.phrases import replace_unprintable
 from emulators.events.model import MESSAGE_KINDS, ForgedEnvelope, RawEnvelope
 from emulators.events.text_output import (
     DEVICE_EVENT_PHRASES,

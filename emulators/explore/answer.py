@@ -7,7 +7,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from emulators.base.errors import Failure, SourceLocation, listed
+from emulators.base.errors import Failure
+from emulators.base.phrases import listed
+from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import as_shown, has_chain, indented, lacks_faults
 from emulators.explore.counterexample.schedule_notation import StepSchedule

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from emulators.base.blame import raise_if_framework_fault
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.events.model import Observer, RawEvent
 from emulators.explore import budget
 from emulators.explore.answer import (

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
 
-from emulators.base.errors import devices
+from emulators.base.phrases import devices
 from emulators.grading.graded_run import GradedRun
 from emulators.grading.rules import Rules
 from emulators.grading.stories.situations import Situations

@@ -19,13 +19,12 @@ from types import ModuleType
 
 from emulators.base.blame import FrameworkFault
 from emulators.base.cannot_tell import CannotTell, Missing
-from emulators.base.errors import (
+from emulators.base.errors import describe, location_of_error
+from emulators.base.source_locations import (
     SourceLocation,
-    describe,
     display_path,
     is_engine_file,
     is_library_file,
-    location_of_error,
 )
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import SUITES_FOLDER, course_roots

@@ -11,7 +11,8 @@ from typing import Any
 
 from msgspec import structs
 
-from emulators.base.errors import UsageError, display_path
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import display_path
 from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import default_exercises_folder
 from emulators.events.recording import Recorded

@@ -11,7 +11,8 @@ from functools import partial
 from pathlib import Path
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.base.errors import SourceLocation, Unresponsive, location_of_error
+from emulators.base.errors import Unresponsive, location_of_error
+from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates

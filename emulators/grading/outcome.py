@@ -11,7 +11,8 @@ from enum import Enum
 from pathlib import Path
 from typing import Any
 
-from emulators.base.errors import SourceLocation, replace_unprintable
+from emulators.base.phrases import replace_unprintable
+from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 
 _MOST = 1_500

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from types import ModuleType
 from typing import Any
 
-from emulators.base.errors import UsageError, describe, display_path
+from emulators.base.errors import UsageError, describe
+from emulators.base.source_locations import display_path
 
 _LEAVING_OUT = ("skip", "skipif", "xfail")
 

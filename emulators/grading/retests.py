@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.course.harness import can_restore_harness, changed_harness_parts
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.runs import NO_FAILURE

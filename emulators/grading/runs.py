@@ -13,7 +13,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.base.errors import Failure, SourceLocation, UsageError, display_path
+from emulators.base.errors import Failure, UsageError
+from emulators.base.source_locations import SourceLocation, display_path
 from emulators.course.catalog import current_course
 from emulators.course.provided_templates import provided_template_path
 from emulators.course.unfinished import UNTOUCHED, format_with_location, unfinished_parts_with_lines

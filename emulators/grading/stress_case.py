@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from emulators.base.errors import UsageError, listed
+from emulators.base.errors import UsageError
+from emulators.base.phrases import listed
 from emulators.grading.graded_run import Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented

@@ -13,7 +13,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from emulators.base.errors import UsageError, display_path
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import closest_match, warn
 from emulators.bootstrap import course_folders
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from emulators.base.errors import SourceLocation, replace_unprintable
+from emulators.base.phrases import replace_unprintable
+from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import as_shown
 from emulators.grading.outcome import Evidence, Outcome, shown_text

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from emulators.base.errors import display_path
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.grading.defined_cases import definitions_in
 from emulators.grading.suites import cases_of, lecture_of, load_suite

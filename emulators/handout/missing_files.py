@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.base.errors import display_path
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE, LECTURES_FOLDER
 from emulators.bootstrap.progress import with_progress

@@ -11,8 +11,8 @@ from typing import Any
 
 import msgspec
 
-from emulators.base.errors import display_path
 from emulators.base.input_limits import read_toml
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.course import manual
 from emulators.course.catalog import current_course

@@ -11,7 +11,7 @@ from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 from emulators.base import input_limits
-from emulators.base.errors import display_path
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, declaration_lecture_number
 from emulators.bootstrap.file_locations import (

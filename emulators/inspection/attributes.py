@@ -14,7 +14,7 @@ from inspect import getattr_static
 from types import FunctionType, MemberDescriptorType, MethodType, ModuleType
 from typing import Any
 
-from emulators.base.errors import is_engine_file, is_framework_file, is_library_file
+from emulators.base.source_locations import is_engine_file, is_framework_file, is_library_file
 
 UNKNOWN = object()
 """Stands for a value that is missing, or that only the program's own code could compute."""

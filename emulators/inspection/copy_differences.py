@@ -14,7 +14,7 @@ from functools import partial
 from types import CodeType, FunctionType, MethodType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
-from emulators.base.errors import is_framework_file, is_library_file
+from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.inspection.attributes import attributes_of, variables_of
 from emulators.inspection.referenced_classes import closure_variables, is_user_function
 

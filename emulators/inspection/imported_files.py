@@ -9,8 +9,8 @@ from functools import lru_cache
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
-from emulators.base.errors import display_path
 from emulators.base.former_names import FORMER
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import PACKAGE_DIR
 from emulators.inspection.source import parse_source

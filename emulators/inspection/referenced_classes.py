@@ -9,7 +9,7 @@ from enum import Enum
 from functools import partial
 from types import CodeType, FunctionType, MethodType, ModuleType
 
-from emulators.base.errors import is_framework_file, is_library_file
+from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.inspection.attributes import variables_of
 
 

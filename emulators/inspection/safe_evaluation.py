@@ -16,7 +16,7 @@ from functools import lru_cache
 from types import CodeType, FrameType, FunctionType, MethodType
 from typing import Any, NamedTuple
 
-from emulators.base.errors import is_program_file
+from emulators.base.source_locations import is_program_file
 from emulators.inspection.attributes import (
     UNKNOWN,
     class_attribute,

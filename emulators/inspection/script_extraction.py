@@ -15,7 +15,7 @@ from traceback import walk_stack
 from types import FunctionType
 from typing import Any, NamedTuple
 
-from emulators.base.errors import is_framework_file, is_library_file
+from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.bootstrap.file_locations import IMPORT_PATHS_GLOBAL
 from emulators.inspection.referenced_classes import closure_variables
 from emulators.inspection.source import current_source_text, symbol_table_of, syntax_tree_or_empty

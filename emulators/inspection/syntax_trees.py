@@ -8,7 +8,7 @@ from functools import cached_property, lru_cache
 from types import CodeType, FunctionType, MethodType
 from typing import TypeVar
 
-from emulators.base.errors import is_program_file
+from emulators.base.source_locations import is_program_file
 from emulators.inspection.source import current_source_text, syntax_tree_or_empty
 
 _Node = TypeVar("_Node", bound=ast.AST)

@@ -12,7 +12,8 @@ from typing import Any
 
 import msgspec
 
-from emulators.base.errors import Failure, StudentError, location_of_function
+from emulators.base.errors import Failure, StudentError
+from emulators.base.source_locations import location_of_function
 from emulators.events.model import RawEnvelope
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Task

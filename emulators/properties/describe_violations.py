@@ -8,18 +8,16 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from types import CodeType, FrameType
 from typing import Any
 
-from emulators.base.errors import (
+from emulators.base.errors import safe_str
+from emulators.base.phrases import devices, listed, wait_or_waits
+from emulators.base.source_locations import (
     ProvidedCodeTest,
     SourceLocation,
-    devices,
     first_student_location,
     is_device_runner_file,
     is_framework_file,
     is_library_file,
-    listed,
     never_provided,
-    safe_str,
-    wait_or_waits,
 )
 from emulators.events.model import (
     MESSAGE_KINDS,

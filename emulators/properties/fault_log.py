@@ -6,7 +6,7 @@ import textwrap
 from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.base.errors import devices
+from emulators.base.phrases import devices
 from emulators.events.model import Event, Observer
 from emulators.properties.describe_violations import message_label
 

@@ -10,7 +10,8 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any, cast
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.base.errors import Unresponsive, UsageError, describe, listed
+from emulators.base.errors import Unresponsive, UsageError, describe
+from emulators.base.phrases import listed
 from emulators.events.model import (
     CALL,
     CHANGE,

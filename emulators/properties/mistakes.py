@@ -9,13 +9,8 @@ from traceback import walk_tb
 from types import CodeType
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.base.errors import (
-    Unresponsive,
-    describe,
-    display_path,
-    explain_missing_package,
-    is_engine_file,
-)
+from emulators.base.errors import Unresponsive, describe, explain_missing_package
+from emulators.base.source_locations import display_path, is_engine_file
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.Device import Device
 from emulators.events.model import is_framework_class

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
 
-from emulators.base.errors import is_framework_file
+from emulators.base.source_locations import is_framework_file
 from emulators.kernel.scheduler import Task
 from emulators.properties.snapshots.value_snapshot import snapshot_of
 

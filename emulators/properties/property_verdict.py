@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from emulators.base.errors import devices
+from emulators.base.phrases import devices
 from emulators.properties.violation import Violation
 
 HOLDS = "holds"

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from emulators.base.errors import DEADLOCK_PROBLEM, SourceLocation
+from emulators.base.errors import DEADLOCK_PROBLEM
+from emulators.base.source_locations import SourceLocation
 from emulators.events.model import Observer, RawEvent
 from emulators.simulation.simulation import Simulation
 

@@ -9,7 +9,8 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator
 from itertools import islice
 
-from emulators.base.errors import UsageError, devices
+from emulators.base.errors import UsageError
+from emulators.base.phrases import devices
 from emulators.course.declaration import NO_LECTURE, Assumptions
 from emulators.events.model import Observer, Trace, is_step_event
 from emulators.kernel.time_units import seconds, ticks

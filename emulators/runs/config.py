@@ -9,9 +9,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
-from emulators.base.errors import UsageError, display_path
+from emulators.base.errors import UsageError
 from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.positions import allow_positional_fields
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import closest_match, missing_folder_error
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture

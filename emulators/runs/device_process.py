@@ -18,7 +18,8 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 from emulators.base.blame import framework_failure
-from emulators.base.errors import Failure, SourceLocation, UsageError, location_of_frame
+from emulators.base.errors import Failure, UsageError
+from emulators.base.source_locations import SourceLocation, location_of_frame
 from emulators.course.unchanged_code import UnchangedCode
 from emulators.Device import lingers, serves
 from emulators.events.model import Observer, RawEvent

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.course.declaration import Assumptions
 from emulators.runs.config import RunConfig

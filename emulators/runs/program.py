@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
 from emulators.base.errors import (
-    SourceLocation,
     Unresponsive,
     UsageError,
     describe,
@@ -21,6 +20,7 @@ from emulators.base.errors import (
     find_file_shadowing_stdlib,
     location_of_error,
 )
+from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import closest_match
 from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES, Algorithm, Lecture

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from emulators.base.errors import replace_unprintable
+from emulators.base.phrases import replace_unprintable
 from emulators.events.header_schema import EventKey, StoredViolation
 from emulators.events.model import CALL, MESSAGE_KINDS, RawEvent
 from emulators.properties.property import Property

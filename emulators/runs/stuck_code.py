@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterator
 from threading import get_ident
 from typing import TYPE_CHECKING, ClassVar, Protocol, TextIO
 
-from emulators.base.errors import Failure, SourceLocation, Unresponsive
+from emulators.base.errors import Failure, Unresponsive
+from emulators.base.source_locations import SourceLocation
 from emulators.simulation import watchdog
 
 if TYPE_CHECKING:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.course.declaration import NO_LECTURE, Algorithm
 from emulators.events.statistics import Statistics
 from emulators.runs.config import RunConfig

@@ -10,7 +10,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import DEADLOCK_PROBLEM, UsageError, devices, listed, wait_or_waits
+from emulators.base.errors import DEADLOCK_PROBLEM, UsageError
+from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.fault_log import FaultLog, FaultSummary

@@ -7,10 +7,7 @@ from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager, nullcontext
 from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.base.errors import (
-    ProvidedCodeTest,
-    never_provided,
-)
+from emulators.base.source_locations import ProvidedCodeTest, never_provided
 from emulators.events.statistics import Statistics
 from emulators.events.text_output import ConsolePrinter
 from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax

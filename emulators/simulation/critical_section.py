@@ -6,8 +6,9 @@ from collections.abc import Callable
 from typing import Any
 
 from emulators.base.blame import OLD_RELEASE_BUG_HINT
-from emulators.base.errors import MutualExclusionViolated, listed
-from emulators.base.errors import devices as named
+from emulators.base.errors import MutualExclusionViolated
+from emulators.base.phrases import devices as named
+from emulators.base.phrases import listed
 from emulators.events.model import Envelope, Observer, RawEnvelope, RawEvent
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port, Transmit

@@ -6,15 +6,10 @@ from collections.abc import Callable, Iterator, Mapping
 from types import FrameType
 from typing import Any
 
-from emulators.base.errors import (
-    DEADLOCK_PROBLEM,
-    Failure,
-    SourceLocation,
-    is_framework_file,
-    is_library_file,
-    wait_or_waits,
-)
-from emulators.base.errors import devices as named
+from emulators.base.errors import DEADLOCK_PROBLEM, Failure
+from emulators.base.phrases import devices as named
+from emulators.base.phrases import wait_or_waits
+from emulators.base.source_locations import SourceLocation, is_framework_file, is_library_file
 from emulators.kernel.coroutines import Coroutine
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import NEVER, ticks

@@ -7,7 +7,8 @@ from contextlib import AbstractContextManager
 from typing import Any
 
 from emulators.base.blame import calls_program
-from emulators.base.errors import Failure, Unresponsive, location_of_function, make_warning
+from emulators.base.errors import Failure, Unresponsive, make_warning
+from emulators.base.source_locations import location_of_function
 from emulators.Device import Device, misspelt_methods
 from emulators.EmulatorStub import EmulatorStub
 from emulators.kernel.scheduler import Scheduler

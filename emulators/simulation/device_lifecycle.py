@@ -16,11 +16,11 @@ from emulators.base.errors import (
     StudentError,
     Unresponsive,
     describe,
-    describe_type,
     location_of_error,
-    location_of_function,
     make_warning,
 )
+from emulators.base.phrases import describe_type
+from emulators.base.source_locations import location_of_function
 from emulators.Device import Device
 from emulators.events.copies import deep_copy
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle

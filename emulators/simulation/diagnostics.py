@@ -9,15 +9,17 @@ from emulators.base.blame import framework_failure, is_framework_fault
 from emulators.base.errors import (
     Failure,
     PollingError,
-    ProvidedCodeTest,
     Refusal,
-    SourceLocation,
     describe,
-    display_path,
     location_of_error,
+    safe_str,
+)
+from emulators.base.source_locations import (
+    ProvidedCodeTest,
+    SourceLocation,
+    display_path,
     location_of_frame,
     location_of_function,
-    safe_str,
 )
 from emulators.Device import explain_missing_init
 from emulators.events.model import INTERNAL_ERROR, open_envelope

@@ -13,7 +13,8 @@ from inspect import iscoroutinefunction, isgeneratorfunction
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.blame import calls_program
-from emulators.base.errors import StudentError, describe_type
+from emulators.base.errors import StudentError
+from emulators.base.phrases import describe_type
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.events.copies import copy_fields, copy_message_fields

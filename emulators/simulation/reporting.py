@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from emulators.base.errors import (
-    Failure,
+from emulators.base.errors import Failure
+from emulators.base.source_locations import (
     ProvidedCodeTest,
     SourceLocation,
     location_of_frames,

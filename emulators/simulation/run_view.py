@@ -6,7 +6,8 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Protocol
 
 if TYPE_CHECKING:
-    from emulators.base.errors import Failure, SourceLocation
+    from emulators.base.errors import Failure
+    from emulators.base.source_locations import SourceLocation
     from emulators.events.model import Envelope
     from emulators.kernel.drifting_clock import DriftingClock
     from emulators.scenarios.byzantine import Liar

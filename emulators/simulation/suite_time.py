@@ -18,7 +18,12 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple, TypeVar
 
 from emulators.base.blame import is_caller_of_program
-from emulators.base.errors import SourceLocation, is_engine_file, is_framework_file, is_program_file
+from emulators.base.source_locations import (
+    SourceLocation,
+    is_engine_file,
+    is_framework_file,
+    is_program_file,
+)
 from emulators.bootstrap.file_locations import PACKAGE_DIR, TIME_LIMIT_FACTOR
 from emulators.simulation import memory
 

@@ -19,9 +19,9 @@ from contextlib import contextmanager
 from types import CodeType, FrameType
 from typing import Protocol
 
-from emulators.base.errors import (
+from emulators.base.errors import Unresponsive
+from emulators.base.source_locations import (
     SourceLocation,
-    Unresponsive,
     is_framework_file,
     is_library_file,
     location_of_frame,

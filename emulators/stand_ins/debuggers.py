@@ -15,7 +15,7 @@ from importlib import import_module
 from types import ModuleType
 from typing import Any
 
-from emulators.base.errors import SourceLocation, location_of_frame
+from emulators.base.source_locations import SourceLocation, location_of_frame
 
 _skipped: dict[SourceLocation, None] | None = None
 

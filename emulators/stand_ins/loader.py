@@ -20,8 +20,8 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any
 
-from emulators.base.errors import is_library_file
 from emulators.base.file_cache import cached_while_files_unchanged
+from emulators.base.source_locations import is_library_file
 from emulators.bootstrap import file_locations as place
 from emulators.bootstrap.course_folders import course_roots
 from emulators.stand_ins import (

@@ -18,7 +18,7 @@ from functools import partial
 from types import FunctionType, ModuleType
 from typing import Any
 
-from emulators.base.errors import is_framework_file, is_library_file
+from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.kernel.scheduler import Scheduler, set_active_scheduler
 from emulators.stand_ins import replaced_objects

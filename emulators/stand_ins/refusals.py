@@ -8,7 +8,8 @@ import sys
 from types import ModuleType
 from typing import Any
 
-from emulators.base.errors import Refusal, is_library_file, location_of_frame
+from emulators.base.errors import Refusal
+from emulators.base.source_locations import is_library_file, location_of_frame
 from emulators.kernel.scheduler import active_scheduler
 
 REFUSED_BY_MODULE = {

@@ -8,7 +8,8 @@ from itertools import compress, groupby
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.base.errors import Unresponsive, listed, safe_str
+from emulators.base.errors import Unresponsive, safe_str
+from emulators.base.phrases import listed
 from emulators.events.model import ForgedEnvelope, Observer, RawEnvelope, RawEvent
 from emulators.events.text_output import format_device_index
 from emulators.kernel.scheduler import Resumable, Task

@@ -6,7 +6,8 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from emulators.base.errors import SourceLocation, listed
+from emulators.base.phrases import listed
+from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import has_chain, indented, lacks_faults
 from emulators.kernel.time_units import seconds

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.events.model import Observer, RawEvent
 from emulators.scenarios.fault_kinds import FAULT_KINDS
 

@@ -8,7 +8,8 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from emulators.base.errors import replace_unprintable, safe_str
+from emulators.base.errors import safe_str
+from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import closest_match
 from emulators.visualization.description import Cell, Mark
 

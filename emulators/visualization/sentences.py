@@ -9,7 +9,8 @@ from functools import lru_cache
 from string import Formatter
 from typing import Any
 
-from emulators.base.errors import Failure, listed, replace_unprintable, safe_str
+from emulators.base.errors import Failure, safe_str
+from emulators.base.phrases import listed, replace_unprintable
 from emulators.events.model import is_framework_class
 from emulators.events.text_output import BYZANTINE_LABEL, format_groups
 from emulators.visualization.description import DeviceView, EventRow, Part, Sentence

@@ -8,7 +8,8 @@ from functools import lru_cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from emulators.base.errors import UsageError, listed
+from emulators.base.errors import UsageError
+from emulators.base.phrases import listed
 from emulators.checklists.case_results import OF_COURSE
 from emulators.checklists.checklist import Checklist
 from emulators.checklists.results import CaseResult, Verdict

@@ -7,7 +7,8 @@ from collections.abc import Callable
 from io import StringIO
 from types import FrameType
 
-from emulators.base.errors import SourceLocation, Unresponsive, is_library_file, location_of_frame
+from emulators.base.errors import Unresponsive
+from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
 from emulators.bootstrap.progress import current_progress
 from emulators.checklists.results import Place, ProgressNews, Verdict
 from emulators.cli.terminal.folded_output import FoldedOutput

@@ -11,7 +11,8 @@ import sys
 from collections.abc import Callable, Sized
 from typing import NoReturn
 
-from emulators.base.errors import StudentError, location_of_frame
+from emulators.base.errors import StudentError
+from emulators.base.source_locations import location_of_frame
 
 _LACKING = (
     (

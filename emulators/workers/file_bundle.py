@@ -16,8 +16,8 @@ from itertools import islice
 from pathlib import Path
 
 from emulators.base import input_limits
-from emulators.base.errors import display_path
 from emulators.base.files import temporary_folder
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.bootstrap.version import __version__

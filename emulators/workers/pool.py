@@ -10,7 +10,7 @@ from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from functools import partial
 from typing import Any, NamedTuple, ParamSpec, TypeVar
 
-from emulators.base.errors import SourceLocation
+from emulators.base.source_locations import SourceLocation
 
 _LOOK = 0.2
 """Seconds for which `wait` waits; on Windows, so does Ctrl-C."""

@@ -16,7 +16,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import IO, Any, NamedTuple, NoReturn
 
-from emulators.base.errors import SourceLocation, describe
+from emulators.base.errors import describe
+from emulators.base.source_locations import SourceLocation
 from emulators.course.used_files import FileUse, FileUseTracker
 from emulators.processes import child_process
 from emulators.runs.signal_handlers import handle_signals, suspend_process

@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from emulators.base.errors import StudentError, Unresponsive, describe, is_framework_file
+from emulators.base.errors import StudentError, Unresponsive, describe
+from emulators.base.source_locations import is_framework_file
 from emulators.simulation.diagnostics import Diagnostics
 
 

@@ -5,13 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from emulators.base.errors import (
-    Failure,
-    SourceLocation,
-    StudentError,
-    format_grouped_failures,
-    location_of_error,
-)
+from emulators.base.errors import Failure, StudentError, format_grouped_failures, location_of_error
+from emulators.base.source_locations import SourceLocation
 from emulators.kernel.decisions import Recording
 from emulators.simulation.hints.error_hints import hint_for_error
 from tests.framework.commands import ROOT

@@ -5,7 +5,8 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.base.errors import describe, devices, listed
+    from emulators.base.errors import describe
+    from emulators.base.phrases import devices, listed
     from emulators.base.usage_error import closest_match
 else:
     __getattr__, __dir__ = lazy_exports()

@@ -7,9 +7,9 @@ import os
 from pathlib import Path
 from string import Template
 
-from emulators.base.errors import display_path
 from emulators.base.files import write_atomically
 from emulators.base.input_limits import MAX_LECTURE_NUMBER, MAX_TITLE_LENGTH, check_limit
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE, declarations_in
 from emulators.bootstrap.file_locations import (

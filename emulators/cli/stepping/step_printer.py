@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from emulators.base.errors import display_path
+from emulators.base.source_locations import display_path
 from emulators.cli.stepping.step_text import (
     device_lines,
     headline,

@@ -13,7 +13,8 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.blame import raise_if_framework_fault
-from emulators.base.errors import SourceLocation, UsageError, location_of_method
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import SourceLocation, location_of_method
 from emulators.course.unchanged_code import UnchangedCode
 from emulators.events.model import CHANNEL_FAULT_KINDS, MESSAGE_KINDS, Observer, RawEvent
 from emulators.explore.answer import Counterexample, EventLine

@@ -24,7 +24,8 @@ from emulators.base.blame import (
     framework_failure,
     is_framework_fault,
 )
-from emulators.base.errors import SourceLocation, StudentError, describe
+from emulators.base.errors import StudentError, describe
+from emulators.base.source_locations import SourceLocation, location_of_frames
 from emulators.Device import Device, explain_missing_init
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.events.copies import all_immutable, copy_message_fields
@@ -659,7 +660,7 @@ class IsolatedDevice(EmulatorStub):
     def source_line(self) -> SourceLocation | None:
         """The line of the student's code at which a device stands that will not be continued."""
         coroutine = self.main_task.coroutine
-        return errors.location_of_frames(coroutine.frames()) if coroutine else None
+        return location_of_frames(coroutine.frames()) if coroutine else None
 
 
 class LazyInbox:

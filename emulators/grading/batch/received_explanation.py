@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from emulators.base.errors import replace_unprintable
+from emulators.base.phrases import replace_unprintable
 from emulators.explanation.answer import MOST_LINES, Why
 
 _MOST_TEXT = 500

@@ -8,8 +8,8 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from emulators.base.errors import SourceLocation
 from emulators.base.files import write_atomically
+from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.file_locations import command
 from emulators.explanation.answer import Why
 from emulators.grading.batch.received_explanation import received_why

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from io import FileIO
 from pathlib import Path
 
-from emulators.base.errors import replace_unprintable
+from emulators.base.phrases import replace_unprintable
 from emulators.grading.batch import suite_time_file, worker
 from emulators.grading.batch.sandbox import Limits
 from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS

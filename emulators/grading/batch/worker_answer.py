@@ -13,7 +13,7 @@ from functools import lru_cache
 from pathlib import Path, PurePath
 from typing import Any
 
-from emulators.base.errors import replace_unprintable
+from emulators.base.phrases import replace_unprintable
 from emulators.explanation.answer import Why
 from emulators.grading.batch.received_explanation import received_why
 from emulators.grading.batch.record import Record

@@ -12,7 +12,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from pathlib import PurePosixPath
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.grading.batch.submitted_files import Entry, Unreadable
 from emulators.grading.downloads.archives import Item
 from emulators.grading.downloads.companions import (

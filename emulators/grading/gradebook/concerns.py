@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.grading.batch.record import Record
 from emulators.grading.grader import Report
 from emulators.grading.grades import Concern

@@ -19,7 +19,7 @@ from dataclasses import replace
 from types import FrameType
 from typing import Any, NoReturn
 
-from emulators.base.errors import is_engine_file, is_library_file
+from emulators.base.source_locations import is_engine_file, is_library_file
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, is_installed
 from emulators.grading.grader import Judging
 from emulators.grading.outcome import Outcome

@@ -10,7 +10,8 @@ from typing import TypedDict
 
 import pytest
 
-from emulators.base.errors import SourceLocation, UsageError
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import SourceLocation
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.explanation.reporting import marked_lines
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Outcome

@@ -7,7 +7,8 @@ import zipfile
 from collections.abc import Iterable
 from pathlib import Path, PurePosixPath
 
-from emulators.base.errors import UsageError, replace_unprintable
+from emulators.base.errors import UsageError
+from emulators.base.phrases import replace_unprintable
 from emulators.grading.grades import Student, System
 from emulators.grading.sheets.suffixes import check_ending
 from emulators.grading.sheets.table import replaced

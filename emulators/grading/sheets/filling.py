@@ -9,7 +9,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.base.errors import UsageError, listed, replace_unprintable
+from emulators.base.errors import UsageError
+from emulators.base.phrases import listed, replace_unprintable
 from emulators.grading.grades import Grade, Student, System
 from emulators.grading.sheets.joining import Join, joined
 from emulators.grading.sheets.layout import Assignment, Column, Layout, Row

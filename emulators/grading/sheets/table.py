@@ -8,9 +8,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import BinaryIO, Protocol
 
-from emulators.base.errors import UsageError, replace_unprintable
+from emulators.base.errors import UsageError
 from emulators.base.files import AtomicWriter
 from emulators.base.input_limits import MB
+from emulators.base.phrases import replace_unprintable
 
 SHEET_BYTES = 16 * MB
 MOST_CELLS = 5_000_000

@@ -13,8 +13,9 @@ from itertools import chain, islice, zip_longest
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import UsageError, replace_unprintable
+from emulators.base.errors import UsageError
 from emulators.base.input_limits import check_limit, read_bytes, too_large_error
+from emulators.base.phrases import replace_unprintable
 from emulators.grading.sheets.formulas import Place, stale_formulas
 from emulators.grading.sheets.table import FORMULA_SIGNS, MOST_CELLS, SHEET_BYTES, Cells, replaced
 from emulators.grading.sheets.workbook_cells import (

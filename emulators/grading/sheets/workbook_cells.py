@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Collection, Mapping
 from xml.sax.saxutils import escape
 
-from emulators.base.errors import replace_unprintable
+from emulators.base.phrases import replace_unprintable
 from emulators.grading.sheets.table import Cells, number_text
 
 _ROW, _CELL = (

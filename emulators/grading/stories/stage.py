@@ -9,7 +9,7 @@ from itertools import islice
 from random import Random
 from typing import Any, NoReturn, TypeVar
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.Device import Device
 from emulators.events.model import Event
 from emulators.grading.stories.story_runner import STORY, StoryRunner

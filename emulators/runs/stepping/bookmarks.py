@@ -10,8 +10,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Protocol
 
-from emulators.base.errors import replace_unprintable
 from emulators.base.input_limits import MAX_CAPTION_LENGTH, check_limit
+from emulators.base.phrases import replace_unprintable
 from emulators.scenarios.actions import Action
 
 

@@ -7,7 +7,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from emulators.base.errors import UsageError, display_path
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import display_path
 from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.decisions import Seeded
 from emulators.runs.config import RunConfig, exercise_file

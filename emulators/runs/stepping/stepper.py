@@ -13,7 +13,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any
 
-from emulators.base.errors import SourceLocation, UsageError
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import SourceLocation
 from emulators.events.model import Event, Trace, is_step_event
 from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks

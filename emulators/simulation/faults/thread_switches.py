@@ -14,7 +14,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import seconds
 from emulators.simulation.observers import Observers

@@ -9,15 +9,13 @@ from itertools import islice
 from traceback import walk_stack
 from typing import Any
 
-from emulators.base.errors import (
-    Failure,
+from emulators.base.errors import Failure, make_warning, safe_str
+from emulators.base.phrases import describe_type
+from emulators.base.source_locations import (
     caller_locations,
-    describe_type,
     is_program_file,
     location_of_frame,
     location_of_function,
-    make_warning,
-    safe_str,
 )
 from emulators.events.model import Envelope
 from emulators.inspection.attributes import get_static_attribute

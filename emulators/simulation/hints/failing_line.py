@@ -11,7 +11,7 @@ from traceback import walk_tb
 from types import FrameType, MethodType
 from typing import NamedTuple, TypeVar
 
-from emulators.base.errors import is_program_file
+from emulators.base.source_locations import is_program_file
 from emulators.inspection.attributes import UNKNOWN
 from emulators.inspection.safe_evaluation import EvaluationScope
 from emulators.inspection.syntax_trees import called_name, find_nodes, parse_file

@@ -8,7 +8,8 @@ from copy import copy
 from types import NoneType
 from typing import Any
 
-from emulators.base.errors import Failure, SourceLocation, display_path, is_framework_file
+from emulators.base.errors import Failure
+from emulators.base.source_locations import SourceLocation, display_path, is_framework_file
 from emulators.inspection.syntax_trees import parse_file
 
 _CONTAINERS = (list, set, dict, deque, bytearray)

@@ -7,13 +7,8 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from functools import lru_cache, reduce
 
-from emulators.base.errors import (
-    Failure,
-    SourceLocation,
-    display_path,
-    is_framework_file,
-    make_warning,
-)
+from emulators.base.errors import Failure, make_warning
+from emulators.base.source_locations import SourceLocation, display_path, is_framework_file
 from emulators.inspection.attributes import UNKNOWN, get_static_attribute, has_static_attribute
 from emulators.inspection.source import current_source_text, syntax_tree_or_empty
 from emulators.inspection.syntax_trees import find_nodes, student_method_definitions

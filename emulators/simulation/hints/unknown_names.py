@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterable
 from types import BuiltinFunctionType, FunctionType, MethodType
 
-from emulators.base.errors import describe_type, listed
+from emulators.base.phrases import describe_type, listed
 from emulators.base.usage_error import closest_match
 from emulators.Device import Device
 from emulators.inspection.attributes import UNKNOWN, has_static_attribute

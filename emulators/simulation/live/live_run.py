@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from emulators.base.errors import devices, wait_or_waits
+from emulators.base.phrases import devices, wait_or_waits
 from emulators.kernel.time_units import NEVER, ROUND, Limits, seconds, ticks
 from emulators.simulation.simulation import Simulation
 

@@ -8,7 +8,9 @@ from traceback import walk_tb
 from types import FunctionType
 from typing import Any
 
-from emulators.base.errors import StudentError, describe, display_path, listed
+from emulators.base.errors import StudentError, describe
+from emulators.base.phrases import listed
+from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.Device import WorkerDevice
 from emulators.scenarios.workload import ClientRequest, Workload, matches_selector

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise, zip_longest
 
 from emulators.base import errors
-from emulators.base.errors import devices, listed, wait_or_waits
+from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.events.model import CALL, RawEvent
 from emulators.events.text_output import BYZANTINE_LABEL
 from emulators.properties import subjects

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.base import errors
+from emulators.base.phrases import listed
 from emulators.properties.property_verdict import (
     BAD,
     BLOCKED,
@@ -197,7 +198,7 @@ def _beyond_lights(verdict: RunVerdict, failure: Failure | None) -> list[str]:
     if verdict.tone == BAD or not verdict.judgements:
         return notes
     if unjudged:
-        return [*notes, f"this run says nothing about {errors.listed(unjudged)}"]
+        return [*notes, f"this run says nothing about {listed(unjudged)}"]
     is_blocked = any(found.tone != GOOD for found in verdict.judgements)
     return [f"all {'other ' * is_blocked}checked properties hold", *notes]
 

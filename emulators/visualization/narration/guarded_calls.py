@@ -8,7 +8,8 @@ from functools import lru_cache
 from types import FrameType
 from typing import Any, TypeVar
 
-from emulators.base.errors import Unresponsive, is_program_file
+from emulators.base.errors import Unresponsive
+from emulators.base.source_locations import is_program_file
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, active_scheduler, set_active_scheduler
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import NamedTuple
 
-from emulators.base.errors import listed
+from emulators.base.phrases import listed
 from emulators.visualization.description import (
     DeviceView,
     EventRow,

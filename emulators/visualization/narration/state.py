@@ -25,7 +25,8 @@ from typing import Any
 
 from msgspec import Struct
 
-from emulators.base.errors import replace_unprintable, safe_str
+from emulators.base.errors import safe_str
+from emulators.base.phrases import replace_unprintable
 from emulators.Device import Device
 from emulators.inspection.attributes import ENGINE_AUTHOR, LIBRARY_AUTHOR, author_of
 from emulators.inspection.own_attributes import OwnAttributes

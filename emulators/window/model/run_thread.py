@@ -18,14 +18,8 @@ from typing import Any
 
 from PyQt6.QtCore import QObject
 
-from emulators.base.errors import (
-    SourceLocation,
-    Unresponsive,
-    UsageError,
-    describe,
-    is_library_file,
-    location_of_frame,
-)
+from emulators.base.errors import Unresponsive, UsageError, describe
+from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
 from emulators.runs.run import RunConfig
 from emulators.simulation.watchdog import frame_of_thread
 from emulators.window.model.answers import answer

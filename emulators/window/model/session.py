@@ -15,7 +15,8 @@ from pathlib import Path
 from PyQt6.QtCore import QObject, QTimer, pyqtSlot
 from PyQt6.QtWidgets import QApplication, QLineEdit
 
-from emulators.base.errors import SourceLocation, UsageError
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import SourceLocation
 from emulators.runs.run import RunConfig
 from emulators.visualization.description import DeviceView, EventRow
 from emulators.visualization.history import EventIndex

@@ -7,7 +7,8 @@ from typing import Any
 
 from PyQt6.QtCore import QObject, Qt, QTimer
 
-from emulators.base.errors import SourceLocation, UsageError
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import SourceLocation
 from emulators.export.formats import FORMATS, SLIDES, check_path
 from emulators.export.run_data import data_of
 from emulators.visualization.history import EventIndex

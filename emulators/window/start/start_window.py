@@ -10,7 +10,8 @@ from PyQt6.QtCore import QByteArray, QEvent, Qt, QTimer, QUrl
 from PyQt6.QtGui import QCloseEvent, QDesktopServices, QKeyEvent, QKeySequence, QShortcut
 from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu
 
-from emulators.base.errors import UsageError, display_path
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import display_path
 from emulators.checklists.program_version import ProgramVersion
 from emulators.commands.configuration import config_for
 from emulators.commands.request import ProgramRequest

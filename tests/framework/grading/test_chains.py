@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.base.errors import SourceLocation
+from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.grading import Submission
 from emulators.grading.batch.record import Record
