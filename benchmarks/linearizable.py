@@ -13,8 +13,8 @@ import random
 import time
 
 from benchmarks.measuring import report
-from emulators.properties.linearizability.linearizable import linearize
-from emulators.properties.linearizability.sequential_objects import Operation
+from emulators.properties.linearizability.checker import linearize
+from emulators.properties.linearizability.history import Operation
 
 CLIENTS = (5, 10)
 LENGTHS = (100, 300, 1_000, 3_000, 10_000)

@@ -613,6 +613,10 @@ MOVED = {
     "inspection.device_classes": "inspection.source",
     "inspection.own_attributes": "inspection.attributes",
     "processes.codec": "inspection.attributes",
+    "properties.describe_violations": "properties.describe_events properties.event_locator",
+    "properties.guard": "properties.guarded_calls",
+    "properties.linearizability.linearizable": "properties.linearizability.checker",
+    "properties.linearizability.sequential_objects": "properties.linearizability.history",
     "properties.property": "properties.method_calls inspection.tolerant_readers base.cannot_tell "
     "properties.mistakes compat.envelope_readers",
     "properties.run_watcher": "events.model",
@@ -1688,15 +1692,17 @@ RENAMED = {
     },
     "properties.describe_violations": {
         "DEVICES": "DEVICE_LIST_PATTERN",
+        "mentioned": "devices_mentioned_in",
+        "report_lines": "format_verdicts",
+        "violation_lines": "format_violation",
+        "wait": "wait_or_waits",
+    },
+    "properties.event_locator": {
         "EventLocator.line": "format_event",
         "EventLocator.place": "location_of",
         "EventLocator.when": "format_time",
         "Seen": "EventOrigin",
         "SourceLocations": "EventLocator",
-        "mentioned": "devices_mentioned_in",
-        "report_lines": "format_verdicts",
-        "violation_lines": "format_violation",
-        "wait": "wait_or_waits",
     },
     "properties.factories": {
         "by_name": "factories_by_name",
@@ -1711,13 +1717,16 @@ RENAMED = {
         "Setbacks": "FaultLog",
     },
     "properties.guard": {
-        "Listener": "EventListener",
         "PropertyGuard.afterwards": "for_finished_run",
         "PropertyGuard.give_up": "mark_inconclusive",
         "PropertyGuard.has_judged": "has_checked_anything",
         "PropertyGuard.judgement": "verdict",
         "PropertyGuard.keep": "record_error",
         "SafeProperty": "PropertyGuard",
+        "raise_mistake": "raise_first_mistake",
+    },
+    "properties.guarded_calls": {
+        "Listener": "EventListener",
         "as_seen_by": "run_view_for",
         "ask": "call_guarded",
         "follows_devices": "watches_devices",
@@ -1725,12 +1734,16 @@ RENAMED = {
         "has_end": "overrides_end",
         "never_told": "describe_missing_events",
         "own_kinds": "handled_event_kinds",
-        "raise_mistake": "raise_first_mistake",
         "without_endless_loop": "interrupt_endless_loop",
+    },
+    "properties.linearizability.checker": {
+        "VERDICT": "SEARCH_TIMEOUT",
+    },
+    "properties.linearizability.history": {
+        "hashable": "value_key",
     },
     "properties.linearizability.linearizable": {
         "HINT": "STALE_ANSWER_HINT",
-        "VERDICT": "SEARCH_TIMEOUT",
     },
     "properties.linearizability.search": {
         "is_plain_register": "is_read_write_register",
@@ -1739,7 +1752,6 @@ RENAMED = {
     },
     "properties.linearizability.sequential_objects": {
         "Specified": "SpecificationLike",
-        "hashable": "value_key",
     },
     "properties.mistakes": {
         "RAISED": "PROPERTY_ERRORS",

@@ -13,7 +13,7 @@ from emulators.base.errors import Unresponsive
 from emulators.course.declaration import Picture
 from emulators.inspection.attributes import has_static_attribute
 from emulators.inspection.own_attributes import OwnAttributes
-from emulators.properties.guard import interrupt_endless_loop
+from emulators.properties.guarded_calls import interrupt_endless_loop
 from emulators.visualization.marks import marks_of
 from emulators.visualization.narration.guarded_calls import only_reading
 

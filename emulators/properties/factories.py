@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.events.model import CALL, CHANGE, EVENT_KINDS, QUIET
-from emulators.properties.guard import interrupt_endless_loop
+from emulators.properties.guarded_calls import interrupt_endless_loop
 from emulators.properties.linearizability.linearizable import Linearizable
 from emulators.properties.linearizability.sequential_objects import SPECIFICATIONS, is_specification
 from emulators.properties.mistakes import (

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.phrases import devices
 from emulators.events.model import Event, Observer
-from emulators.properties.describe_violations import message_label
+from emulators.properties.describe_events import message_label
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

@@ -15,7 +15,6 @@ from emulators.base.phrases import listed
 from emulators.events.model import (
     CALL,
     CHANGE,
-    EVENT_KINDS,
     MESSAGE_KINDS,
     QUIET,
     Event,
@@ -23,15 +22,26 @@ from emulators.events.model import (
     RawEvent,
     as_event,
 )
-from emulators.kernel.thread_state import thread_state
 from emulators.properties.budget import BudgetExhausted, ResourceBudget
 from emulators.properties.fault_log import FaultLog
+from emulators.properties.guarded_calls import (
+    HANDLER_NAMES,
+    EventListener,
+    call_guarded,
+    describe_missing_events,
+    handled_event_kinds,
+    handlers_by_kind,
+    interrupt_endless_loop,
+    overrides,
+    overrides_end,
+    run_view_for,
+    takes_raw_events,
+    watches_devices,
+)
 from emulators.properties.mistakes import (
-    PROPERTY_ERRORS,
     PropertyMistake,
     blame_property,
     is_user_defined,
-    mistake_at_definition,
 )
 from emulators.properties.property_interface import PropertyInterface
 from emulators.properties.property_verdict import (
@@ -47,116 +57,12 @@ from emulators.properties.property_verdict import (
 from emulators.properties.snapshots.device_copies import (
     DeviceCopies,
     make_class_translator,
-    visible_devices,
 )
-from emulators.simulation.watchdog import Watchdog
 
 if TYPE_CHECKING:  # what a run without properties does not need is imported where it is used
     from emulators.properties.dispatcher import Dispatcher, SharingInterface
     from emulators.properties.run_watcher import RunWatcher
     from emulators.simulation.simulation import Simulation
-
-
-_HANDLERS = {
-    kind: ("on_event", f"on_{kind}") if kind in EVENT_KINDS else (f"on_{kind}",)
-    for kind in (*EVENT_KINDS, CALL, CHANGE, QUIET)
-    if kind != "switch"  # it only describes the schedule, and a search has no such event
-}
-_EVENTS_ONLY = ("events_only", "raw_events")
-EventListener = Callable[[Any], object]
-
-
-def handlers_for(judge: PropertyInterface, kind: str) -> list[Callable[[RawEvent], Any]]:
-    """Return the methods of a property for a kind of event; `on_event` gets those of a trace."""
-    names = _HANDLERS.get(kind) or (f"on_{kind}",)  # a search has kinds of its own
-    return [method for name in names if (method := getattr(judge, name, None)) is not None]
-
-
-def _all_handlers(judge: PropertyInterface) -> dict[str, list[EventListener]]:
-    """Return the `handlers_for` of each kind that has some."""
-    hears_all = hasattr(judge, "on_event")
-    kinds = [kind for kind, names in _HANDLERS.items() if hears_all or hasattr(judge, names[-1])]
-    return {kind: methods for kind in kinds if (methods := handlers_for(judge, kind))}
-
-
-def takes_raw_events(judge: PropertyInterface) -> bool:
-    """Return whether a property can be told the events of a run without copies."""
-    kind = type(judge)
-    of_its_file = (base for base in kind.__mro__ if base.__module__ == kind.__module__)
-    is_declared = any(vars(base).get(name) for base in of_its_file for name in _EVENTS_ONLY)
-    return not is_user_defined(judge) or (is_declared and not judge.sealed)
-
-
-def watches_devices(judge: PropertyInterface) -> bool:
-    """Return whether a property wants to hear when a device changes, or the network is quiet."""
-    return bool(handlers_for(judge, CHANGE) or handlers_for(judge, QUIET))
-
-
-def overrides_end(judge: PropertyInterface) -> bool:
-    """Return whether a property has an `end` of its own."""
-    return _has_own(judge, "end")
-
-
-def _has_own(judge: PropertyInterface, name: str) -> bool:
-    return getattr(getattr(judge, name), "__qualname__", "") != f"PropertyInterface.{name}"
-
-
-class _RunWithCopies:
-    """A run that is over, whose `devices` are those of `Property.devices`."""
-
-    def __init__(self, run: object) -> None:
-        self._run = run
-        self.was_read = False
-
-    @property
-    def devices(self) -> list[Any]:
-        """Copies of the devices that have not crashed."""
-        return [*visible_devices().values()]
-
-    def __getattr__(self, name: str) -> Any:
-        self.was_read = True
-        return getattr(self._run, name)
-
-
-def run_view_for(judge: PropertyInterface, run: object) -> object:
-    """Return what a property gets as the run that is over."""
-    return _RunWithCopies(run) if judge.sealed else run
-
-
-def call_guarded(
-    judge: PropertyInterface,
-    method: Callable[..., Any],
-    devices: Mapping[int, Any],
-    *arguments: object,
-) -> Any:
-    """Call a method of a property, which sees `devices` and no run. Raises `PropertyMistake`."""
-    before, thread_state.active = thread_state.active, (None, None, devices)
-    try:
-        result = method(*arguments)
-    except PROPERTY_ERRORS as error:
-        found = blame_property(error, judge, method)
-        if found is error:
-            raise
-        raise found from error
-    finally:
-        thread_state.active = before
-    if result is not None and judge.sealed and (result is False or hasattr(result, "__next__")):
-        problem = "what this method returns or yields is ignored: call self.violated(reason)"
-        raise mistake_at_definition(problem, method, type(judge))
-    return result
-
-
-class _Standstill:
-    """What a watchdog watches while only a property is at work."""
-
-    def progress(self) -> int:
-        """Return the same number each time."""
-        return 0
-
-
-def interrupt_endless_loop(is_watched: bool = True) -> contextlib.AbstractContextManager[None]:
-    """Return a context manager that interrupts a property which does not return."""
-    return Watchdog(_Standstill()) if is_watched else contextlib.nullcontext()
 
 
 class _Ear:
@@ -235,7 +141,7 @@ class PropertyGuard(Observer):
         self._dispatcher: Dispatcher | None = None
         self._methods = {
             kind: methods
-            for kind, methods in _all_handlers(judge).items()
+            for kind, methods in handlers_by_kind(judge).items()
             if not (self._is_raw and judge.ignores(kind))
         }
         if QUIET in self._methods:
@@ -248,7 +154,7 @@ class PropertyGuard(Observer):
         self._listen_to([kind for kind in self._methods if kind not in self._dispatched])
         if self._watches_alone:
             follow = _Ear(self, self._follow).hear
-            for kind in _HANDLERS:
+            for kind in HANDLER_NAMES:
                 setattr(self, f"on_{kind}", follow)
 
     def _can_be_dispatched(self, kind: str) -> bool:
@@ -395,7 +301,7 @@ class PropertyGuard(Observer):
         if self._dispatcher is None:  # it is not attached to a run
             self._listen_to(self._dispatched)
         try:
-            with interrupt_endless_loop(self.checker.sealed and _has_own(self.checker, "begin")):
+            with interrupt_endless_loop(self.checker.sealed and overrides(self.checker, "begin")):
                 call_guarded(self.checker, self.checker.begin, {}, number_of_devices)
         except Exception as error:
             if self.budget is None and not isinstance(error, CannotTell):
@@ -519,26 +425,6 @@ _MOMENTS = {CHANGE: "state", QUIET: "quiet moment", "round": "round", CALL: "cal
 def _counted(kind: str, number: int) -> str:
     noun = _MOMENTS.get(kind, f"{kind} event")
     return f"{number:,} {noun}{'' if number == 1 else 's'}{' of devices' * (kind == CHANGE)}"
-
-
-def handled_event_kinds(judge: PropertyInterface) -> list[str]:
-    """Return the kinds of events for which a property has a method of its own."""
-    return [
-        kind
-        for kind, methods in _all_handlers(judge).items()
-        if any(getattr(method, "__qualname__", "") != _OF_ALL for method in methods)
-    ]
-
-
-_OF_ALL = "Property.on_round"
-
-
-def describe_missing_events(judge: PropertyInterface) -> str:
-    """Return in words that none of the events has happened that a property waits for."""
-    kinds = handled_event_kinds(judge)
-    if not kinds:
-        return "it saw no events"
-    return f"there was no {'event' if len(kinds) > 3 else ' or '.join(kinds) + ' event'}"
 
 
 class _NotedDevices(Mapping[int, Any]):

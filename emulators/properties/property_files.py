@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.properties.guard import interrupt_endless_loop
+from emulators.properties.guarded_calls import interrupt_endless_loop
 from emulators.properties.mistakes import PROPERTY_ERRORS, PropertyMistake, mistake_from_error
 from emulators.stand_ins.loader import compile_file
 

@@ -9,7 +9,7 @@ from types import ModuleType
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.events.model import RawEvent
-from emulators.properties.describe_violations import EventLocator
+from emulators.properties.event_locator import EventLocator
 from emulators.properties.factories import make_properties
 from emulators.properties.guard import PropertyGuard
 from emulators.properties.property import Property

@@ -11,7 +11,7 @@ from emulators.course.unchanged_code import UnchangedCode
 from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
-from emulators.properties.describe_violations import EventLocator
+from emulators.properties.event_locator import EventLocator
 from emulators.properties.factories import exempt_byzantine, make_properties
 from emulators.properties.guard import PropertyGuard
 from emulators.properties.method_calls import report_method_calls

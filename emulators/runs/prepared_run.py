@@ -18,7 +18,7 @@ from emulators.events.statistics import Statistics
 from emulators.events.text_output import ConsolePrinter, LogFileWriter
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
-from emulators.properties.describe_violations import EventLocator
+from emulators.properties.event_locator import EventLocator
 from emulators.properties.property import Property
 from emulators.properties.violation import Violation
 from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig

@@ -45,6 +45,7 @@ _CHECKING_PARTS = (
     *(
         "properties/dispatcher.py",
         "properties/guard.py",
+        "properties/guarded_calls.py",
         "properties/run_watcher.py",
         "explore/monitors/",
     ),

@@ -14,7 +14,7 @@ from emulators.events.model import ForgedEnvelope, Observer, RawEnvelope, RawEve
 from emulators.events.text_output import format_device_index
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.kernel.time_units import seconds
-from emulators.properties.describe_violations import describe_event, describe_message
+from emulators.properties.describe_events import describe_event, describe_message
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.scenarios.attack import Attack

@@ -13,7 +13,8 @@ from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
 from emulators.events.model import QUIET
 from emulators.kernel.decisions import DecisionSource, Seeded
 from emulators.kernel.scheduler import Resumable, Task, activate_scheduler
-from emulators.properties.guard import handlers_for, overrides_end, raise_first_mistake
+from emulators.properties.guard import raise_first_mistake
+from emulators.properties.guarded_calls import handlers_for, overrides_end
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import LoadedRun

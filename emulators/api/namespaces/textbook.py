@@ -5,12 +5,10 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.properties.linearizability.linearizable import Linearizable, explain, linearize
-    from emulators.properties.linearizability.sequential_objects import (
-        History,
-        Operation,
-        SequentialSpecification,
-    )
+    from emulators.properties.linearizability.checker import linearize
+    from emulators.properties.linearizability.history import History, Operation
+    from emulators.properties.linearizability.linearizable import Linearizable, explain
+    from emulators.properties.linearizability.sequential_objects import SequentialSpecification
     from emulators.properties.textbook.deadlock_and_termination import (
         Deadlock,
         MessageBudget,

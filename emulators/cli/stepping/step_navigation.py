@@ -19,7 +19,7 @@ from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.events.text_output import byzantine_sender_note
 from emulators.export.saved_run import left_out_of_watch, save_run
 from emulators.kernel.time_units import seconds
-from emulators.properties.describe_violations import describe_event
+from emulators.properties.describe_events import describe_event
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.breakpoints import parse_condition, parse_mark_name

@@ -29,7 +29,7 @@ from emulators.explore.monitors.property_monitors import DevicesByIndex, NoFailu
 from emulators.explore.search_options import RunChecks
 from emulators.explore.transition import BoundedDecisions, ScheduleStep
 from emulators.kernel.decisions import Recording, ReplayDiverged
-from emulators.properties.describe_violations import describe_event
+from emulators.properties.describe_events import describe_event
 from emulators.properties.guard import raise_first_mistake
 from emulators.properties.subjects import IGNORED, MESSAGE
 from emulators.properties.violation import Violation

@@ -24,7 +24,7 @@ from emulators.explore.monitors.vacuity import VacuityTracker
 from emulators.explore.transition import Abstraction, Observations
 from emulators.inspection.attributes import variables_of
 from emulators.properties import subjects
-from emulators.properties.guard import handlers_for, interrupt_endless_loop, run_view_for
+from emulators.properties.guarded_calls import handlers_for, interrupt_endless_loop, run_view_for
 from emulators.properties.mistakes import is_user_defined
 from emulators.properties.property import Property
 from emulators.properties.read_tracking import subjects_read_by

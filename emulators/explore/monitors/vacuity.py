@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.properties.guard import (
+from emulators.properties.guarded_calls import (
     call_guarded,
     describe_missing_events,
     handled_event_kinds,

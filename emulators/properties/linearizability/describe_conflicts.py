@@ -8,12 +8,11 @@ from collections.abc import Hashable, Sequence
 
 from emulators.kernel.time_units import ROUND, seconds
 from emulators.operations import Invocation
+from emulators.properties.linearizability.history import Operation, value_key
 from emulators.properties.linearizability.search import is_read_write_register
 from emulators.properties.linearizability.sequential_objects import (
-    Operation,
     Register,
     SequentialSpecification,
-    value_key,
 )
 
 _MOST_SHOWN = 30

@@ -19,11 +19,10 @@ from collections.abc import Hashable, Iterable, Sequence
 from itertools import pairwise
 from typing import Any, NamedTuple
 
+from emulators.properties.linearizability.history import Operation, value_key
 from emulators.properties.linearizability.sequential_objects import (
-    Operation,
     Register,
     SequentialSpecification,
-    value_key,
 )
 
 

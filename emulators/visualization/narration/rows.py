@@ -24,7 +24,7 @@ from emulators.events.model import (
 from emulators.events.text_output import format_refusal
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
-from emulators.properties.describe_violations import message_label
+from emulators.properties.describe_events import message_label
 from emulators.visualization.description import EventRow, Mark
 from emulators.visualization.narration.device_inspection import Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls

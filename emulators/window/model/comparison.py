@@ -7,7 +7,7 @@ import sys
 
 from emulators.base.errors import UsageError
 from emulators.events.model import is_step_event
-from emulators.properties.describe_violations import message_label
+from emulators.properties.describe_events import message_label
 from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.stepping.breakpoints import violated_property_names
 from emulators.runs.stepping.stepper import Stepper

@@ -12,10 +12,11 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.cannot_tell import CannotTell
 from emulators.Device import Device
 from emulators.operations import invoke, respond
-from emulators.properties.linearizability.linearizable import Linearizable, explain, linearize
+from emulators.properties.linearizability.checker import linearize
+from emulators.properties.linearizability.history import History
+from emulators.properties.linearizability.linearizable import Linearizable, explain
 from emulators.properties.linearizability.sequential_objects import (
     Counter,
-    History,
     Lock,
     Queue,
     Register,

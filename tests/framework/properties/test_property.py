@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.properties.guard import takes_raw_events
+from emulators.properties.guarded_calls import takes_raw_events
 from emulators.properties.property import Property
 from tests.framework.properties.histories import event, told
 
