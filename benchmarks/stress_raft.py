@@ -21,7 +21,7 @@ from emulators.runs.failure_model import FailureModel
 from emulators.stress.counterexamples import shrink_failure
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
-from emulators.stress.series import SeriesRunner
+from emulators.stress.series_runner import SeriesRunner
 
 DATA = Path(__file__).resolve().parent / "data"
 MISTAKES = read_toml(DATA / "raft_bugs.toml", "file of mistakes")

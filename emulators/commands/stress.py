@@ -31,14 +31,15 @@ from emulators.stress import report as words
 from emulators.stress import search
 from emulators.stress.counterexamples import (
     StressCounterexample,
+    record_to_file,
     shrink_failure,
     shrink_run,
-    truncate_at_repetition,
 )
 from emulators.stress.model import models_of
-from emulators.stress.narrative import RunNarrative, narrate_run, record_to_file
+from emulators.stress.narrative import RunNarrative, narrate_run
+from emulators.stress.repetition import truncate_at_repetition
 from emulators.stress.search import StressOutcome
-from emulators.stress.series import SeriesRunner
+from emulators.stress.series_runner import SeriesRunner
 
 _SHRINKING = "Shrinking the counterexample"
 _STATUSES = {words.NOT_BROKEN: 0, words.BROKEN: 1, words.UNKNOWN: 3}

@@ -21,19 +21,15 @@ from emulators.properties import subjects
 from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.stand_ins.loader import ProgramCode
-from emulators.stress.counterexamples import (
-    StressCounterexample,
-    model_of_run,
-    shrink_run,
-    truncate_config,
-)
+from emulators.stress.counterexamples import StressCounterexample, model_of_run, shrink_run
 from emulators.stress.repetition import (
-    MAX_READABLE_MESSAGES,
     REPETITION_NOTE,
     find_repetitions,
     is_same_violation,
+    truncate_config,
 )
 from emulators.stress.shrink import restrict_to_causal_past
+from emulators.stress.size import MAX_READABLE_MESSAGES
 from emulators.stress.trial import Trial
 
 _SHORT = 12

@@ -18,7 +18,8 @@ from emulators.runs.failure_model import FailureModel
 from emulators.simulation.watchdog import strict_watchdog
 from emulators.stress.counterexamples import shrink_failure
 from emulators.stress.model import resolve_check_names
-from emulators.stress.series import FoundFailure, Series, SeriesRunner, StressTally
+from emulators.stress.series import FoundFailure, Series, StressTally
+from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.shrink import Shrinker, checks_that_detect
 from emulators.stress.trial import Defect
 

@@ -22,8 +22,8 @@ from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stress.byzantine.message_catalog import MessageCatalog
+from emulators.stress.byzantine.message_tampering import ObservedValues
 from emulators.stress.device_changes import snapshot_attributes
-from emulators.stress.message_tampering import ObservedValues
 from emulators.stress.trial import Trial
 
 _MOST_MESSAGES, _MOST_IN_VAIN = 1_000, 200

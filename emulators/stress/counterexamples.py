@@ -11,23 +11,24 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import reduce
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from emulators.base.errors import DEADLOCK_PROBLEM
 from emulators.base.usage_error import UsageError
-from emulators.events.model import Trace
 from emulators.explanation.answer import Why
-from emulators.runs.config import RunConfig, program_digest
+from emulators.kernel.scheduler import Resumable
+from emulators.runs.config import RunConfig
 from emulators.runs.edge_cases import without_edge_case
 from emulators.runs.failure_model import FailureModel
-from emulators.runs.recorded_violation import serialize_violation
-from emulators.scenarios.attack import Attack
+from emulators.runs.prepared_run import prepared
 from emulators.scenarios.corners import NO_MIX
-from emulators.stand_ins.loader import ProgramCode
+from emulators.simulation.suite_time import program_time
+from emulators.stand_ins.output_capture import capture_output
 from emulators.stress.model import models_of, resolve_check_names
 from emulators.stress.moves import cue_calls_of
-from emulators.stress.repetition import MAX_READABLE_MESSAGES, find_repetitions, is_same_violation
-from emulators.stress.series import FoundFailure, Series, SeriesRunner, StressTally
+from emulators.stress.series import FoundFailure, Series, StressTally
+from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.shrink import (
     DEFAULT_SHRINK_EFFORT,
     FailingRun,
@@ -36,8 +37,8 @@ from emulators.stress.shrink import (
     checks_that_detect,
     trial_cost,
 )
-from emulators.stress.size import RunSize
-from emulators.stress.trial import NO_FAILURE_PROPERTY, Trial
+from emulators.stress.size import MAX_READABLE_MESSAGES, RunSize
+from emulators.stress.trial import MAX_CPU_SECONDS, NO_FAILURE_PROPERTY
 
 _SHORT = 25
 """Messages and faults of a run that is short enough: no other one is looked for."""
@@ -175,34 +176,6 @@ def _replayed(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:
     return again._replace(config=replace(again.config, checks=run.config.checks))
 
 
-def truncate_config(config: RunConfig, time: int) -> RunConfig:
-    """Return the configuration of the beginning of a run, up to a time."""
-    return replace(config, attack=(config.attack or Attack())._replace(end=time))
-
-
-def truncate_at_repetition(find: StressCounterexample) -> StressCounterexample:
-    """Return a long failure of progress as far as it has news; its recording keeps the verdict."""
-    config, flaw, size = find.run
-    if not flaw.violation.at_end or size.messages <= MAX_READABLE_MESSAGES or config.has_own_clocks:
-        return find
-    config, program, trace = replace(config, checks=find.checks), ProgramCode(), Trace()
-    whole = Trial(config, program, observers=[trace]).build()
-    whole.run()
-    for time, to_the_end in find_repetitions([*trace], whole.scheduler.now):
-        part = Trial(truncate_config(config, time), program).build()
-        part.run()
-        is_endless = to_the_end and bool(whole.emulator.stopped_by)
-        for early in filter(None, (guard.checker.violation for guard in part.emulator.properties)):
-            if is_same_violation(early, flaw.violation, is_endless):
-                short = replace(
-                    truncate_config(find.run.config, time),
-                    finding=serialize_violation(early, program_digest(config)),
-                )
-                run = FailingRun(short, flaw._replace(violation=early), part.size)
-                return StressCounterexample(run, find.original_size, is_truncated=True)
-    return find
-
-
 def shrink_run(
     config: RunConfig,
     effort: int = DEFAULT_SHRINK_EFFORT,
@@ -254,3 +227,17 @@ def _undecided(config: RunConfig) -> RunConfig:
     """Return a configuration without what makes it one particular run; it draws no new mix."""
     config = replace(config, attack=None, decisions=(), actions=(), steps=None, plan=None)
     return replace(config, real_run=None, mix=config.mix or (NO_MIX,))
+
+
+def record_to_file(config: RunConfig, path: Path) -> None:
+    """Write a run to a file; of one that takes too long, the beginning. Raises `UsageError`."""
+    with capture_output(), prepared(config, quiet=True, record=path) as run:
+        scheduler = run.emulator.scheduler
+        end = program_time() + 2 * MAX_CPU_SECONDS
+
+        def stop_in_time(item: Resumable | None) -> None:
+            if program_time() > end:
+                scheduler.stop("interrupted")
+
+        scheduler.after_step.append(stop_in_time)
+        run.run_and_record()

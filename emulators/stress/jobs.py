@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import replace
 
-from emulators.stress.series import Series, SeriesResult, SeriesRunner
+from emulators.stress.series import Series, SeriesResult
+from emulators.stress.series_runner import SeriesRunner
 from emulators.workers.file_bundle import BundlePaths
 from emulators.workers.worker import current_worker
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import compress, groupby
-from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.errors import Unresponsive, safe_str
@@ -16,13 +15,11 @@ from emulators.kernel.scheduler import Resumable, Task
 from emulators.kernel.time_units import seconds
 from emulators.properties.describe_events import describe_event, describe_message
 from emulators.runs.config import RunConfig
-from emulators.runs.prepared_run import prepared
 from emulators.scenarios.attack import Attack
-from emulators.simulation.suite_time import program_time
 from emulators.stand_ins.loader import ProgramCode
-from emulators.stand_ins.output_capture import capture_output
-from emulators.stress.moves import CLOCK_READ_TICKS, cue_calls_of
-from emulators.stress.trial import MAX_CPU_SECONDS, Trial
+from emulators.stress.channels import CLOCK_READ_TICKS
+from emulators.stress.moves import cue_calls_of
+from emulators.stress.trial import Trial
 from emulators.visualization.marks import marks_of
 from emulators.visualization.narration.guarded_calls import beside_run
 
@@ -91,20 +88,6 @@ def narrate_run(config: RunConfig) -> RunNarrative:
     narrator.watch(trial.emulator)
     trial.run()
     return narrator.story()
-
-
-def record_to_file(config: RunConfig, path: Path) -> None:
-    """Write a run to a file; of one that takes too long, the beginning. Raises `UsageError`."""
-    with capture_output(), prepared(config, quiet=True, record=path) as run:
-        scheduler = run.emulator.scheduler
-        end = program_time() + 2 * MAX_CPU_SECONDS
-
-        def stop_in_time(item: Resumable | None) -> None:
-            if program_time() > end:
-                scheduler.stop("interrupted")
-
-        scheduler.after_step.append(stop_in_time)
-        run.run_and_record()
 
 
 @dataclass

@@ -11,14 +11,22 @@ import re
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Hashable, Iterable, Sequence
+from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
 
-from emulators.events.model import RawEvent
+from emulators.events.model import RawEvent, Trace
 from emulators.properties.property import frozen
 from emulators.properties.subjects import IGNORED, MESSAGE, VALUE
 from emulators.properties.violation import Violation
-from emulators.runs.recorded_violation import event_key
+from emulators.runs.config import RunConfig, program_digest
+from emulators.runs.recorded_violation import event_key, serialize_violation
+from emulators.scenarios.attack import Attack
+from emulators.stand_ins.loader import ProgramCode
+from emulators.stress.counterexamples import StressCounterexample
+from emulators.stress.shrink import FailingRun
+from emulators.stress.size import MAX_READABLE_MESSAGES
+from emulators.stress.trial import Trial
 
 _OF_MESSAGES = ("send", "receive", "undeliverable")
 _OF_DEVICES = ("ask", "enter", "leave", "log")
@@ -28,8 +36,6 @@ _FEW_VALUES = 8
 _LONG, _SHOWN = 12, 3
 """Messages that are received in a long stretch, and those after which it can be seen."""
 _MOST = 4
-MAX_READABLE_MESSAGES = 40
-"""Messages of a run that a person can step through."""
 REPETITION_NOTE = ", after which it repeats itself and the violation remains"
 """What is said of a run that ends at a repetition."""
 
@@ -113,3 +119,31 @@ def _deed(event: RawEvent, counters: Collection[MessageField]) -> tuple[Hashable
         content = frozen([value for name, value in fields if (subject[4], name) not in counters])
         return kind, device, subject[2], subject[4], content, frozen(subject[3])
     return (kind, device, re.sub(r"\d+", "", str(subject))) if kind in _OF_DEVICES else ()
+
+
+def truncate_config(config: RunConfig, time: int) -> RunConfig:
+    """Return the configuration of the beginning of a run, up to a time."""
+    return replace(config, attack=(config.attack or Attack())._replace(end=time))
+
+
+def truncate_at_repetition(find: StressCounterexample) -> StressCounterexample:
+    """Return a long failure of progress as far as it has news; its recording keeps the verdict."""
+    config, flaw, size = find.run
+    if not flaw.violation.at_end or size.messages <= MAX_READABLE_MESSAGES or config.has_own_clocks:
+        return find
+    config, program, trace = replace(config, checks=find.checks), ProgramCode(), Trace()
+    whole = Trial(config, program, observers=[trace]).build()
+    whole.run()
+    for time, to_the_end in find_repetitions([*trace], whole.scheduler.now):
+        part = Trial(truncate_config(config, time), program).build()
+        part.run()
+        is_endless = to_the_end and bool(whole.emulator.stopped_by)
+        for early in filter(None, (guard.checker.violation for guard in part.emulator.properties)):
+            if is_same_violation(early, flaw.violation, is_endless):
+                short = replace(
+                    truncate_config(find.run.config, time),
+                    finding=serialize_violation(early, program_digest(config)),
+                )
+                run = FailingRun(short, flaw._replace(violation=early), part.size)
+                return StressCounterexample(run, find.original_size, is_truncated=True)
+    return find

@@ -16,10 +16,10 @@ from emulators.stress.series import (
     FoundFailure,
     Series,
     SeriesResult,
-    SeriesRunner,
     StressTally,
     split_into_series,
 )
+from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.shrink import DEFAULT_SHRINK_EFFORT
 from emulators.workers.local import ElasticPool
 from emulators.workers.pool import ClusterErrorText, Pool, WorkerLost

@@ -12,6 +12,9 @@ from emulators.scenarios.fault_kinds import FAULT_KINDS
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
+MAX_READABLE_MESSAGES = 40
+"""Messages of a run that a person can step through."""
+
 
 class RunSize(NamedTuple):
     """The `messages` that are received in a run, its `faults` by kind, and its `devices`."""

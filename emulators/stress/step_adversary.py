@@ -21,6 +21,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack, AttackStep
 from emulators.stress.calibration import Calibration
+from emulators.stress.channels import CLOCK_READ_TICKS, UNLIMITED_TIME, ChannelTracker
 from emulators.stress.device_changes import message_kind, snapshot_attributes
 from emulators.stress.episode_style import (
     NO_CUT,
@@ -29,7 +30,6 @@ from emulators.stress.episode_style import (
     draw_resumed_style,
 )
 from emulators.stress.list_comparisons import ListComparisons, ListHistory
-from emulators.stress.moves import CLOCK_READ_TICKS, UNLIMITED_TIME, ChannelTracker
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

@@ -22,6 +22,7 @@ from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.stress.byzantine.collusion import CollusionStrategy, add_byzantine_devices
 from emulators.stress.byzantine.injectors import TIMED_COLLUSION_RATE, TimedCollusionInjector
+from emulators.stress.byzantine.message_tampering import MessageTamperer
 from emulators.stress.calibration import Calibration, time_limit_of
 from emulators.stress.device_changes import (
     AttributeSnapshot,
@@ -31,7 +32,6 @@ from emulators.stress.device_changes import (
 )
 from emulators.stress.fault_throttle import ThrottleLevel
 from emulators.stress.idle_detection import IdleDetector
-from emulators.stress.message_tampering import MessageTamperer
 from emulators.stress.run_features import (
     draw_fixed_latency,
     draw_outage_factor,

@@ -25,8 +25,8 @@ from emulators.scenarios.message_parts import iter_message_parts
 from emulators.scenarios.network import Network
 from emulators.simulation.faults.message_forger import MessageForger
 from emulators.stress.byzantine.message_catalog import device_class_name, message_topic
+from emulators.stress.byzantine.message_tampering import ObservedValues, iter_keyed_parts
 from emulators.stress.calibration import Calibration
-from emulators.stress.message_tampering import ObservedValues, iter_keyed_parts
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

@@ -10,7 +10,7 @@ import pytest
 
 from emulators.explanation.answer import Why, WhyStep
 from emulators.processes import child_process
-from emulators.stress.series import SeriesRunner
+from emulators.stress.series_runner import SeriesRunner
 from tests.framework.commands import ROOT, command, refusal
 
 VARIANTS = '''

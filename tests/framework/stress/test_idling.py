@@ -9,9 +9,10 @@ from emulators.kernel.time_units import seconds
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.run import RunConfig
 from emulators.stand_ins.loader import ProgramCode
-from emulators.stress import run_features, series
+from emulators.stress import run_features, series_runner
 from emulators.stress.model import models_of
-from emulators.stress.series import Series, SeriesRunner, StressTally
+from emulators.stress.series import Series, StressTally
+from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.trial import Trial
 
 PROGRAMS = Path(__file__).with_name("heartbeat_programs.py")
@@ -20,7 +21,7 @@ LINGERS = 6
 
 @pytest.fixture(autouse=True)
 def _plain_timed_runs(monkeypatch):
-    monkeypatch.setattr(series, "_step_adversary_probability", lambda *_: 0)
+    monkeypatch.setattr(series_runner, "_step_adversary_probability", lambda *_: 0)
     monkeypatch.setattr(
         run_features,
         "_FEATURE_PROBABILITIES",

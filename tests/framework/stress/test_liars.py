@@ -11,10 +11,12 @@ from emulators.runs.config import RunConfig
 from emulators.scenarios.attack import Attack, AttackStep, Fault, ForgedMessage
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stress.byzantine.collusion import CollusionStrategy, add_byzantine_devices
+from emulators.stress.counterexamples import record_to_file
 from emulators.stress.model import models_of
-from emulators.stress.narrative import narrate_run, record_to_file
+from emulators.stress.narrative import narrate_run
 from emulators.stress.search import stress
-from emulators.stress.series import Series, SeriesRunner, StressTally
+from emulators.stress.series import Series, StressTally
+from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.trial import Trial
 from tests.framework.commands import in_one_process
 

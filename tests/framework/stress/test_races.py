@@ -7,8 +7,9 @@ import pytest
 from emulators.api.scripts import explore, run
 from emulators.course.declaration import NO_LECTURE
 from emulators.runs.config import RunConfig
+from emulators.stress.counterexamples import record_to_file
 from emulators.stress.model import models_of
-from emulators.stress.narrative import narrate_run, record_to_file
+from emulators.stress.narrative import narrate_run
 from emulators.stress.search import stress
 
 PROGRAMS = Path(__file__).with_name("threaded_programs.py")

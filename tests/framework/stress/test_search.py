@@ -13,10 +13,12 @@ from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, config_of, open_recording, prepared
 from emulators.scenarios.network import Network
 from emulators.stand_ins.loader import ProgramCode
-from emulators.stress.counterexamples import shrink_run, truncate_at_repetition
+from emulators.stress.counterexamples import shrink_run
 from emulators.stress.model import models_of
+from emulators.stress.repetition import truncate_at_repetition
 from emulators.stress.search import stress
-from emulators.stress.series import Series, SeriesRunner, StressTally
+from emulators.stress.series import Series, StressTally
+from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.trial import Trial
 
 PROGRAMS = Path(__file__).with_name("programs.py")

@@ -15,13 +15,14 @@ from emulators.runs.run import RunConfig, config_of, prepared
 from emulators.scenarios.attack import Attack
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stand_ins.loader import ProgramCode
-from emulators.stress import fault_throttle, run_features, series
-from emulators.stress.counterexamples import shrink_run
+from emulators.stress import fault_throttle, run_features, series_runner
+from emulators.stress.counterexamples import record_to_file, shrink_run
 from emulators.stress.model import models_of
-from emulators.stress.narrative import narrate_run, record_to_file
+from emulators.stress.narrative import narrate_run
 from emulators.stress.report import describe_coverage
 from emulators.stress.search import stress
-from emulators.stress.series import Series, SeriesRunner, StressTally
+from emulators.stress.series import Series, StressTally
+from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.trial import Trial
 
 PROGRAMS = Path(__file__).with_name("patient_programs.py")
@@ -34,7 +35,7 @@ def only(monkeypatch):
 
     def give(trait):
         monkeypatch.setattr(
-            series, "_step_adversary_probability", lambda *_: trait == "random walk"
+            series_runner, "_step_adversary_probability", lambda *_: trait == "random walk"
         )
         monkeypatch.setattr(
             run_features,
