@@ -18,7 +18,8 @@ from benchmarks.measuring import Candidate, in_process, rates, report
 from benchmarks.throughput import Exchanger
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.events.model import Trace
-from emulators.events.recording import Recorder, RecordingHeader
+from emulators.events.recorder import Recorder
+from emulators.events.recording import RecordingHeader
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.simulation import Simulation

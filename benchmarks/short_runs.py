@@ -24,7 +24,7 @@ from typing import NamedTuple
 
 from benchmarks.measuring import report
 from benchmarks.why import Wrong, planted
-from emulators.events.recording import Recorded
+from emulators.events.recording_reader import Recorded
 from emulators.grading.grader import judged
 from emulators.grading.submission import Submission
 from emulators.grading.suites import lectures, suite

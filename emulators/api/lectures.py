@@ -40,7 +40,8 @@ if TYPE_CHECKING:
     )
     from emulators.course.earlier_templates import EarlierTemplates
     from emulators.events.causality import happened_before
-    from emulators.events.model import Envelope, Event
+    from emulators.events.envelopes import Envelope
+    from emulators.events.model import Event
     from emulators.inspection.legacy_syntax import index_for
     from emulators.inspection.tolerant_readers import attribute, index_of, parts, required, table
     from emulators.kernel.time_units import ROUND, Limits, seconds, ticks

@@ -406,7 +406,7 @@ FORMER = {
     "picture.telling.student_calls": "visualization.narration.guarded_calls",
     "picture.tiles": "visualization.tiles",
     "processes.cluster": "workers.cluster",
-    "processes.fork": "workers.fork",
+    "processes.fork": "workers.process",
     "processes.worker_process": "workers.process",
     "program": "runs.config",
     "replay": "runs.replay",
@@ -570,6 +570,7 @@ FORMER = {
     "window.text_block": "window.widgets.text_block",
     "window.theme": "window.widgets.theme",
     "window.walk": "window.model.run_controller",
+    "workers.fork": "workers.process",
 }
 """For each module or package that no longer exists, the modules that have its contents now."""
 
@@ -592,7 +593,9 @@ MOVED = {
     "course.declaration": "scenarios.fault_kinds",
     "course.property_registry": "properties.factories",
     "events.copies": "inspection.attributes",
-    "events.model": "events.copies",
+    "events.model": "events.envelopes events.copies",
+    "events.recording": "events.recorder events.recording_reader events.canonical_json",
+    "events.text_output": "events.log_files",
     "explore.answer": "runs.replay_hint",
     "explore.counterexample.shrink": "explore.counterexample.delta_debugging",
     "explore.explorer": "explore.run_search",
@@ -628,6 +631,8 @@ MOVED = {
     "runs.stepping.stepper": "runs.stepping.action_syntax runs.stepping.value_text "
     "stand_ins.output_capture",
     "scenarios.attack": "scenarios.actions",
+    "scenarios.byzantine": "scenarios.byzantine_table",
+    "scenarios.network": "scenarios.network_options",
     "simulation.faults.cues": "scenarios.actions",
     "simulation.hints.exceptions": "simulation.hints.error_hints",
     "simulation.hints.failing_line": "inspection.attributes inspection.syntax_trees base.errors",
@@ -971,6 +976,10 @@ RENAMED = {
     "course.update.transaction": {
         "change_files": "apply_file_changes",
     },
+    "events.canonical_json": {
+        "NOT_FINITE": "NON_FINITE_NAMES",
+        "canonical": "to_canonical_json",
+    },
     "events.causality": {
         "STEPS": "CLOCKED_KINDS",
     },
@@ -978,30 +987,38 @@ RENAMED = {
         "is_frozen": "is_deeply_immutable",
         "restore": "restore_fields",
     },
+    "events.envelopes": {
+        "CopiedEnvelope": "DuplicateEnvelope",
+        "copied_envelope": "duplicate_envelope",
+        "new": "new_object",
+    },
     "events.header_schema": {
         "is_intact": "is_valid_header",
     },
+    "events.log_files": {
+        "LogFiles": "LogFileWriter",
+        "log_line": "make_log_line",
+    },
     "events.model": {
-        "CopiedEnvelope": "DuplicateEnvelope",
         "FAULT": "INTERNAL_ERROR",
         "FAULTS_OF_CHANNELS": "CHANNEL_FAULT_KINDS",
         "KINDS": "EVENT_KINDS",
-        "copied_envelope": "duplicate_envelope",
         "is_of_framework": "is_framework_class",
-        "new": "new_object",
+    },
+    "events.recorder": {
+        "why_missing": "deleted_file_error",
     },
     "events.recording": {
         "FORMAT": "RECORDING_FORMAT",
         "Header": "RecordingHeader",
         "Line": "RecordingLine",
-        "NOT_FINITE": "NON_FINITE_NAMES",
-        "Recorded.damaged": "damaged_line_error",
         "RecordingHeader.follows": "has_explicit_schedule",
         "VERSION": "RECORDING_VERSION",
-        "canonical": "to_canonical_json",
-        "first_line": "read_header_line",
         "line_of_event": "event_to_line",
-        "why_missing": "deleted_file_error",
+    },
+    "events.recording_reader": {
+        "Recorded.damaged": "damaged_line_error",
+        "first_line": "read_header_line",
     },
     "events.statistics": {
         "Statistics.faults": "fault_counts",
@@ -1011,12 +1028,10 @@ RENAMED = {
         "Console": "ConsolePrinter",
         "DEVICE_EVENTS": "DEVICE_EVENT_PHRASES",
         "LIAR": "BYZANTINE_LABEL",
-        "LogFiles": "LogFileWriter",
         "colored": "colorize",
         "colored_device": "colorize_for_device",
         "from_liar": "byzantine_sender_note",
         "groups_as_text": "format_groups",
-        "log_line": "make_log_line",
         "marked": "format_device_index",
         "wants_color": "supports_color",
     },
@@ -1994,9 +2009,11 @@ RENAMED = {
         "Step": "AttackStep",
     },
     "scenarios.byzantine": {
+        "put": "set_payload",
+    },
+    "scenarios.byzantine_table": {
         "Byzantine.liar": "create_liar",
         "Values": "FieldValues",
-        "put": "set_payload",
     },
     "scenarios.clocks": {
         "ClockRule.drawn": "draw_clock",
@@ -2443,9 +2460,6 @@ RENAMED = {
         "Luggage": "FileBundle",
         "Places": "BundlePaths",
     },
-    "workers.fork": {
-        "Fork": "ForkedProcess",
-    },
     "workers.local": {
         "FORKS": "CAN_FORK",
     },
@@ -2453,6 +2467,7 @@ RENAMED = {
         "Purpose": "ClusterErrorText",
     },
     "workers.process": {
+        "Fork": "ForkedProcess",
         "WorkerProcess.hear": "receive",
         "WorkerProcess.tell": "send",
         "write": "write_pickled",

@@ -23,10 +23,11 @@ from emulators.runs.config import RunConfig, exercise_file, program_digest
 from emulators.runs.program import default_device_count, default_network_type
 from emulators.runs.recording_header import config_of
 from emulators.runs.unsuitable_runs import describe_missing_rounds, describe_role_only
-from emulators.scenarios.network import Network, network_from_options, to_network
+from emulators.scenarios.network import Network, to_network
+from emulators.scenarios.network_options import network_from_options
 
 if TYPE_CHECKING:
-    from emulators.events.recording import Recorded
+    from emulators.events.recording_reader import Recorded
 
 
 _AS_THEY_ARE = ("lecture", "algorithm", "type", "devices", "seed", "settings")

@@ -13,7 +13,8 @@ from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.result import CommandResult
 from emulators.commands.run import RunListener, go
 from emulators.commands.run_request import RunRequest
-from emulators.events.recording import Recorded, RecordingLine
+from emulators.events.recording import RecordingLine
+from emulators.events.recording_reader import Recorded
 from emulators.kernel.decisions import draw_seed
 from emulators.properties.property_verdict import BAD, GOOD
 from emulators.runs.config import RunConfig

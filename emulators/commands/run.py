@@ -17,7 +17,8 @@ from emulators.commands.listener import Listener
 from emulators.commands.result import RecordedRun
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
-from emulators.events.text_output import ConsolePrinter, LogFileWriter
+from emulators.events.log_files import LogFileWriter
+from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.time_units import seconds
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, REAL_PROCESS_TYPES, RunConfig
@@ -35,7 +36,7 @@ from emulators.runs.stuck_code import finish_if_stuck, on_stuck_code, print_stuc
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from emulators.events.recording import Recorded
+    from emulators.events.recording_reader import Recorded
     from emulators.explanation.answer import Why
     from emulators.properties.violation import Violation
     from emulators.runs.run_in_processes import LocalDevice, RealRun

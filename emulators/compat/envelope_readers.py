@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
-from emulators.events.model import RawEnvelope, as_envelope
+from emulators.events.envelopes import RawEnvelope, as_envelope
 
 
 def is_a(envelope: RawEnvelope, *names: str) -> bool:

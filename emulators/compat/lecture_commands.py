@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
     from emulators.base.source_locations import SourceLocation
     from emulators.cli.options.parser import Options
-    from emulators.events.recording import Recorded
+    from emulators.events.recording_reader import Recorded
     from emulators.runs.config import RunConfig
 
 

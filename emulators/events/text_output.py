@@ -5,14 +5,12 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Collection
-from pathlib import Path
 from typing import TextIO
 
 from emulators.base.errors import safe_str
 from emulators.base.phrases import replace_unprintable
-from emulators.base.usage_error import UsageError
-from emulators.events.model import Observer, RawEnvelope, RawEvent, open_envelope
-from emulators.kernel.time_units import seconds
+from emulators.events.envelopes import RawEnvelope, open_envelope
+from emulators.events.model import Observer, RawEvent
 
 _COLORS = {"red": "31", "green": "32", "yellow": "33", "bold": "1", "dim": "2"}
 _OF_DEVICES = (32, 166, 29, 168, 244, 136, 30, 131)
@@ -189,58 +187,3 @@ class ConsolePrinter(Observer):
 
 def _say(device: int, text: str) -> None:
     print(f"\t{colorize_for_device(text, device, sys.stdout)}")
-
-
-class LogLine(str):
-    """Line that a device logs, with the `name` of its log file."""
-
-    __slots__ = ("name",)
-    name: str
-
-
-def make_log_line(text: str, name: str) -> str:
-    """Return a line for the log file called `name`, or the text itself without a name."""
-    if not name:
-        return text
-    line = LogLine(text)
-    line.name = name
-    return line
-
-
-class LogFileWriter(Observer):
-    """Writes the lines that devices log to files such as ``device-2.log``.
-
-    Each line begins with the round or the virtual time in seconds, and the device. Files of an
-    earlier run are replaced. When the disk is full, `write_error` says so, and nothing more is written.
-    Raises `UsageError` if the folder cannot be made.
-    """
-
-    def __init__(self, folder: Path) -> None:
-        try:
-            folder.mkdir(parents=True, exist_ok=True)
-        except OSError as error:
-            raise UsageError(f"cannot write to {folder}: {error.strerror}") from None
-        self._folder = folder
-        self._round = 0
-        self._begun: set[str] = set()
-        self.write_error = ""
-
-    def on_round(self, event: RawEvent) -> None:
-        """Store the number of the round."""
-        self._round = event[3]
-
-    def on_log(self, event: RawEvent) -> None:
-        """Append a line to its log file."""
-        _, time, device, text = event
-        name = getattr(text, "name", "") or f"device-{device}"
-        when = f"round {self._round}" if self._round else f"{seconds(time):.6f} s"
-        mode = "a" if name in self._begun else "w"
-        self._begun.add(name)
-        path = self._folder / f"{name}.log"
-        if self.write_error:
-            return
-        try:
-            with path.open(mode, encoding="utf-8", errors="backslashreplace") as file:
-                file.write(f"{when}, device {device}: {text}\n")
-        except OSError as error:
-            self.write_error = f"{error.strerror}, in {path}"

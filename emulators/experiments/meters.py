@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from emulators.events.model import Envelope, Observer, RawEvent
+from emulators.events.envelopes import Envelope
+from emulators.events.model import Observer, RawEvent
 from emulators.kernel.time_units import seconds
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.explanation.dependences import Graph
 from emulators.explanation.line_text import message_text, values_of
 from emulators.explanation.slicing_criteria import Lead

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from emulators.base.phrases import replace_unprintable
-from emulators.events.model import MESSAGE_KINDS, ForgedEnvelope, RawEnvelope
+from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
+from emulators.events.model import MESSAGE_KINDS
 from emulators.events.text_output import (
     DEVICE_EVENT_PHRASES,
     format_fault_reason,

@@ -11,7 +11,8 @@ from types import CodeType, FrameType
 from typing import Any
 
 from emulators.Device import Device
-from emulators.events.model import Observer, RawEnvelope, RawEvent, is_step_event
+from emulators.events.envelopes import RawEnvelope
+from emulators.events.model import Observer, RawEvent, is_step_event
 from emulators.explanation.executions import (
     BATCH,
     MESSAGE,

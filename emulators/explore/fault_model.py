@@ -20,7 +20,8 @@ from emulators.kernel.decisions import Seeded
 from emulators.properties.describe_violations import devices as in_words
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
-from emulators.scenarios.byzantine import ANYTHING, Byzantine
+from emulators.scenarios.byzantine import ANYTHING
+from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.faults import Partition
 from emulators.scenarios.network import (
     Network,

@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from emulators.events.recording import Recorded
+from emulators.events.recording_reader import Recorded
 from emulators.export.run_data import MOST_EVENTS, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.default_checks import with_default_checks

@@ -15,7 +15,7 @@ from emulators.base.errors import UsageError
 from emulators.base.source_locations import display_path
 from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import default_exercises_folder
-from emulators.events.recording import Recorded
+from emulators.events.recording_reader import Recorded
 from emulators.explanation.answer import Why
 from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement, Repair, graded_run

@@ -23,14 +23,9 @@ from emulators.base.files import AtomicWriter
 from emulators.base.usage_error import UsageError
 from emulators.events.causality import CLOCKED_KINDS
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
-from emulators.events.recording import (
-    RecordingHeader,
-    RecordingLine,
-    encode_lines,
-    event_to_line,
-    read_header_line,
-    write_recording,
-)
+from emulators.events.recorder import write_recording
+from emulators.events.recording import RecordingHeader, RecordingLine, encode_lines, event_to_line
+from emulators.events.recording_reader import read_header_line
 from emulators.kernel.decisions import Decision
 from emulators.kernel.time_units import seconds
 from emulators.processes.real_time_scheduler import NEVER

@@ -14,7 +14,7 @@ import msgspec
 
 from emulators.base.errors import Failure, StudentError
 from emulators.base.source_locations import location_of_function
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import seconds

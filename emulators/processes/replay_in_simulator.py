@@ -11,7 +11,8 @@ from functools import partial
 from heapq import heapify
 from typing import Any
 
-from emulators.events.model import CALL, RawEnvelope, RawEvent
+from emulators.events.envelopes import RawEnvelope
+from emulators.events.model import CALL, RawEvent
 from emulators.kernel.decisions import Decision, InterceptedDecisions, Seeded
 from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
 from emulators.MessageStub import MessageStub

@@ -18,7 +18,7 @@ from emulators.base.blame import calls_program, is_framework_fault
 from emulators.base.errors import StudentError, Unresponsive
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.events.copies import all_immutable, copy_fields, message_fields
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.inspection.attributes import has_slots_or_is_frozen
 from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
 from emulators.kernel.decisions import Seeded

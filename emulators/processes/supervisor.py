@@ -20,8 +20,8 @@ from operator import itemgetter
 from typing import Any
 
 from emulators.base.errors import Failure, UsageError
+from emulators.events.log_files import make_log_line
 from emulators.events.model import RawEvent
-from emulators.events.text_output import make_log_line
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.time_units import seconds, ticks
 from emulators.processes import child_process as pipes

@@ -7,12 +7,8 @@ from collections.abc import Collection
 from typing import Any
 
 from emulators.base.errors import safe_str
-from emulators.events.model import (
-    MESSAGE_KINDS,
-    ForgedEnvelope,
-    RawEvent,
-    open_envelope,
-)
+from emulators.events.envelopes import ForgedEnvelope, open_envelope
+from emulators.events.model import MESSAGE_KINDS, RawEvent
 from emulators.events.text_output import (
     DEVICE_EVENT_PHRASES,
     byzantine_sender_note,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 
 
 def longest_way(envelopes: Iterable[RawEnvelope], at_least: int = 0) -> int:

@@ -13,9 +13,10 @@ from typing import TYPE_CHECKING
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter
 from emulators.Device import Device
+from emulators.events.log_files import LogFileWriter
 from emulators.events.model import Trace
 from emulators.events.statistics import Statistics
-from emulators.events.text_output import ConsolePrinter, LogFileWriter
+from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
 from emulators.properties.event_locator import EventLocator
@@ -30,7 +31,8 @@ from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.events.recording import Recorded, Recorder
+    from emulators.events.recorder import Recorder
+    from emulators.events.recording_reader import Recorded
     from emulators.runs.replay import Replay
     from emulators.simulation.faults.adversary import Adversary
 
@@ -232,7 +234,7 @@ def prepared(
         stack.enter_context(activate_scheduler(scheduler))
         recorder = None
         if record is not None and recording is not None:
-            from emulators.events.recording import Recorder
+            from emulators.events.recorder import Recorder
 
             if replay is not None and record.exists() and record.samefile(replay.path):
                 raise UsageError(f"{record} cannot be both replayed and recorded to")
@@ -268,7 +270,7 @@ def _leave(scheduler: Scheduler) -> None:
 
 def open_recording_for_writing(path: Path) -> AtomicWriter:
     """Open a file for a recording. Raises `UsageError` if it contains something else."""
-    from emulators.events.recording import is_recording
+    from emulators.events.recording_reader import is_recording
 
     try:
         if path.is_file() and path.stat().st_size and not is_recording(path):

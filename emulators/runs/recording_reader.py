@@ -19,7 +19,7 @@ from emulators.runs.recording_header import config_of, find_program, require_rec
 from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.events.recording import Recorded
+    from emulators.events.recording_reader import Recorded
 
 
 def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
@@ -27,7 +27,7 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
 
     Raises `UsageError` for a damaged one; a replay finds which line is missing or wrong.
     """
-    from emulators.events.recording import Recorded
+    from emulators.events.recording_reader import Recorded
     from emulators.processes.history import recover_journal
     from emulators.runs.release_rules import detect_release_rules
 
@@ -60,7 +60,7 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
 
 def locate_recorded_program(recording: Path, usual: Path) -> Path:
     """Return where the program of a recording is, or else the `usual` place."""
-    from emulators.events.recording import Recorded
+    from emulators.events.recording_reader import Recorded
 
     with contextlib.suppress(UsageError), contextlib.closing(Recorded(recording)) as recorded:
         return find_program(recorded.header, usual)

@@ -9,7 +9,7 @@ from emulators.runs.config import RELEASE_OPTIONS
 from emulators.simulation.timing.round_timing import LONG_SLEEP
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.events.recording import Recorded
+    from emulators.events.recording_reader import Recorded
 
 COMPATIBILITY_OPTIONS = (*RELEASE_OPTIONS, "must_end")
 """Fields of a configuration that a recording may need without saying so."""

@@ -9,14 +9,10 @@ from typing import Any, NoReturn
 
 import msgspec
 
+from emulators.events.canonical_json import NON_FINITE_NAMES
 from emulators.events.model import Observer, RawEvent
-from emulators.events.recording import (
-    NON_FINITE_NAMES,
-    Recorded,
-    RecordingLine,
-    encode_lines,
-    event_to_line,
-)
+from emulators.events.recording import RecordingLine, encode_lines, event_to_line
+from emulators.events.recording_reader import Recorded
 from emulators.kernel.decisions import (
     Decision,
     DecisionSource,

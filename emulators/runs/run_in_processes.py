@@ -18,9 +18,11 @@ from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter, temporary_folder
 from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.Device import Device
-from emulators.events.recording import Recorded, deleted_file_error, write_recording
+from emulators.events.log_files import LogFileWriter
+from emulators.events.recorder import deleted_file_error, write_recording
+from emulators.events.recording_reader import Recorded
 from emulators.events.statistics import Statistics
-from emulators.events.text_output import LogFileWriter, supports_color
+from emulators.events.text_output import supports_color
 from emulators.kernel.decisions import ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import DEFAULT_LATENCY, ticks

@@ -12,7 +12,7 @@ from typing import Any
 
 from emulators.base.usage_error import UsageError
 from emulators.events.copies import all_immutable
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.decisions import DecisionSource
 from emulators.scenarios.config_table import (
     ConfigTable,

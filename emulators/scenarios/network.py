@@ -14,23 +14,19 @@ from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.bootstrap.course_folders import declaration_folders
 from emulators.kernel.decisions import DecisionSource
-from emulators.scenarios.byzantine import Byzantine
+from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.clocks import ClockRule
 from emulators.scenarios.config_table import (
     ConfigTable,
-    InvalidValue,
     config_field,
     list_of,
-    read_device,
     read_flag,
     read_probability,
     read_string,
-    read_time,
-    short_repr,
 )
 from emulators.scenarios.faults import Corruption, Crash, LinkRule, Partition, Pause
 from emulators.scenarios.latency import Latency, read_latency
-from emulators.scenarios.topology import TOPOLOGY_SHAPES, Topology, read_edge_file, read_topology
+from emulators.scenarios.topology import Topology, read_edge_file, read_topology
 
 SCENARIO_FOLDER = Path(__file__).resolve().parents[1] / "network" / "scenarios"
 """The built-in scenario files. They lie outside this package, because their path is published."""
@@ -156,6 +152,13 @@ _SWITCHED_OFF = {
 }
 
 
+def to_network(given: object) -> Network:
+    """Return the scenario with a name, in a file, or in a table. Raises `UsageError`."""
+    if isinstance(given, Mapping):
+        return Network.parse(dict(given), "network=")
+    return given if isinstance(given, Network) else Network.load(str(given))
+
+
 def _file_of(name: str) -> Path:
     """Return the path of a scenario, given as a path or as the name of a built-in one."""
     path = Path(name)
@@ -260,93 +263,3 @@ def is_fifo_channel(network: Network | None, source: int, destination: int) -> b
         if rule.fifo is not None and rule.applies_to(source, destination):
             fifo = rule.fifo
     return fifo
-
-
-# -- options of the command line
-
-
-def network_from_options(
-    network: str | Network | Mapping[str, Any] | None = None,
-    topology: str | None = None,
-    loss: float | None = None,
-    duplicate: float | None = None,
-    rounds: tuple[float, float] | None = None,
-    crashes: Sequence[str] = (),
-    cuts: Sequence[str] = (),
-) -> Network | None:
-    """Return the network that command-line options describe, or None without such options.
-
-    `rounds` is a latency in rounds. Raises `UsageError` that names the option.
-    """
-    scenario = Network() if network is None else to_network(network)
-    changes: dict[str, Any] = {"loss": loss, "duplicate": duplicate}
-    changes = {name: value for name, value in changes.items() if value is not None}
-    if topology is not None:
-        changes["topology"] = _topology_from_option(topology)
-    if rounds is not None:
-        changes["latency"] = Latency("uniform", low=rounds[0], high=rounds[1])
-    if crashes:
-        changes["crashes"] = (*scenario.crashes, *map(_crash_from_option, crashes))
-    if cuts:
-        changes["partitions"] = (*scenario.partitions, *map(_cut_from_option, cuts))
-    if not changes and network is None:
-        return None
-    return replace(scenario, **changes, explicit_keys=scenario.explicit_keys.union(changes))
-
-
-def to_network(given: object) -> Network:
-    """Return the scenario with a name, in a file, or in a table. Raises `UsageError`."""
-    if isinstance(given, Mapping):
-        return Network.parse(dict(given), "network=")
-    return given if isinstance(given, Network) else Network.load(str(given))
-
-
-def _topology_from_option(text: str) -> Topology:
-    """Return the topology that ``--topology`` names: a shape, or a file of channels."""
-    path = Path(text)
-    if path.is_file() or (path.suffix and text.partition(":")[0] not in TOPOLOGY_SHAPES):
-        return read_edge_file(path)
-    try:
-        return read_topology(text)
-    except InvalidValue as error:
-        raise UsageError(f"--topology: {short_repr(text)} is not {error}, nor a file") from None
-
-
-def _crash_from_option(text: str) -> Crash:
-    """Parse ``--crash DEVICE@WHEN[:RECOVERY]`` into a crash."""
-    who, at, when = text.partition("@")
-    moment, colon, recovery = when.partition(":")
-    try:
-        if not at:
-            raise InvalidValue("DEVICE@WHEN[:RECOVERY]")
-        device = read_device(int(who) if who.isdecimal() else who)
-        return Crash(device, _time(moment), _time(recovery) if colon else None)
-    except InvalidValue:
-        raise UsageError(
-            f"--crash: {short_repr(text)} is not DEVICE@WHEN[:RECOVERY], as in 2@5 (device 2 in "
-            "round 5, or after 5 virtual seconds), 2@0.5s, 2@5:10 (restarts 10 later)"
-        ) from None
-
-
-def _cut_from_option(text: str) -> Partition:
-    """Parse ``--cut A-B@WHEN[:HEAL]`` into a partition of two devices."""
-    who, at, when = text.partition("@")
-    one, _, other = who.partition("-")
-    moment, colon, heal = when.partition(":")
-    try:
-        if not at or not one.isdecimal() or not other.isdecimal() or int(one) == int(other):
-            raise InvalidValue("A-B@WHEN[:HEAL]")
-        link = int(one), int(other)
-        return Partition(link=link, start=_time(moment), heal=_time(heal) if colon else None)
-    except InvalidValue:
-        raise UsageError(
-            f"--cut: {short_repr(text)} is not A-B@WHEN[:HEAL], as in 0-9@50 (the link between "
-            "devices 0 and 9 in round 50, or after 50 virtual seconds), 0-9@50:80 (restored at 80)"
-        ) from None
-
-
-def _time(text: str) -> Any:
-    try:
-        return read_time(float(text))
-    except ValueError:
-        return read_time(text)

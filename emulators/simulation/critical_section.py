@@ -9,7 +9,8 @@ from emulators.base.blame import OLD_RELEASE_BUG_HINT
 from emulators.base.errors import MutualExclusionViolated
 from emulators.base.phrases import devices as named
 from emulators.base.phrases import listed
-from emulators.events.model import Envelope, Observer, RawEnvelope, RawEvent
+from emulators.events.envelopes import Envelope, RawEnvelope
+from emulators.events.model import Observer, RawEvent
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port, Transmit
 

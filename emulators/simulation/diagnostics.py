@@ -22,7 +22,8 @@ from emulators.base.source_locations import (
     location_of_function,
 )
 from emulators.Device import explain_missing_init
-from emulators.events.model import INTERNAL_ERROR, open_envelope
+from emulators.events.envelopes import open_envelope
+from emulators.events.model import INTERNAL_ERROR
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ticks
 from emulators.simulation.hints.error_hints import hint_for_error

@@ -18,7 +18,7 @@ from emulators.base.phrases import describe_type
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.events.copies import copy_fields, copy_message_fields
-from emulators.events.model import RawEnvelope, new_object, open_envelope
+from emulators.events.envelopes import RawEnvelope, new_object, open_envelope
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Scheduler, Task

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 if TYPE_CHECKING:
     from emulators.base.errors import Failure
     from emulators.base.source_locations import SourceLocation
-    from emulators.events.model import Envelope
+    from emulators.events.envelopes import Envelope
     from emulators.kernel.drifting_clock import DriftingClock
     from emulators.scenarios.byzantine import Liar
     from emulators.scenarios.workload import StartedRequest

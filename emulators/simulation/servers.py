@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from emulators.Device import lingers, serves
-from emulators.events.model import Envelope, Observer, RawEvent
+from emulators.events.envelopes import Envelope
+from emulators.events.model import Observer, RawEvent
 from emulators.kernel.time_units import ROUND, ticks
 from emulators.simulation.transport import Transport
 

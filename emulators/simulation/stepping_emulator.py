@@ -14,7 +14,8 @@ from math import inf
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
-from emulators.events.model import Envelope, RawEvent
+from emulators.events.envelopes import Envelope
+from emulators.events.model import RawEvent
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND, ticks
 from emulators.Medium import Medium

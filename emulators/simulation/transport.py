@@ -11,15 +11,15 @@ from emulators.base.errors import (
 )
 from emulators.Device import Device
 from emulators.events.copies import copy_message_fields
-from emulators.events.model import (
+from emulators.events.envelopes import (
     Envelope,
     RawEnvelope,
     as_envelope,
     duplicate_envelope,
     lost_envelope,
 )
+from emulators.events.log_files import make_log_line
 from emulators.events.statistics import Statistics
-from emulators.events.text_output import make_log_line
 from emulators.inspection.attributes import has_slots_or_is_frozen
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub

@@ -12,7 +12,8 @@ from enum import Enum
 from typing import Any
 
 from emulators.Device import Device
-from emulators.events.model import RawEnvelope, is_framework_class
+from emulators.events.envelopes import RawEnvelope
+from emulators.events.model import is_framework_class
 from emulators.inspection.attributes import variables_of
 from emulators.Medium import Timer
 

@@ -14,7 +14,7 @@ from collections.abc import Hashable
 from random import Random
 from typing import TYPE_CHECKING
 
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.time_units import ticks
 from emulators.runs.failure_model import FailureModel
 from emulators.stress.calibration import Calibration

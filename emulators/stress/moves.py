@@ -15,7 +15,8 @@ from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.events.model import ForgedEnvelope, Observer, RawEnvelope, RawEvent
+from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
+from emulators.events.model import Observer, RawEvent
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.properties.property import frozen
 from emulators.runs.failure_model import FailureModel

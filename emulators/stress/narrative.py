@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.base.phrases import listed
-from emulators.events.model import ForgedEnvelope, Observer, RawEnvelope, RawEvent
+from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
+from emulators.events.model import Observer, RawEvent
 from emulators.events.text_output import format_device_index
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.kernel.time_units import seconds

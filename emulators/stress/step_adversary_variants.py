@@ -7,7 +7,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.model import RawEnvelope, RawEvent
+from emulators.events.envelopes import RawEnvelope
+from emulators.events.model import RawEvent
 from emulators.kernel.time_units import ticks
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import AttackStep

@@ -9,7 +9,8 @@ from pathlib import Path
 
 import msgspec
 
-from emulators.events.recording import Recorded, RecordingHeader
+from emulators.events.recording import RecordingHeader
+from emulators.events.recording_reader import Recorded
 from emulators.kernel.decisions import Decision
 from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig
 from emulators.runs.default_checks import with_default_checks

@@ -21,7 +21,7 @@ from PyQt6.QtWidgets import QApplication, QLabel, QToolBar
 from emulators.base.errors import UsageError, describe
 from emulators.base.files import write_atomically
 from emulators.base.input_limits import MAX_PICTURE_PIXELS
-from emulators.events.recording import Recorded
+from emulators.events.recording_reader import Recorded
 from emulators.runs.run import RunConfig, validate_config
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.simulation.memory import install_psutil

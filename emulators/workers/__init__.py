@@ -1,7 +1,7 @@
 """The worker pool of `sweep`, `stress` and `grade`: a `concurrent.futures.Executor`.
 
 pool         the interface, and the pools that work in this process
-local        pools of processes on this machine; `process` and `fork` start one
+local        pools of processes on this machine; `process` starts one
 cluster      the pool on a Dask cluster; `file_bundle` takes a program's files there
 worker       the main loop of a worker process, and what a job can ask of it
 

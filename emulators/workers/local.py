@@ -20,9 +20,8 @@ from emulators.base.usage_error import UsageError
 from emulators.processes.child_process import blocking_ctrl_c, describe_exit_status
 from emulators.runs.signal_handlers import handle_signals
 from emulators.workers import worker as worker_module
-from emulators.workers.fork import ForkedProcess
 from emulators.workers.pool import ThreadPool, WorkerLost
-from emulators.workers.process import WorkerProcess
+from emulators.workers.process import ForkedProcess, WorkerProcess
 from emulators.workers.worker import SHUTDOWN_GRACE_SECONDS, JobReply, JobRequest, forked_main
 
 CAN_FORK = sys.platform == "linux"

@@ -9,7 +9,8 @@ from types import SimpleNamespace
 import pytest
 from hypothesis import settings
 
-from emulators.events.model import Envelope, Event
+from emulators.events.envelopes import Envelope
+from emulators.events.model import Event
 from tests.untouched import skip_changed
 
 settings.register_profile("suite", deadline=None, derandomize=True)

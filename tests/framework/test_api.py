@@ -10,7 +10,8 @@ from types import FunctionType, ModuleType
 import pytest
 
 from emulators.cli.handlers.new_lecture import _files as scaffold
-from emulators.events.model import Envelope, Event
+from emulators.events.envelopes import Envelope
+from emulators.events.model import Event
 from emulators.grading.batch import tamper_detection
 from emulators.inspection.device_classes import find_algorithms
 from tests.framework.commands import ROOT

@@ -5,7 +5,7 @@ import copy
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.events.model import Envelope
+from emulators.events.envelopes import Envelope
 from tests.framework.commands import command, process
 from tests.framework.making import loaded, run
 from tests.framework.stand_ins.within import program

@@ -30,7 +30,7 @@ from emulators.runs.prepared_run import Run
 from emulators.runs.stuck_code import redirect_output
 
 if TYPE_CHECKING:
-    from emulators.events.recording import Recorded
+    from emulators.events.recording_reader import Recorded
 
 
 def show(options: argparse.Namespace) -> CommandResult | int:

@@ -12,7 +12,7 @@ from emulators.runs.config import OWN_CLOCKS_LABEL, REAL_PROCESS_TYPES, RunConfi
 from emulators.runs.verdict import untouched_parts
 
 if TYPE_CHECKING:
-    from emulators.events.recording import Recorded
+    from emulators.events.recording_reader import Recorded
 
 _KINDS = {
     "stepping": "step by step",

@@ -21,7 +21,7 @@ from emulators.cli.stepping.step_input import PAUSE, ByKeys, by_lines
 from emulators.cli.stepping.step_navigation import Walk
 from emulators.cli.terminal.presenter import conclude
 from emulators.commands.run_result import RunResult
-from emulators.events.recording import Recorded
+from emulators.events.recording_reader import Recorded
 from emulators.explanation.queries import explain
 from emulators.export.saved_run import save_run
 from emulators.properties.guard import raise_first_mistake

@@ -29,8 +29,9 @@ from emulators.base.source_locations import SourceLocation, location_of_frames
 from emulators.Device import Device, explain_missing_init
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.events.copies import all_immutable, copy_message_fields
-from emulators.events.model import CALL, RawEnvelope, open_envelope
-from emulators.events.text_output import make_log_line
+from emulators.events.envelopes import RawEnvelope, open_envelope
+from emulators.events.log_files import make_log_line
+from emulators.events.model import CALL
 from emulators.explore.device.fingerprint import (
     Fingerprint,
     fingerprint,
@@ -54,7 +55,7 @@ from emulators.kernel.scheduler import (
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
-from emulators.scenarios.byzantine import Byzantine
+from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.topology import TopologyGraph
 from emulators.simulation.device_lifecycle import stable_attributes
 from emulators.simulation.port import check_message, run_device

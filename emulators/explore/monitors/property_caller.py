@@ -9,7 +9,8 @@ from typing import Any, NoReturn
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import describe
-from emulators.events.model import MESSAGE_KINDS, Event, RawEvent, as_envelope, as_event
+from emulators.events.envelopes import as_envelope
+from emulators.events.model import MESSAGE_KINDS, Event, RawEvent, as_event
 from emulators.explore import transition
 from emulators.properties.guarded_calls import call_guarded, watches_devices
 from emulators.properties.mistakes import is_user_defined, mistake_at_definition, user_code_objects

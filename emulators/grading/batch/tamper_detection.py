@@ -29,7 +29,7 @@ _JUDGES = (
         f"emulators.{name}."
         for name in ("api", "properties", "course", "explore", "grading", "inspection")
     ),
-    *("emulators.base.cannot_tell", "emulators.events.model"),
+    *("emulators.base.cannot_tell", "emulators.events.envelopes", "emulators.events.model"),
     *("emulators.bootstrap.course_folders", "lectures.", "tests.lectures."),
 )
 """Modules of which the data counts, too."""

@@ -58,7 +58,11 @@ _JUDGING_PACKAGES = (
 )
 _JUDGING_MODULES = (
     *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),
-    *("emulators.events.recording", "emulators.simulation.faults.attack_injector"),
+    *(
+        "emulators.events.recorder",
+        "emulators.events.recording_reader",
+        "emulators.simulation.faults.attack_injector",
+    ),
     *("emulators.grading.schedules", "emulators.simulation.state_bytes"),
     *("emulators.runs.assumptions", "emulators.export.run_data", "emulators.simulation.mix"),
 )

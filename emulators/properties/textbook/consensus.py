@@ -6,7 +6,8 @@ from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from types import MethodType
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.model import CALL, AnyEvent, RawEvent, as_envelope
+from emulators.events.envelopes import as_envelope
+from emulators.events.model import CALL, AnyEvent, RawEvent
 from emulators.inspection.attributes import variables_of
 from emulators.inspection.tolerant_readers import class_names
 from emulators.kernel.time_units import Limits

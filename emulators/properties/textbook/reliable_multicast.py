@@ -10,7 +10,8 @@ from collections import Counter
 from collections.abc import Callable, Collection, Hashable
 from typing import TYPE_CHECKING
 
-from emulators.events.model import CALL, AnyEvent, Event, RawEvent, as_envelope, as_event
+from emulators.events.envelopes import as_envelope
+from emulators.events.model import CALL, AnyEvent, Event, RawEvent, as_event
 from emulators.kernel.time_units import ROUND
 from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices

@@ -16,7 +16,7 @@ import msgspec
 
 from emulators.base.usage_error import UsageError
 from emulators.events.header_schema import StoredAction
-from emulators.events.recording import Recorded, read_header_line
+from emulators.events.recording_reader import Recorded, read_header_line
 from emulators.runs.stepping.bookmarks import Bookmark, BranchLike
 from emulators.scenarios.actions import Action
 

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.usage_error import closest_match
-from emulators.events.model import Envelope, Event
+from emulators.events.envelopes import Envelope
+from emulators.events.model import Event
 from emulators.inspection.attributes import variables_of
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub

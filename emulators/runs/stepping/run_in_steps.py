@@ -26,7 +26,7 @@ from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    from emulators.events.recording import Recorded
+    from emulators.events.recording_reader import Recorded
     from emulators.runs.stepping.stepper import Stepper
     from emulators.scenarios.actions import Action
 

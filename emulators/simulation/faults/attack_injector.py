@@ -15,7 +15,7 @@ from collections.abc import Callable
 from functools import cached_property, partial
 from typing import Any
 
-from emulators.events.model import ForgedEnvelope, RawEnvelope
+from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
 from emulators.kernel.time_units import NEVER, ROUND, seconds, ticks
 from emulators.scenarios.attack import Attack, Cue, Fault, ForgedMessage, MessageName
 from emulators.scenarios.message_parts import replace_part

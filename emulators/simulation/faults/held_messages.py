@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter, deque
 
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.port import Transmit
 

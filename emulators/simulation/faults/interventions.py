@@ -13,7 +13,8 @@ from inspect import signature
 from operator import itemgetter
 
 from emulators.base.errors import UsageError
-from emulators.events.model import Envelope, RawEnvelope, RawEvent
+from emulators.events.envelopes import Envelope, RawEnvelope
+from emulators.events.model import RawEvent
 from emulators.kernel.time_units import ROUND, ticks
 from emulators.scenarios.actions import LINK_BASE, Action, combine_partitions, partition_sides
 from emulators.scenarios.attack import Cue

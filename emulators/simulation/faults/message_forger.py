@@ -8,7 +8,8 @@ from collections.abc import Iterable, Iterator
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.events.model import ForgedEnvelope, Observer, RawEnvelope, RawEvent
+from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
+from emulators.events.model import Observer, RawEvent
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.attack import ForgedMessage, MessageName
 from emulators.scenarios.message_parts import iter_message_parts, replace_part

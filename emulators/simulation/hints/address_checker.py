@@ -17,7 +17,7 @@ from emulators.base.source_locations import (
     location_of_frame,
     location_of_function,
 )
-from emulators.events.model import Envelope
+from emulators.events.envelopes import Envelope
 from emulators.inspection.attributes import get_static_attribute
 from emulators.inspection.syntax_trees import called_name, definition_of
 from emulators.simulation.diagnostics import Diagnostics, describe_last_message

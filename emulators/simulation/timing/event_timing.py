@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND, TICKS_PER_SECOND, seconds, ticks
 from emulators.MessageStub import MessageStub

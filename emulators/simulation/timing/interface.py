@@ -11,7 +11,7 @@ from heapq import heapify
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub

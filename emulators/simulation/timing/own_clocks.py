@@ -12,7 +12,8 @@ from collections.abc import Callable, Iterable, Iterator
 from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.model import RawEnvelope, RawEvent
+from emulators.events.envelopes import RawEnvelope
+from emulators.events.model import RawEvent
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle
 from emulators.scenarios.attack import AttackStep, Cue

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.blame import OLD_RELEASE_BUG_HINT, calls_program
 from emulators.base.errors import Failure, PollingError, Unresponsive
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from emulators.base.blame import calls_program
 from emulators.Device import Device
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 from emulators.kernel.time_units import ROUND

@@ -15,12 +15,12 @@ from dataclasses import replace
 from random import Random
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.actions import Scalar
 from emulators.scenarios.attack import ForgedMessage, PartPath
-from emulators.scenarios.byzantine import Byzantine
+from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.message_parts import iter_message_parts
 from emulators.scenarios.network import Network
 from emulators.simulation.faults.message_forger import MessageForger

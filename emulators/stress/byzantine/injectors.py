@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from emulators.events.model import ForgedEnvelope, Observer, RawEnvelope, RawEvent
+from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
+from emulators.events.model import Observer, RawEvent
 from emulators.kernel.time_units import ROUND, ticks
 from emulators.scenarios.attack import AttackStep, Fault, ForgedMessage
 from emulators.simulation.faults.attack_injector import AttackInjector

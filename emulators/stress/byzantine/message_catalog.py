@@ -12,7 +12,7 @@ from enum import Enum
 from statistics import median
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.scenarios.attack import ForgedMessage, PartPath
 from emulators.scenarios.message_parts import iter_message_parts
 from emulators.simulation.faults.message_forger import forge_from_scratch

@@ -6,7 +6,7 @@ from collections.abc import Hashable, Iterator
 from random import Random
 from typing import Any, NamedTuple
 
-from emulators.events.model import RawEnvelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.time_units import ROUND
 from emulators.scenarios.actions import Scalar
 from emulators.scenarios.attack import Fault, MessageName, PartPath

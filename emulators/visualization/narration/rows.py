@@ -13,14 +13,8 @@ from msgspec.structs import replace
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.course.layout import LectureLayout
 from emulators.events.copies import copy_message_fields
-from emulators.events.model import (
-    MESSAGE_KINDS,
-    ForgedEnvelope,
-    RawEnvelope,
-    RawEvent,
-    is_step_event,
-    open_envelope,
-)
+from emulators.events.envelopes import ForgedEnvelope, RawEnvelope, open_envelope
+from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
 from emulators.events.text_output import format_refusal
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation

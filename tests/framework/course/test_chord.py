@@ -6,7 +6,8 @@ from types import SimpleNamespace
 import pytest
 
 from emulators.base.cannot_tell import Missing
-from emulators.events.model import as_event, duplicate_envelope
+from emulators.events.envelopes import duplicate_envelope
+from emulators.events.model import as_event
 from emulators.MessageStub import MessageStub
 from lectures.lecture11_chord import original
 from tests.framework.properties.histories import asked, device, event, guilty, reason, verdict

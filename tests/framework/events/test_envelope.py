@@ -13,7 +13,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from emulators.events.copies import copy_message_fields, restore_fields
-from emulators.events.model import Envelope
+from emulators.events.envelopes import Envelope
 from emulators.MessageStub import MessageStub
 from emulators.processes.codec import ClassRegistry, Codec
 

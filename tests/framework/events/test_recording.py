@@ -12,16 +12,12 @@ from typing import Any
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.events import recording as log
+from emulators.events import recorder as recorder_module
+from emulators.events.canonical_json import to_canonical_json
 from emulators.events.model import Trace
-from emulators.events.recording import (
-    Recorded,
-    Recorder,
-    RecordingHeader,
-    RecordingLine,
-    encode_lines,
-    to_canonical_json,
-)
+from emulators.events.recorder import Recorder
+from emulators.events.recording import RecordingHeader, RecordingLine, encode_lines
+from emulators.events.recording_reader import Recorded
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler
 from tests.framework.making import Note, device
@@ -158,7 +154,7 @@ def test_events_are_written_in_pieces_and_do_not_pile_up_in_memory(monkeypatch):
 
     contents = tuple(range(300))
     whole = recorded_run(contents)[0]
-    monkeypatch.setattr(log, "_CHUNK", 50)
+    monkeypatch.setattr(recorder_module, "_CHUNK", 50)
     recording, waiting = Recording(Seeded(1)), []
     assert recorded_run(contents, recording, [Watch()])[0] == whole
     assert 50 <= max(waiting) < 100

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.events.recording import Recorded
+from emulators.events.recording_reader import Recorded
 from emulators.runs.run import config_of, open_recording, prepared
 from tests.framework.commands import command, refusal, words_of
 from tests.framework.explore.asking import ask_about, written

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from emulators.api.lectures import about
-from emulators.events.recording import Recorded
+from emulators.events.recording_reader import Recorded
 from emulators.grading import case
 from emulators.grading.grader import judged
 from emulators.grading.mutants import mutants

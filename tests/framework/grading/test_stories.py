@@ -7,7 +7,7 @@ import pytest
 
 from emulators.api.lectures import about
 from emulators.course.declaration import NO_LECTURE
-from emulators.events.recording import Recorded
+from emulators.events.recording_reader import Recorded
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
 from emulators.grading.grader import judged

@@ -10,8 +10,8 @@ import pytest
 from emulators.course.attributes import kept
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
+from emulators.events.canonical_json import to_canonical_json
 from emulators.events.copies import deep_copy
-from emulators.events.recording import to_canonical_json
 from emulators.events.statistics import estimated_size
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.explore.device.suspended_frame import NotComparable

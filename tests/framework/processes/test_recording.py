@@ -11,7 +11,8 @@ import sys
 import msgspec
 import pytest
 
-from emulators.events.recording import Recorded, RecordingHeader
+from emulators.events.recording import RecordingHeader
+from emulators.events.recording_reader import Recorded
 from emulators.processes.history import DeviceHistory, GlobalHistory, HistoryJournal, RecordKind
 from emulators.runs.run import open_recording, save_recording
 from tests.framework.commands import FAILURES, ROOT, command, write_exercise

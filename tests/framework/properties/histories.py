@@ -8,7 +8,8 @@ from types import SimpleNamespace
 from typing import Any
 
 from emulators.course.property_registry import choose_properties
-from emulators.events.model import RawEvent, as_envelope, as_event
+from emulators.events.envelopes import as_envelope
+from emulators.events.model import RawEvent, as_event
 from emulators.kernel.time_units import ROUND
 from emulators.MessageStub import MessageStub
 from emulators.properties.factories import make_properties

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.events.recording import Recorded
+from emulators.events.recording_reader import Recorded
 from emulators.runs.run import RunConfig, in_steps, open_recording, prepared
 
 WAITING = """

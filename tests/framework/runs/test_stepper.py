@@ -10,7 +10,8 @@ from hypothesis import strategies as st
 
 from emulators.base.errors import UsageError
 from emulators.Device import Device
-from emulators.events.recording import Recorded, encode_lines, event_to_line
+from emulators.events.recording import encode_lines, event_to_line
+from emulators.events.recording_reader import Recorded
 from emulators.runs.run import (
     RunConfig,
     config_of,

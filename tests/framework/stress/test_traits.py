@@ -9,7 +9,7 @@ import pytest
 
 from emulators.course.declaration import NO_LECTURE
 from emulators.events.model import Trace
-from emulators.events.recording import Recorded
+from emulators.events.recording_reader import Recorded
 from emulators.kernel.time_units import ticks
 from emulators.runs.run import RunConfig, config_of, prepared
 from emulators.scenarios.attack import Attack
