@@ -1,28 +1,25 @@
-"""Exercise Runner, a framework for distributed algorithms: a run is a program and a schedule.
+"""Exercise Runner, a framework for teaching distributed algorithms.
 
-Each folder uses only those below it:
+A run is a program plus a schedule, so the same program with the same schedule always gives the
+same run. The packages form nine groups, and each imports only from those below it:
 
-api              the public API: all that students, scripts, lectures and suites import
-cli, window      ways in for people; `browser` answers the web site
-commands         run, grade, explore, stress, sweep: each from a request to a result
-grading          judges submissions
-stress           an adversary for every algorithm; makes failing runs short
-explore, page    model checker: searches all schedules; a run as an HTML page
-runs             one run, replays, steps, runs in real processes
-course           declarations of lectures; `processes`: devices as operating-system processes
-check            properties
-simulation       devices, channels, timing, faults
-stdlib, network, trace   stand-ins for `time`, `random` …; scenarios; events and recordings
-kernel           coroutines, scheduler, decisions
-options, inspection, base   options of a run; reads students' programs; errors and files
+public API       api, compat
+user interfaces  cli, window, website
+commands         commands, checklists
+grading          grading, handout
+search           explore, stress, experiments
+explanation      explanation, visualization, export
+runs             runs, properties, course, workers
+engine           simulation, kernel, scenarios, events, stand_ins, processes, monitor
+support          options, inspection, base, bootstrap
 
-`monitor` is a library of its own, `start` installs missing packages. The lectures are outside, in
-the folder `lectures`.
+Start with `Device` and `Medium`, which students program against, and then read
+docs/design/architecture.md. The lectures are outside this package, in the folder `lectures`.
 """
 
 import sys
 
-if sys.version_info < (3, 10):  # noqa: UP036  (it is told so, whatever a script imports)
+if sys.version_info < (3, 10):  # noqa: UP036  (explains that this Python is too old)
     from emulators.bootstrap.dependencies import ensure
 
     ensure()
@@ -52,4 +49,6 @@ def _notebook_html(run: "EmulatorStub") -> str:
     return notebook_html(run)
 
 
-notebook_hook.record, notebook_hook.html = _record_for_notebook, _notebook_html
+# The simulation lies below `export` and cannot import it, so it gets these functions from here.
+notebook_hook.record = _record_for_notebook
+notebook_hook.html = _notebook_html

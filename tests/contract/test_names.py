@@ -70,7 +70,7 @@ def test_an_attribute_is_there(owner: str, name: str, objects: dict[str, Any]) -
 @pytest.mark.parametrize("kind", KINDS)
 def test_an_observer_hears_of_a_kind_of_event(kind: str) -> None:
     with published(f"on_{kind}(event) of an observer"):
-        from emulators.trace.events import EVENT_KINDS as KNOWN
+        from emulators.trace.events import KINDS as KNOWN
 
         assert kind in KNOWN
 

@@ -17,7 +17,7 @@ ERASE = "\r\x1b[K"
 HASTY = """
 import sys, time
 from emulators.bootstrap import status_line
-from emulators.bootstrap.progress import Progress, counted
+from emulators.bootstrap.progress import Progress, with_progress
 status_line.SILENCE, status_line._LOOK = 0.02, 0.01
 """
 MAIN = "from emulators.cli.main import main; main()"
@@ -74,7 +74,7 @@ def in_terminal(code, *arguments, kind="xterm", **streams):
 
 
 def test_the_line_makes_room_for_output_and_leaves_nothing_behind():
-    code = "for name in counted('Reading', 'ab', 'files'): sys.stdin.readline(); print(name)"
+    code = "for name in with_progress('Reading', 'ab', 'files'): sys.stdin.readline(); print(name)"
     keys, typist = os.pipe()
     with in_terminal(code, stdin=keys) as terminal:
         for done in ("0", "1"):

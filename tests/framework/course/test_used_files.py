@@ -18,9 +18,9 @@ from tests.framework.handout.courses import SUITE, append, hand_out, own_course
 OBSERVED = """
 import json, os, py_compile, sys
 from emulators.course.declaration import NO_LECTURE
-from emulators.course.used_files import UsedFiles
+from emulators.course.used_files import FileUseTracker
 os.chdir(sys.argv[1]); sys.path.append(os.getcwd()); py_compile.compile("parts/compiled.py")
-used = UsedFiles(); used.watch_existence(); os.path.exists("optional.txt")
+used = FileUseTracker(); used.watch_existence(); os.path.exists("optional.txt")
 import parts.compiled, csv
 open("read.txt").close(); open("log.txt", "w").close(); open("log.txt").close(); os.listdir("parts")
 try: open("missing.txt")

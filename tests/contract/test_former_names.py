@@ -1,0 +1,62 @@
+"""The import hook follows each kind of row in the table of former names."""
+
+from importlib import import_module
+
+import pytest
+
+from emulators.base.former_names import FORMER, RENAMED
+from emulators.course import importing  # noqa: F401  (it finds the modules of lectures)
+from emulators.events import statistics
+from emulators.kernel import scheduler
+
+
+def test_a_moved_module_is_the_module_of_today():
+    assert import_module("emulators.trace.statistics") is statistics
+
+
+def test_a_renamed_package_still_offers_its_modules():
+    from emulators.trace import statistics as former
+
+    assert former is statistics
+
+
+def test_a_renamed_class_has_its_former_name_too():
+    assert scheduler.Timer is scheduler.TimerHandle
+
+
+def test_a_star_import_includes_former_names():
+    names = {}
+    exec("from emulators.kernel.scheduler import *", names)
+    assert names["Timer"] is scheduler.TimerHandle
+
+
+def test_the_former_name_of_a_method_calls_an_override_of_the_current_name():
+    class Brief(statistics.Statistics):
+        def format_lines(self):
+            return ["brief"]
+
+    assert Brief(number_of_devices=2).lines() == ["brief"]
+
+
+def test_a_name_that_never_existed_is_still_an_error():
+    with pytest.raises(AttributeError, match=r"'emulators\.kernel\.scheduler' has no attribute"):
+        scheduler.Alarm  # noqa: B018
+
+
+def test_every_former_module_can_be_imported():
+    pytest.importorskip("PyQt6.QtWidgets")
+    for name in FORMER:
+        assert import_module(f"emulators.{name}")
+
+
+def test_every_row_of_a_renamed_name_leads_to_something():
+    pytest.importorskip("PyQt6.QtWidgets")
+    missing = []
+    for module_name, rows in RENAMED.items():
+        module = import_module(f"emulators.{module_name}")
+        for former_name in rows:
+            class_name, _, name = former_name.rpartition(".")
+            owner = getattr(module, class_name) if class_name else module
+            if not hasattr(owner, name):
+                missing.append(f"{module_name}: {former_name}")
+    assert missing == []
