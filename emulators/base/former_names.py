@@ -225,11 +225,13 @@ FORMER = {
     "explore.counted_rounds": "explore.device.counted_rounds",
     "explore.default_search": "explore.search.default_search",
     "explore.device.next_life": "explore.device.incarnations",
+    "explore.device.suspended_frame": "explore.device.code_analysis explore.device.value_stack",
     "explore.device_fingerprint": "explore.device.fingerprint",
     "explore.global_states": "explore.search.global_states",
     "explore.global_variables": "explore.device.global_variables",
     "explore.isolated_device": "explore.device.isolated_device",
-    "explore.liveness": "explore.search.liveness",
+    "explore.liveness": "explore.search.state_checker explore.search.livelock "
+    "explore.search.limitations",
     "explore.local_states": "explore.search.local_states",
     "explore.monitors.outside_properties": "explore.monitors.property_caller",
     "explore.monitors.scene": "explore.monitors.device_snapshots",
@@ -242,10 +244,12 @@ FORMER = {
     "explore.scene": "explore.monitors.device_snapshots",
     "explore.schedule_notation": "explore.counterexample.schedule_notation",
     "explore.schedule_replay": "explore.counterexample.schedule_replay",
+    "explore.search.liveness": "explore.search.state_checker explore.search.livelock "
+    "explore.search.limitations",
     "explore.search.transition_cache": "explore.search.transition_table",
     "explore.search_strategies": "explore.search.strategies",
     "explore.shorten_counterexample": "explore.counterexample.shrink",
-    "explore.suspended_frame": "explore.device.suspended_frame",
+    "explore.suspended_frame": "explore.device.code_analysis explore.device.value_stack",
     "explore.symmetry": "explore.search.symmetry",
     "explore.transition_cache": "explore.search.transition_table",
     "explore.vacuity": "explore.monitors.vacuity",
@@ -598,7 +602,11 @@ MOVED = {
     "events.text_output": "events.log_files",
     "explore.answer": "runs.replay_hint",
     "explore.counterexample.shrink": "explore.counterexample.delta_debugging",
+    "explore.device.isolated_device": "explore.device.requests explore.device.message_table "
+    "explore.device.program_model explore.device.batch_medium explore.device.isolated_scheduler",
     "explore.explorer": "explore.run_search",
+    "explore.search.global_states": "explore.search.round_based",
+    "explore.search.local_states": "explore.search.graphs explore.search.round_based",
     "explore.search.strategies": "simulation.memory",
     "export.formats": "export.html_page export.notebook_cell export.repeated_run "
     "export.text_formats",
@@ -1249,6 +1257,15 @@ RENAMED = {
         "short_run": "shrink_random_run",
         "shortest": "shortest_counterexample",
     },
+    "explore.device.code_analysis": {
+        "CodeAnalysis.asks_for_next": "advances_iterator",
+        "CodeAnalysis.at": "instruction_index",
+        "CodeAnalysis.check_call": "require_direct_call",
+        "CodeAnalysis.depth": "stack_depth",
+        "CodeAnalysis.names": "variable_names",
+        "CodeAnalysis.under_call": "depth_below_call",
+        "CodeAnalysis.under_yield": "depth_at_yield",
+    },
     "explore.device.counted_rounds": {
         "USUAL_ROUNDS": "MAX_USUAL_WAIT_ROUNDS",
         "overdue": "describe_excessive_delay",
@@ -1274,7 +1291,6 @@ RENAMED = {
         "STORED": "RESTART_POINT",
     },
     "explore.device.isolated_device": {
-        "FIRST": "RECEIVE_FIRST",
         "Failed": "FailureOutput",
         "IsolatedDevice.next_life": "next_incarnation",
         "IsolatedDevice.query": "await_response",
@@ -1282,12 +1298,12 @@ RENAMED = {
         "IsolatedDevice.request": "main_request",
         "IsolatedDevice.several": "is_multitasking",
         "IsolatedDevice.tell": "record_output",
+    },
+    "explore.device.isolated_scheduler": {
         "IsolatedScheduler.ring": "fire_next_timer",
-        "LISTEN_FOR_A_TIME": "LISTEN_WITH_TIMEOUT",
+    },
+    "explore.device.message_table": {
         "MessageTable.number": "number_of",
-        "NEXT": "RECEIVE_NEXT",
-        "OVER": "ENDED",
-        "Request": "DeviceRequest",
         "Sent": "SentMessage",
     },
     "explore.device.process_automaton": {
@@ -1301,14 +1317,14 @@ RENAMED = {
         "ProcessAutomaton.timeouts": "timeout_steps",
         "ProcessAutomaton.transition": "build_transition",
     },
-    "explore.device.suspended_frame": {
-        "CodeAnalysis.asks_for_next": "advances_iterator",
-        "CodeAnalysis.at": "instruction_index",
-        "CodeAnalysis.check_call": "require_direct_call",
-        "CodeAnalysis.depth": "stack_depth",
-        "CodeAnalysis.names": "variable_names",
-        "CodeAnalysis.under_call": "depth_below_call",
-        "CodeAnalysis.under_yield": "depth_at_yield",
+    "explore.device.requests": {
+        "FIRST": "RECEIVE_FIRST",
+        "LISTEN_FOR_A_TIME": "LISTEN_WITH_TIMEOUT",
+        "NEXT": "RECEIVE_NEXT",
+        "OVER": "ENDED",
+        "Request": "DeviceRequest",
+    },
+    "explore.device.value_stack": {
         "EMPTY": "EMPTY_SLOT",
         "version": "python_version",
     },
@@ -1380,10 +1396,10 @@ RENAMED = {
         "TransitionSystem.compute": "compute_entry",
         "TransitionSystem.initial": "initial_states",
     },
-    "explore.search.liveness": {
-        "Judge": "StateChecker",
-        "StateChecker.describe": "build_violation",
-        "StateChecker.first_incompletable": "first_state_unable_to_finish",
+    "explore.search.graphs": {
+        "not_reaching": "nodes_not_reaching",
+    },
+    "explore.search.limitations": {
         "bounds_of_devices": "describe_device_bounds",
         "incomparable_devices": "describe_opaque_devices",
     },
@@ -1397,7 +1413,6 @@ RENAMED = {
         "LocalStates.receives": "receive_steps",
         "MOST_INTERNAL": "MAX_INTERNAL_STATES",
         "Unfinished": "PartialTransition",
-        "not_reaching": "nodes_not_reaching",
     },
     "explore.search.parallel": {
         "CHUNK": "CHUNK_STATES",
@@ -1405,6 +1420,11 @@ RENAMED = {
         "SearchWorker.obey": "handle_command",
         "Worker": "SearchWorker",
         "owners": "assign_partitions",
+    },
+    "explore.search.state_checker": {
+        "Judge": "StateChecker",
+        "StateChecker.describe": "build_violation",
+        "StateChecker.first_incompletable": "first_state_unable_to_finish",
     },
     "explore.search.strategies": {
         "MOST_HISTORIES": "MAX_OPAQUE_STATES",

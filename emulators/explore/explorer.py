@@ -32,8 +32,9 @@ from emulators.explore.counterexample.shrink import (
     shortest_counterexample,
     shrink_path,
 )
+from emulators.explore.device.batch_medium import BatchCallMedium, BatchMedium
 from emulators.explore.device.global_variables import SharedVariableStore, UnsupportedSharing
-from emulators.explore.device.isolated_device import BatchCallMedium, BatchMedium, ProgramModel
+from emulators.explore.device.program_model import ProgramModel
 from emulators.explore.fault_model import FaultModel, Faults, fault_model_of
 from emulators.explore.monitors.property_monitors import (
     NoFailure,
@@ -43,14 +44,12 @@ from emulators.explore.monitors.property_monitors import (
 )
 from emulators.explore.monitors.vacuity import always_exempt_devices
 from emulators.explore.search.default_search import run_default_search
-from emulators.explore.search.global_states import RoundBasedSystem, TransitionSystem
-from emulators.explore.search.liveness import (
-    StateChecker,
-    describe_device_bounds,
-    describe_opaque_devices,
-    find_livelock,
-)
+from emulators.explore.search.global_states import TransitionSystem
+from emulators.explore.search.limitations import describe_device_bounds, describe_opaque_devices
+from emulators.explore.search.livelock import find_livelock
 from emulators.explore.search.parallel import ParallelSearch
+from emulators.explore.search.round_based import RoundBasedSystem
+from emulators.explore.search.state_checker import StateChecker
 from emulators.explore.search.strategies import (
     MAX_OPAQUE_STATES,
     BreadthFirst,

@@ -28,7 +28,7 @@ from typing import Any, NamedTuple
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
-from emulators.explore.device.isolated_device import MessageTable
+from emulators.explore.device.message_table import MessageTable
 from emulators.explore.transition import ScheduleStep, Transition
 from emulators.simulation.timing.untimed import FAULTS_AT_SEND, RESTART_AFTER
 

@@ -27,7 +27,7 @@ from emulators.explore.counterexample.schedule_replay import (
     ScheduledRun,
     replay_schedule,
 )
-from emulators.explore.search.liveness import StateChecker
+from emulators.explore.search.state_checker import StateChecker
 from emulators.explore.search_options import CAN_FINISH, RunChecks
 from emulators.explore.transition import FAULT_STEP_KINDS, GlobalState, ScheduleStep, Transition
 from emulators.runs.config import RunConfig

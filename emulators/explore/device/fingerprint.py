@@ -35,12 +35,8 @@ from types import (
 from typing import Any
 
 from emulators.bootstrap.file_locations import PACKAGE_DIR
-from emulators.explore.device.suspended_frame import (
-    EMPTY_SLOT,
-    NotComparable,
-    analysis_of,
-    stack_values,
-)
+from emulators.explore.device.code_analysis import NotComparable, analysis_of
+from emulators.explore.device.value_stack import EMPTY_SLOT, stack_values
 from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, has_hidden_c_state
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium

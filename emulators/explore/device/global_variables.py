@@ -21,8 +21,8 @@ from random import Random
 from types import BuiltinFunctionType, CodeType, FunctionType, ModuleType
 from typing import Any
 
+from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import Fingerprint, fingerprint, is_logging_class
-from emulators.explore.device.suspended_frame import NotComparable
 from emulators.explore.transition import SearchInconclusive
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.inspection.generated_messages import complete_message_classes

@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import Any, NamedTuple
 
+from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import fingerprint
-from emulators.explore.device.suspended_frame import NotComparable
 
 RESTART_POINT = "stored"
 """Kind of the output before each send of a device that may restart: the life it would then get."""

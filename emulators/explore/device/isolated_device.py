@@ -10,7 +10,7 @@ had again: a new one gets the responses of the past.
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from copy import deepcopy
 from functools import cached_property
 from math import ceil
@@ -28,10 +28,12 @@ from emulators.base.errors import StudentError, describe
 from emulators.base.source_locations import SourceLocation, location_of_frames
 from emulators.Device import Device, explain_missing_init
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
-from emulators.events.copies import all_immutable, copy_message_fields
-from emulators.events.envelopes import RawEnvelope, open_envelope
+from emulators.events.copies import copy_message_fields
+from emulators.events.envelopes import open_envelope
 from emulators.events.log_files import make_log_line
 from emulators.events.model import CALL
+from emulators.explore.device.batch_medium import LazyInbox
+from emulators.explore.device.code_analysis import analysis_of
 from emulators.explore.device.fingerprint import (
     Fingerprint,
     fingerprint,
@@ -39,11 +41,27 @@ from emulators.explore.device.fingerprint import (
     program_frames,
 )
 from emulators.explore.device.incarnations import RESTART_POINT, IncarnationStart
-from emulators.explore.device.suspended_frame import NotComparable, analysis_of, is_stack_readable
-from emulators.explore.fault_model import Faults
-from emulators.explore.monitors.device_snapshots import SnapshotReporter, SnapshotTable
-from emulators.explore.transition import Abstraction, BoundedDecisions, DeviceOutput, ScheduleStep
-from emulators.inspection.attributes import has_slots_or_is_frozen
+from emulators.explore.device.isolated_scheduler import IsolatedScheduler
+from emulators.explore.device.message_table import SentMessage
+from emulators.explore.device.program_model import ProgramModel
+from emulators.explore.device.requests import (
+    BEGIN,
+    ENDED,
+    LISTEN,
+    LISTEN_FROM,
+    LISTEN_WITH_TIMEOUT,
+    PARKED,
+    RECEIVE,
+    RECEIVE_ALL,
+    RECEIVE_FROM,
+    SWITCH,
+    WAIT,
+    DeviceRequest,
+    is_blocking,
+)
+from emulators.explore.device.value_stack import is_stack_readable
+from emulators.explore.monitors.device_snapshots import SnapshotReporter
+from emulators.explore.transition import BoundedDecisions, DeviceOutput, ScheduleStep
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import (
     Scheduler,
@@ -53,17 +71,12 @@ from emulators.kernel.scheduler import (
     set_active_scheduler,
 )
 from emulators.kernel.time_units import ROUND, seconds, ticks
-from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
-from emulators.scenarios.byzantine_table import Byzantine
-from emulators.scenarios.topology import TopologyGraph
 from emulators.simulation.device_lifecycle import stable_attributes
 from emulators.simulation.port import check_message, run_device
 from emulators.simulation.timing.untimed import (
     HAS_WORK_CHOICES,
     WORK_LENGTH_CHOICES,
-    Bounds,
-    FaultScope,
     representative_draw,
 )
 from emulators.stand_ins.synchronization import EXPLORED_SWITCH_POINTS
@@ -73,117 +86,12 @@ _BODY = Scheduler._body.__code__
 """Code at the bottom of each task, below that of a thread."""
 
 
-DeviceRequest = tuple[Any, ...]
-"""What a task of a device waits for: a word, and for random draws the numbers of alternatives."""
-BEGIN: DeviceRequest = ("begin",)
-RECEIVE: DeviceRequest = ("receive",)
-RECEIVE_ALL: DeviceRequest = ("receive all",)
-RECEIVE_FIRST: DeviceRequest = ("first",)
-RECEIVE_NEXT: DeviceRequest = ("next",)
-LISTEN: DeviceRequest = ("listen",)
-LISTEN_WITH_TIMEOUT: DeviceRequest = ("listen", "for a time")
-RECEIVE_FROM, LISTEN_FROM = "receive from", "listen from"
-"""Words of requests for a message of certain senders, whose indices follow."""
-WAIT: DeviceRequest = ("wait",)
-SWITCH: DeviceRequest = ("switch",)
-"""That of a thread at a switch point: it may be in the middle of a change of its device."""
-PARKED: DeviceRequest = ("parked",)
-ENDED: DeviceRequest = ("over",)
-
-
-def is_blocking(request: DeviceRequest) -> bool:
-    """Return whether only a message, another task or a timeout ends a request."""
-    return request[0] in (LISTEN[0], LISTEN_FROM, PARKED[0])
-
-
-class SentMessage(NamedTuple):
-    """Subject of a ``send`` event: the content of a message at the moment of sending."""
-
-    destination: Any
-    cls: type[MessageStub]
-    fields: dict[str, Any]
-
-
 class FailureOutput(NamedTuple):
     """Subject of a ``fail`` event: the problem and where it happened."""
 
     problem: str
     location: SourceLocation | None
     hint: str
-
-
-class MessageTable:
-    """Table of all different messages that were sent in a search; each has a number."""
-
-    def __init__(self) -> None:
-        self._numbers: dict[Any, int] = {}
-        self.envelopes: list[RawEnvelope] = []
-        self.senders: list[int] = []
-        self.destinations: list[int] = []
-        self.origins: list[tuple[Any, ...]] = []
-
-    def number_of(
-        self, sender: int, sent: SentMessage, origin: tuple[Any, ...], serial: int = 0
-    ) -> int:
-        """Return the number of a message; messages with equal contents have the same number.
-
-        `origin` is the step that sent the message: the device, its stimulus, the place among the
-        outputs. It identifies a message that cannot be compared. A `serial` number makes each
-        message different.
-        """
-        try:
-            content: tuple[Any, ...] = (sent.destination, sent.cls, *fingerprint(sent.fields, ()))
-        except NotComparable:
-            content = ("opaque", *origin)
-        key = (sender, serial, *content)
-        number = self._numbers.get(key)
-        if number is None:
-            number = self._numbers[key] = len(self.envelopes)
-            self.origins.append(origin)
-            self.senders.append(sender)
-            self.destinations.append(sent.destination)
-            fields, serial = sent.fields, serial or number + 1
-            plain = all_immutable(map(type, fields.values())) and not has_slots_or_is_frozen(
-                sent.cls
-            )
-            self.envelopes.append((0, serial, sender, sent.destination, sent.cls, fields, plain, 0))
-        return number
-
-
-class ProgramModel(NamedTuple):
-    """The program and the network of a search.
-
-    Equal messages are different where they are `numbers_messages`. A device that is `keeps_final_state` keeps its
-    attributes at its end. `graph` is the topology, None a complete one; `fifo_senders` has for each
-    device the senders of its FIFO channels; `byzantine` are the byzantine devices. With `early_timeouts`,
-    timers may end at any moment. Internal steps are joined where the search is `reduced`; with
-    `keeps_all_states` no other state is left out. `reached_todos` gets what is not implemented yet.
-    There are `snapshots` where a property looks at the devices.
-    """
-
-    device_factory: Callable[[int, int, Medium], Any]
-    devices: int
-    abstraction: Abstraction
-    medium_class: type[Medium]
-    bounds: Bounds
-    synchronous: bool
-    numbers_messages: bool
-    keeps_final_state: bool
-    snapshots: SnapshotTable | None
-    graph: TopologyGraph | None
-    fifo_senders: tuple[frozenset[int], ...]
-    byzantine: Mapping[int, Byzantine]
-    faults: Faults
-    fault_scope: FaultScope
-    early_timeouts: bool
-    reduced: bool
-    keeps_all_states: bool
-    reached_todos: dict[str, None]
-
-    def may_restart(self, index: int) -> bool:
-        """Return whether a device may restart in this search."""
-        is_victim = self.fault_scope.may_crash(index) and index not in self.byzantine
-        return bool(self.faults.restarts) and is_victim
 
 
 class IsolatedDevice(EmulatorStub):
@@ -662,80 +570,6 @@ class IsolatedDevice(EmulatorStub):
         """The line of the student's code at which a device stands that will not be continued."""
         coroutine = self.main_task.coroutine
         return location_of_frames(coroutine.frames()) if coroutine else None
-
-
-class LazyInbox:
-    """Iterator over the arrived messages; the search chooses each one when the loop asks for it."""
-
-    def __init__(self, isolated: IsolatedDevice) -> None:
-        self._isolated = isolated
-        self._request = RECEIVE_FIRST
-
-    def __iter__(self) -> LazyInbox:
-        return self
-
-    def __next__(self) -> MessageStub:
-        response = self._isolated.await_response(self._request)
-        self._request = RECEIVE_NEXT
-        self._isolated.in_lazy_loop = isinstance(response, tuple)
-        if not self._isolated.in_lazy_loop:
-            raise StopIteration
-        return open_envelope(response)
-
-
-class BatchMedium(Medium):
-    """Medium that receives all messages in one step, for programs without receive events."""
-
-    _emulator: IsolatedDevice
-
-    def receive_all(self) -> Any:
-        """Return all messages that have arrived, perhaps none."""
-        return self._emulator.receive_all()
-
-
-class BatchCallMedium(CallMedium, BatchMedium):
-    """The same as `BatchMedium`, for exercise files that call `id()` as a method."""
-
-
-class IsolatedScheduler(Scheduler):
-    """Scheduler of a single device, in which waits and random draws are requests to the search."""
-
-    def __init__(self, isolated: IsolatedDevice) -> None:
-        self._isolated = isolated
-        self.time = 0
-        self.alarms: list[tuple[int, int, TimerHandle]] = []
-        super().__init__(BoundedDecisions(isolated.decide, isolated.program.bounds.most))
-
-    @property
-    def now(self) -> int:
-        """The local time of the device in ticks. Reading it makes the clock a part of the state."""
-        self._isolated.has_read_clock = True
-        return self.time
-
-    @now.setter
-    def now(self, time: int) -> None:
-        self.time = time
-
-    def time_stamp(self) -> int:
-        """Return the local time, without making it a part of the state."""
-        return self.time
-
-    def pause(self, duration: int) -> None:
-        """Suspend the task for some time; the search decides when it continues."""
-        self._isolated.await_timed_response(duration, WAIT)
-
-    def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
-        """Set a timer that calls a function at a time."""
-        timer = TimerHandle(function)
-        self.alarms.append((time, self.next_serial(), timer))
-        self.alarms.sort(key=lambda alarm: alarm[:2])
-        return timer
-
-    def fire_next_timer(self) -> None:
-        """Let the first timer end, which starts its task."""
-        time, _, timer = self.alarms.pop(0)
-        self.time = max(self.time, time)
-        timer.resume()
 
 
 ignore_content_of(IsolatedDevice, IsolatedScheduler, BoundedDecisions, LazyInbox)

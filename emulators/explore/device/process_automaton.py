@@ -12,10 +12,13 @@ from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
 from emulators.Device import serves
+from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import Fingerprint
 from emulators.explore.device.global_variables import SharedVariableStore
 from emulators.explore.device.incarnations import RESTART_POINT, IncarnationTable
-from emulators.explore.device.isolated_device import (
+from emulators.explore.device.isolated_device import IsolatedDevice
+from emulators.explore.device.program_model import ProgramModel
+from emulators.explore.device.requests import (
     BEGIN,
     ENDED,
     LISTEN,
@@ -25,10 +28,7 @@ from emulators.explore.device.isolated_device import (
     SWITCH,
     WAIT,
     DeviceRequest,
-    IsolatedDevice,
-    ProgramModel,
 )
-from emulators.explore.device.suspended_frame import NotComparable
 from emulators.explore.monitors.device_snapshots import IDLE, SNAPSHOT
 from emulators.explore.monitors.property_monitors import OBSERVE, UNOBSERVED, PropertyMonitors
 from emulators.explore.transition import (

@@ -15,9 +15,10 @@ from emulators.base.errors import Failure, Unresponsive, UsageError, describe, s
 from emulators.base.usage_error import closest_match
 from emulators.Device import Device
 from emulators.events.model import CALL, EVENT_KINDS, MESSAGE_KINDS, QUIET, RawEvent
+from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import FingerprintEncoder
-from emulators.explore.device.isolated_device import FailureOutput, MessageTable
-from emulators.explore.device.suspended_frame import NotComparable
+from emulators.explore.device.isolated_device import FailureOutput
+from emulators.explore.device.message_table import MessageTable
 from emulators.explore.monitors.device_snapshots import IDLE, SNAPSHOT, SnapshotTable, VisibleState
 from emulators.explore.monitors.property_caller import PropertyCaller
 from emulators.explore.monitors.vacuity import VacuityTracker

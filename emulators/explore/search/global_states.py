@@ -9,14 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import lru_cache, reduce
 from itertools import product
-from typing import Any
 
-from emulators.Device import Device
 from emulators.explore.device.global_variables import SharedVariableStore
-from emulators.explore.device.isolated_device import ProgramModel
 from emulators.explore.device.process_automaton import ProcessAutomaton
+from emulators.explore.device.program_model import ProgramModel
 from emulators.explore.monitors.property_monitors import PropertyMonitors
-from emulators.explore.search.local_states import LocalStates, RoundLocalStates
+from emulators.explore.search.local_states import LocalStates
 from emulators.explore.search.transition_table import (
     FAULT,
     FIELD_BITS,
@@ -38,9 +36,7 @@ from emulators.explore.transition import (
     GlobalState,
     Numbering,
     Observations,
-    ScheduleStep,
     Transition,
-    Unsupported,
 )
 
 Edge = tuple[Transition, GlobalState]
@@ -200,101 +196,3 @@ def _difference(field: int, before: int, after: int) -> int:
     if after > FIELD_MASK:
         raise MemoryError
     return (after - before) << (field * FIELD_BITS)
-
-
-_ROUND = ScheduleStep("round")
-_NEW_ROUND: Observations = (("round", -1, 0),)
-
-
-class RoundBasedSystem(TransitionSystem):
-    """All global states of a program in a synchronous network.
-
-    A message arrives with the next round, so within a round no device can interfere with another
-    one, and they take turns. A state has one more field, behind the local states: how many devices
-    had their chance in this round. First come those that wait for the round, then those that wait
-    for a message.
-    """
-
-    extra_fields = 3
-    local_states_type = RoundLocalStates
-    local_states: list[Any]
-
-    def __init__(self, *parts: Any) -> None:
-        super().__init__(*parts)
-        self.table = _RoundTable(self)
-
-    def initial_states(self) -> Iterator[GlobalState]:
-        """Return the states in which the first round begins."""
-        for state in list(super().initial_states()):
-            self.automata[0].check_deadline()
-            path, begun = self.construction_paths.pop(state), self._next_round(state)
-            self.construction_paths[begun] = [*path, Transition(-1, steps=(_ROUND,))]
-            for one, name in product(path, ("before_round", "after_round")):
-                device = self.automata[one.device].inspect(one.device_state).device
-                if getattr(type(device), name, None) is not getattr(Device, name):
-                    raise Unsupported(f"device {one.device} has a hook {name}")
-            yield begun
-
-    def _edges(self, state: GlobalState) -> list[Edge]:
-        """Return the possible turns; the last one of a round ends with a step ``round``."""
-        return [
-            (one if after[self.devices] else one._replace(steps=(*one.steps, _ROUND)), after)
-            for one, after in self._turns(state)
-        ]
-
-    def expand(self, state: GlobalState) -> tuple[list[GlobalState], bool]:
-        """Return the successors of a state, and whether it is quiescent."""
-        found = [after for _, after in self._turns(state)]
-        return found, not found
-
-    def _turns(self, state: GlobalState) -> Iterator[Edge]:
-        """Return the transitions of the device whose turn it is, and the state after each."""
-        place, shared = self._next_turn(state), self.contexts.by_number[state[-1]][1]
-        if place is None or self._changes_nothing(state, shared):
-            return
-        device = place % self.devices
-        for one in self.local_states[device].transitions(state[device], shared):
-            after = self.state_after((*state[:-3], place + 1, *state[-2:]), one)
-            yield one, self._next_round(after) if self._next_turn(after) is None else after
-
-    def _next_round(self, state: GlobalState) -> GlobalState:
-        new = [one.next_round(state[one.index]) for one in self.local_states]
-        if self.monitors.may_count_rounds and self._next_turn((*new, 0)) is None:
-            return (*new, 0, *state[-2:])  # a run ends without another round
-        return (*new, 0, self.monitors.state_after(state[-2], _NEW_ROUND), state[-1])
-
-    def _next_turn(self, state: GlobalState) -> int | None:
-        """Return the position in the round at which the next device can act, or None."""
-        for place in range(state[self.devices], 2 * self.devices):
-            listening, device = divmod(place, self.devices)
-            if self.local_states[device].has_turn(state[device], listening):
-                return place
-        return None
-
-    def _changes_nothing(self, state: GlobalState, shared: int) -> bool:
-        """Return whether the next round, and so every later one, leaves the state as it is."""
-        if state[self.devices]:
-            return False
-        for states, local in zip(self.local_states, state, strict=False):
-            turns = states.transitions(local, shared) if states.has_turn(local, False) else ()
-            if states.has_turn(local, True) or any(one.has_effect(local, shared) for one in turns):
-                return False
-        monitors = self.monitors
-        return (
-            not monitors.may_count_rounds
-            or monitors.state_after(state[-2], _NEW_ROUND) == state[-2]
-        )
-
-
-class _RoundTable(TransitionTable):
-    """Transition table of a synchronous network, where one device at a time has its turn."""
-
-    def __init__(self, system: RoundBasedSystem) -> None:
-        super().__init__(system.table.layout, system.compute_entry)
-        self._system = system
-        self.monitor_shift += FIELD_BITS
-
-    def successors(self, state: int) -> list[int]:
-        """Return the states that the next turn may lead to."""
-        found, self.was_quiescent = self._system.expand(self._system.unpack(state))
-        return [*map(pack_state, found)]

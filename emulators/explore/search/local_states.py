@@ -8,15 +8,14 @@ of their own.
 from __future__ import annotations
 
 from bisect import insort
-from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
-from functools import cache, reduce
+from collections.abc import Collection, Iterable, Iterator
+from functools import cache
 from operator import itemgetter
-from typing import Any, TypeVar
+from typing import Any
 
 from emulators.explore.device.incarnations import RESTART_POINT
-from emulators.explore.device.isolated_device import (
-    BEGIN,
-    ENDED,
+from emulators.explore.device.process_automaton import ABSENT, AutomatonState, ProcessAutomaton
+from emulators.explore.device.requests import (
     LISTEN,
     LISTEN_FROM,
     LISTEN_WITH_TIMEOUT,
@@ -25,18 +24,16 @@ from emulators.explore.device.isolated_device import (
     RECEIVE_FIRST,
     RECEIVE_FROM,
     RECEIVE_NEXT,
-    WAIT,
 )
-from emulators.explore.device.process_automaton import ABSENT, AutomatonState, ProcessAutomaton
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.property_monitors import OBSERVE, UNOBSERVED
+from emulators.explore.search.graphs import bottom_components, nodes_not_reaching
 from emulators.explore.transition import (
     SEND_OUTPUT_KINDS,
     DeviceOutput,
     Numbering,
     ScheduleStep,
     Transition,
-    Unsupported,
 )
 from emulators.simulation.timing.untimed import RESTART_AFTER
 
@@ -51,8 +48,6 @@ and is followed only to the second number of them, so that there is time for the
 """
 MAX_COUNTING_STEPS, _ALWAYS_COUNTED = 20_000, 300
 """New steps of a device for following all its counts to their ends, and for each further count."""
-_LONGEST_TURN = 2000
-"""Steps in one round; with more, the device is taken never to wait for the next round."""
 _MOST_NOT_COMPARABLE = 100
 """The same for a device whose states cannot be compared: each of its steps leads to a new state."""
 _MOST_BATCHES = 4000
@@ -294,7 +289,7 @@ class LocalStates:
         if found and len(lively) < len(internal):
             graph = self._graph(internal)
             dead = nodes_not_reaching(lively, graph, graph.__getitem__)
-            ends = [internal[cycle[0]] for cycle in _bottom_components(dead, graph)]
+            ends = [internal[cycle[0]] for cycle in bottom_components(dead, graph)]
         return [*self._without_dominated(found.values()), *ends]
 
     def _without_dominated(self, transitions: Iterable[Transition]) -> list[Transition]:
@@ -360,7 +355,7 @@ class LocalStates:
         if self.program.abstraction.shares_variables or self.program.synchronous:
             return [Transition(local)]
         internal = self._internal_closure(local)
-        final = set[int]().union(*_bottom_components(internal, self._graph(internal)))
+        final = set[int]().union(*bottom_components(internal, self._graph(internal)))
         return [path for place, path in internal.items() if place in final]
 
     # -- faults
@@ -442,133 +437,3 @@ class LocalStates:
                         life = subject
                     for stop in ("restart", RESTART_AFTER) if kind == "send" else ():
                         yield self._stopped(transition, place, stop, 0), life, rest
-
-
-class RoundLocalStates(LocalStates):
-    """Local states in a synchronous network, where a transition is the device's turn in a round.
-
-    An inbox is empty, or a pair: the messages that have arrived, and those for the next round.
-    """
-
-    def __init__(self, automaton: ProcessAutomaton) -> None:
-        super().__init__(automaton)
-        self.next_round, self.has_turn = cache(self._next_round), cache(self._has_turn)
-
-    def number_of(self, state: int, inbox: Inbox) -> int:
-        """Return the number of a local state."""
-        return super().number_of(state, inbox if any(inbox) else ())
-
-    def inbox_with(self, inbox: Inbox, message: int) -> Inbox:
-        """Return a copy of an inbox with one more message, which arrives with the next round."""
-        arrived, later = inbox or ((), ())
-        return arrived, super().inbox_with(later, message)
-
-    def _next_round(self, local: int) -> int:
-        """Return the local state when the next round begins, and sent messages arrive."""
-        state, inbox = self.contents[local]
-        arrived, later = inbox or ((), ())
-        return self.number_of(state, (reduce(super().inbox_with, later, arrived), ()))
-
-    def _has_turn(self, local: int, listening: bool) -> bool:
-        """Return whether the device waits for the round; if `listening`, for an arrived message."""
-        state, inbox = self.contents[local]
-        request = self.automaton.states[state].requests[0]
-        return request == LISTEN and any(inbox[:1]) if listening else request in (WAIT, BEGIN)
-
-    def _transitions(self, local: int, shared: int) -> list[Transition]:
-        """Return one transition for each possible outcome of the device's turn."""
-        state, inbox = self.contents[local]
-        arrived, later = inbox or ((), ())
-        begun = self.continuations(
-            Transition(local, shared_state=shared, device_state=state), arrived
-        )
-        turns = [
-            self.with_inbox(one, (rest, later)) for one, rest in self.complete_transitions([*begun])
-        ]
-        if not turns:
-            raise self._endless()
-        return turns
-
-    def is_complete(self, one: Transition, inbox: Inbox) -> bool:
-        """Return whether the turn is over: the device can do nothing before the next round."""
-        request = self.automaton.states[one.device_state].requests[0]
-        if request == LISTEN and self.program.abstraction.reads_clock:
-            raise Unsupported(f"device {self.index} looks at the clock and waits for messages")
-        return request in (WAIT, ENDED) or (request == LISTEN and not inbox)
-
-    def continuations(self, one: Transition, inbox: Inbox) -> Iterator[PartialTransition]:
-        """Return an incomplete turn with each possible next step."""
-        if len(one.steps) > _LONGEST_TURN:
-            raise self._endless()
-        steps = [(step, inbox) for step in self.automaton.spontaneous_steps(one.device_state)]
-        for step, rest in steps or self.receive_steps(one.device_state, inbox):
-            yield one.then(self.automaton.take_step(one.device_state, step, one.shared_state)), rest
-
-    def _endless(self) -> Unsupported:
-        return Unsupported(f"device {self.index} runs forever without waiting for a round")
-
-
-# -- graphs
-
-Node = TypeVar("Node", bound=Hashable)
-
-
-def strong_components(
-    nodes: Iterable[Node], successors: Callable[[Node], Iterable[Node]]
-) -> Iterator[list[Node]]:
-    """Return the strongly connected components of a graph in reverse topological order.
-
-    Tarjan, "Depth-first search and linear graph algorithms", 1972.
-    """
-    number: dict[Node, int] = {}
-    low: dict[Node, int] = {}
-    path: list[Node] = []
-    on_path: set[Node] = set()
-    for root in nodes:
-        if root in number:
-            continue
-        work = [(root, iter(successors(root)))]
-        number[root] = low[root] = len(number)
-        path.append(root)
-        on_path.add(root)
-        while work:
-            node, rest = work[-1]
-            child = next(rest, None)
-            if child is None:
-                work.pop()
-                if work:
-                    low[work[-1][0]] = min(low[work[-1][0]], low[node])
-                if low[node] == number[node]:
-                    component: list[Node] = []
-                    while not component or component[-1] != node:
-                        component.append(path.pop())
-                    on_path.difference_update(component)
-                    yield component
-            elif child not in number:
-                number[child] = low[child] = len(number)
-                path.append(child)
-                on_path.add(child)
-                work.append((child, iter(successors(child))))
-            elif child in on_path:
-                low[node] = min(low[node], number[child])
-
-
-def _bottom_components(nodes: Iterable[int], graph: dict[int, list[int]]) -> Iterator[list[int]]:
-    """Return the strongly connected components that no edge leaves."""
-    for component in strong_components(nodes, graph.__getitem__):
-        if {child for node in component for child in graph[node]} <= {*component}:
-            yield component
-
-
-def nodes_not_reaching(
-    goals: Iterable[Node], nodes: Collection[Node], successors: Callable[[Node], Iterable[Node]]
-) -> list[Node]:
-    """Return the nodes of a graph from which no path leads to one of the goals."""
-    before: dict[Node, list[Node]] = {node: [] for node in nodes}
-    for node in nodes:
-        for child in successors(node):
-            before[child].append(node)
-    todo = list(goals)
-    while todo:
-        todo += before.pop(todo.pop(), ())
-    return list(before)

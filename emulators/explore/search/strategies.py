@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from emulators.explore import budget
-from emulators.explore.search.liveness import StateChecker
+from emulators.explore.search.state_checker import StateChecker
 from emulators.explore.search.symmetry import SymmetryReduction
 from emulators.explore.search.transition_table import FIELD_MASK, pack_state
 from emulators.explore.search_options import CAN_FINISH, SearchOptions

@@ -187,7 +187,7 @@ def _private_output() -> Any:
 
 def _load_all() -> None:
     """Import all modules that judge, so that tamper detection knows them as they are given."""
-    from emulators.explore.device.suspended_frame import is_stack_readable
+    from emulators.explore.device.value_stack import is_stack_readable
 
     for package in map(import_module, _JUDGING_PACKAGES):
         for module in walk_packages(package.__path__, f"{package.__name__}."):

@@ -13,8 +13,8 @@ from emulators.EmulatorStub import EmulatorStub
 from emulators.events.canonical_json import to_canonical_json
 from emulators.events.copies import deep_copy
 from emulators.events.statistics import estimated_size
+from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import fingerprint
-from emulators.explore.device.suspended_frame import NotComparable
 from emulators.grading.classes.code_comparison import are_alike
 from emulators.inspection.attributes import (
     UNKNOWN,

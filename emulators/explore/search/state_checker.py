@@ -9,21 +9,15 @@ component, the states that make it unfair are removed, and the rest is examined 
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Collection
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
 from emulators.Device import Device, serves
-from emulators.events.model import CALL
 from emulators.explore.device.process_automaton import ABSENT, AutomatonState
-from emulators.explore.search.global_states import Edge, TransitionSystem
-from emulators.explore.search.local_states import (
-    MAX_COUNTING_STATES,
-    nodes_not_reaching,
-    strong_components,
-)
-from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, LIVELOCK, QUIESCENT_CHECKS
+from emulators.explore.search.global_states import TransitionSystem
+from emulators.explore.search.graphs import nodes_not_reaching
+from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, QUIESCENT_CHECKS
 from emulators.explore.transition import GlobalState, Transition
 from emulators.properties import subjects
 from emulators.properties.describe_violations import devices, wait_or_waits
@@ -213,141 +207,3 @@ class _FinalRun:
     def in_transit(self) -> list[Any]:
         """Return the messages in transit: always none at the end of a run."""
         return []
-
-
-# -- livelocks
-
-_PROGRESS = frozenset({"enter", "leave", "end", "respond", "refuse", "cut", CALL})
-"""Kinds of events that are progress of a device."""
-
-
-StateGraph = dict[GlobalState, list[Edge]]
-
-
-def find_livelock(
-    judge: StateChecker, look: Callable[[int], object]
-) -> tuple[list[Transition], Violation] | None:
-    """Return a path to a livelock and once around it, with its description; or None."""
-    system = judge.system
-    graph: StateGraph = {}
-    todo = list(system.construction_paths)
-    for state in todo:
-        if state not in graph:
-            graph[state] = system.edges(state)
-            todo += [after for _, after in graph[state]]
-            look(len(graph))
-    for cycle in _fair_cycles(graph):
-        waiting = [
-            device
-            for device, states in enumerate(zip(*map(judge.device_states, cycle), strict=True))
-            if all(one.has_work if judge.has_workers else not one.has_ended for one in states)
-            and not system.automata[device].is_server
-        ]
-        if waiting:
-            start = next(state for state in graph if state in cycle)
-            around = _way_around(cycle, start)
-            reason = (
-                f"{devices(waiting)} {wait_or_waits(waiting)} forever, while "
-                f"{devices({one.device for one in around})} may repeat the last {len(around)} "
-                "moves of this run indefinitely"
-            )
-            path = next(way for at, way in _paths(graph, system.construction_paths) if at == start)
-            about = tuple(map(subjects.device, waiting))
-            return path + around, Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason, about=about)
-    return None
-
-
-def _fair_cycles(graph: StateGraph) -> Iterator[StateGraph]:
-    """Return the strongly connected parts without progress in which a fair schedule can remain."""
-
-    def edges_in(part: Collection[GlobalState], state: GlobalState) -> list[Edge]:
-        return [
-            (one, after)
-            for one, after in graph[state]
-            if after in part and not one.fault and _PROGRESS.isdisjoint(dict(one.outputs))
-        ]
-
-    def served(edges: Iterable[Edge]) -> set[tuple[int, Any]]:
-        """Return the devices that move, and the messages that they receive."""
-        steps = [step for one, _ in edges if not one.fault for step in one.steps]
-        return {(step.device, what) for step in steps for what in (None, step.message)}
-
-    todo = [set(graph)]
-    while todo:
-        part = todo.pop()
-        successors = {state: [after for _, after in edges_in(part, state)] for state in part}
-        for found in map(set[GlobalState], strong_components(sorted(part), successors.__getitem__)):
-            cycle = {state: edges_in(found, state) for state in found}
-            if inside := served(edge for edges in cycle.values() for edge in edges):
-                fair = {state for state in found if served(graph[state]) <= inside}
-                if fair == found:
-                    yield cycle
-                else:
-                    todo.append(fair)
-
-
-def _way_around(cycle: StateGraph, start: GlobalState) -> list[Transition]:
-    """Return a way from a state of a cycle back to it, on which all devices of the cycle act."""
-    reached: dict[GlobalState, list[Transition]] = {start: []}
-    for device in sorted({one.device for edges in cycle.values() for one, _ in edges}):
-        reached = next(
-            {after: [*way, one]}
-            for state, way in _paths(cycle, reached)
-            for one, after in cycle[state]
-            if one.device == device
-        )
-    return next(way for state, way in _paths(cycle, reached) if state == start)
-
-
-def _paths(
-    graph: StateGraph, starts: dict[GlobalState, list[Transition]]
-) -> Iterator[tuple[GlobalState, list[Transition]]]:
-    """Return each state that is reachable from `starts` with a path to it, breadth first."""
-    seen, todo = set(starts), deque(starts.items())
-    while todo:
-        state, way = todo.popleft()
-        yield state, way
-        for one, after in graph[state]:
-            if after not in seen:
-                seen.add(after)
-                todo.append((after, [*way, one]))
-
-
-# -- bounds of a search
-
-
-def describe_opaque_devices(system: TransitionSystem) -> Iterator[str]:
-    """Return in words which devices have states that cannot be compared, and why."""
-    found = [one.index for one in system.automata if one.opaque_reason]
-    if found:
-        yield (
-            f"{devices(found)} cannot be inspected ({system.automata[found[0]].opaque_reason}): "
-            "different histories count as different states"
-        )
-
-
-def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
-    """Return in words which behaviour of the devices was left out of the search."""
-    most = system.program.bounds.most
-    states = (state for one in system.automata for state in one.states.values())
-    if any(one[0] == "draw" and one[2] > most for state in states for one in state.requests):
-        yield (
-            f"for random draws with more than {most} outcomes, only {most} were tried: the first "
-            "few and the last"
-        )
-    if system.program.abstraction.reads_clock and not system.program.synchronous:
-        yield "a device's clock shows the sum of its waits, at 0.1 s each"
-    for index, local in enumerate(system.local_states):
-        reason = system.automata[index].opaque_reason
-        if local.truncated_states and reason:
-            yield f"device {index} has a hidden part ({reason}), so the search is not complete"
-        elif local.truncated_states:
-            yield (
-                f"device {index} counts further than a search can follow; only {MAX_COUNTING_STATES} "
-                "internal steps in a row were explored in every order"
-            )
-        if local.has_skipped_batches:
-            yield (
-                f"device {index} receives many messages at once, and not all of their orders were "
-                "tried"
-            )
