@@ -634,7 +634,8 @@ MOVED = {
     "properties.mistakes compat.envelope_readers",
     "properties.run_watcher": "events.model",
     "properties.violation": "base.cannot_tell",
-    "runs.config": "runs.program runs.run_network runs.schedule runs.run",
+    "runs.config": "runs.validation runs.program runs.run_network runs.schedule runs.run",
+    "runs.program": "runs.validation runs.load_errors",
     "runs.run": "runs.prepared_run runs.recording_reader runs.stepping.run_in_steps",
     "runs.stepping.stepper": "runs.stepping.action_syntax runs.stepping.value_text "
     "stand_ins.output_capture",
@@ -1891,7 +1892,6 @@ RENAMED = {
         "RunConfig.options": "emulator_options",
         "RunConfig.scheduler": "create_scheduler",
         "UNASKED": "DEFAULT_CHECKS",
-        "check_options": "validate_options",
         "digest": "program_digest",
         "options_for": "exercise_arguments",
     },
@@ -1922,7 +1922,6 @@ RENAMED = {
         "report_unrecorded": "report_recording_error",
     },
     "runs.program": {
-        "check": "validate_config",
         "usual_devices": "default_device_count",
     },
     "runs.recorded_violation": {
@@ -2011,6 +2010,10 @@ RENAMED = {
     },
     "runs.untolerated_faults": {
         "unpromised": "describe_untolerated_faults",
+    },
+    "runs.validation": {
+        "check": "validate_config",
+        "check_options": "validate_options",
     },
     "runs.verdict": {
         "Verdict": "RunVerdict",

@@ -21,7 +21,8 @@ from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
 from emulators.properties.property_verdict import GOOD
 from emulators.runs.config import RunConfig
-from emulators.runs.program import UnknownAlgorithm, load
+from emulators.runs.load_errors import UnknownAlgorithm
+from emulators.runs.program import load
 from emulators.stand_ins.output_capture import capture_output
 
 Tell = Callable[[CaseNews], object]

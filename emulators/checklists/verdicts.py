@@ -12,7 +12,7 @@ from emulators.course.declaration import Score
 from emulators.inspection.device_classes import find_algorithms
 from emulators.properties.property_verdict import BAD, GOOD, OPEN
 from emulators.runs.config import RunConfig, exercise_file
-from emulators.runs.program import UnloadableFile
+from emulators.runs.load_errors import UnloadableFile
 
 _LONGEST = 1200
 """Characters of a verdict; an exception or an input that it quotes may have any number."""

@@ -19,9 +19,9 @@ from emulators.kernel.decisions import draw_seed
 from emulators.properties.property_verdict import BAD, GOOD
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
-from emulators.runs.program import validate_config
 from emulators.runs.replay import describe_recorded_event
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
+from emulators.runs.validation import validate_config
 from emulators.stand_ins.output_capture import capture_output
 
 

@@ -39,7 +39,6 @@ from emulators.explore.search_options import GRAPH_CHECKS, STRATEGIES, SearchOpt
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.runs.program import validate_config
 from emulators.runs.signal_handlers import handle_signals
 from emulators.runs.stuck_code import (
     ENDLESS_LOOP_HINT,
@@ -47,6 +46,7 @@ from emulators.runs.stuck_code import (
     on_stuck_code,
     print_stuck_code,
 )
+from emulators.runs.validation import validate_config
 from emulators.simulation.memory import install_psutil
 from emulators.simulation.timing.untimed import Bounds
 

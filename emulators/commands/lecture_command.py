@@ -14,7 +14,8 @@ from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
-from emulators.runs.program import load, validate_config
+from emulators.runs.program import load
+from emulators.runs.validation import validate_config
 from emulators.stand_ins.output_capture import capture_output
 
 

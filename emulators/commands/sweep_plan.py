@@ -35,7 +35,9 @@ from emulators.options.value_lists import expand_range, is_list_of_numbers
 from emulators.options.values import BadValue
 from emulators.properties.property_files import parse_reference
 from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.runs.program import Misfit, UnknownAlgorithm, constant_of, load, validate_config
+from emulators.runs.load_errors import Misfit, UnknownAlgorithm
+from emulators.runs.program import constant_of, load
+from emulators.runs.validation import validate_config
 from emulators.stand_ins.output_capture import capture_output
 
 Axes = Sequence[Sequence[Choice]]

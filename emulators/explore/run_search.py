@@ -27,8 +27,8 @@ from emulators.explore.search_options import SearchOptions
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
-from emulators.runs.program import validate_config
 from emulators.runs.untolerated_faults import describe_untolerated_faults
+from emulators.runs.validation import validate_config
 from emulators.scenarios.network import fixed_byzantine_devices
 from emulators.stand_ins.output_capture import suppress_output
 

@@ -38,8 +38,8 @@ from emulators.grading.stories.story_runner import StoryRunner
 from emulators.properties.mistakes import PropertyMistake
 from emulators.properties.violation import Violation
 from emulators.runs.config import exercise_file
+from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.many_runs import collect_garbage_between_runs
-from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.run import RunConfig
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.suite_time import program_time

@@ -34,10 +34,12 @@ from emulators.grading.stories.story_runner import LONGEST_STORY, StoryRunner
 from emulators.grading.stress_case import Stress
 from emulators.inspection.class_source import defines_class, source_with_dependencies
 from emulators.inspection.device_classes import find_algorithms
-from emulators.runs.config import exercise_file, validate_options
+from emulators.runs.config import exercise_file
 from emulators.runs.edge_cases import eligible_edge_cases, resolve_mix, with_mix
-from emulators.runs.program import UnknownAlgorithm, constant_of
+from emulators.runs.load_errors import UnknownAlgorithm
+from emulators.runs.program import constant_of
 from emulators.runs.run import RunConfig, validate_config
+from emulators.runs.validation import validate_options
 from emulators.scenarios.corners import draw_mix
 from emulators.scenarios.network import Network
 from emulators.simulation.faults.adversary import Adversary

@@ -1,4 +1,8 @@
-"""Configuration of a run: one value that decides it, and what its lecture says about it."""
+"""`RunConfig`, the value that determines a run, and the exercise file that it refers to.
+
+The same configuration, seed included, always gives the same run of the same program. Whatever it
+leaves open, such as the limits and the promised properties, is looked up in the lecture.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +17,7 @@ from emulators.base.errors import UsageError
 from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.positions import allow_positional_fields
 from emulators.base.source_locations import display_path
-from emulators.base.usage_error import closest_match, missing_folder_error
+from emulators.base.usage_error import missing_folder_error
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
 from emulators.course.property_registry import (
@@ -25,10 +29,8 @@ from emulators.inspection.device_classes import docstring_title
 from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenRandom
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ROUND, Limits, seconds
-from emulators.options.declaration import Option, options_of
-from emulators.options.run_options import REAL_PROCESSES, ConfigOptions
+from emulators.options.run_options import ConfigOptions
 from emulators.runs.schedule import (
-    SIMULATED_TYPES,
     EmulatorFactory,
     OwnClocksSchedule,
     RealRunSchedule,
@@ -50,15 +52,16 @@ if TYPE_CHECKING:
 REAL_PROCESS_TYPES = ("process", "zeromq")
 """Types of networks whose devices are real processes."""
 EXERCISES = PROJECT_ROOT / "exercises"
-"""The folder of the project's exercise files; `default_exercises_folder` has that of the course."""
+"""The bundled exercise files. For those of the current course, see `default_exercises_folder`."""
 NO_CHECKS = "none"
-"""As the only one of `RunConfig.checks`: a run is not judged, not even by a command."""
+"""As the only item of `RunConfig.checks`: check nothing, not even what a command would add."""
 DEFAULT_CHECKS = "(promises)"
-"""As the only one of `RunConfig.checks`: a run is judged by its promises, though nobody asked."""
+"""As the only item of `RunConfig.checks`: the user chose nothing, so check the promises."""
 OWN_CLOCKS_LABEL = "each with its own clock"
-"""What a heading says of the devices, in place of the type of the network."""
+"""Replaces the type of network in the heading of a run in which clocks are independent."""
 RELEASE_OPTIONS = ("first_release", "second_release", "third_release")
-"""Options for recordings that need the rules of an earlier release; `EmulatorStub` has those."""
+"""The options that select the rules of an earlier release, so that its recordings still replay."""
+_DIGEST_LENGTH = 16
 
 
 @dataclass(frozen=True)
@@ -87,15 +90,19 @@ class RunConfig(ConfigOptions):
     settings: dict[str, Any] = field(default_factory=dict)
     """Values that override constants in the exercise file."""
     actions: tuple[Action, ...] = ()
+    """What the user did while stepping, such as dropping a message."""
     synchronous: bool = True
     """Whether a run of the type `"stepping"` starts in rounds."""
     steps: int | None = None
+    """The number of steps after which a run of the type `"stepping"` stops."""
     first_release: bool = False
+    """See `RELEASE_OPTIONS`, also for `second_release` and `third_release`."""
     checks: tuple[str, ...] = ()
     """The names of the properties to check. They do not affect the run."""
     network: Network | None = None
     """The scenario, if there is one."""
     real_run: RealRunSchedule | None = None
+    """The run in real processes that this run replays in the simulator."""
     plan: ScheduleOptions | None = None
     """With a plan, a run of the type `"stepping"` is untimed."""
     decisions: tuple[Decision, ...] = ()
@@ -111,7 +118,7 @@ class RunConfig(ConfigOptions):
     """What an adversary did to the run."""
     third_release: bool = False
     finding: StoredViolation | None = None
-    """What a case or a search found wrong with exactly this run."""
+    """The violation that a test case or a search found in exactly this run."""
     operation_steps: bool | None = None
     """Whether an operation of a client is a step. By default it is, unless `actions` or `steps` are
     given, which then count messages.
@@ -120,12 +127,12 @@ class RunConfig(ConfigOptions):
     @property
     def declared_lecture(self) -> Lecture:
         """The lecture of this run. Raises `UsageError` if it does not exist."""
-        return _declaration(self.lecture, self.exercises)
+        return _find_lecture(self.lecture, self.exercises)
 
     @property
     def declared_algorithm(self) -> Algorithm:
-        """What the lecture says about the algorithm."""
-        return algorithm_declaration(*self._subject)
+        """What the lecture declares about the algorithm."""
+        return algorithm_declaration(*self._registry_key)
 
     @property
     def promises(self) -> tuple[str, ...]:
@@ -140,68 +147,93 @@ class RunConfig(ConfigOptions):
 
     @property
     def is_live(self) -> bool:
-        """Whether a person has switched off the automatic clients."""
+        """Whether the user has switched off the automatic clients."""
         return any(action.kind == "live" for action in self.actions)
 
     @property
     def counts_operations(self) -> bool:
-        """Whether an operation of a client is a step."""
+        """Whether a client's operation counts as a step: `operation_steps`, or its default."""
         if self.operation_steps is None:
             return not self.actions and self.steps is None
         return self.operation_steps
 
     @property
     def uses_default_checks(self) -> bool:
-        """Whether the run is judged by its promises only because nothing else was said."""
+        """Whether the promises are checked by default, because the user chose no checks."""
         return self.checks == (DEFAULT_CHECKS,)
 
     def known_properties(self) -> dict[str, PropertyFactory]:
-        """Return all properties that can be checked for the algorithm, by their names."""
-        return available_properties(*self._subject, self.template)
+        """Return all properties that can be checked for the algorithm, by name."""
+        return available_properties(*self._registry_key, self.template)
 
     def chosen_properties(self, names: Iterable[str]) -> list[ChosenProperty]:
-        """Return the properties that some names of ``--check`` mean. Raises `UsageError`."""
-        wanted = [name for name in names if name != DEFAULT_CHECKS]
-        if any(NO_CHECKS in map(str.strip, text.split(",")) for text in wanted):
-            if {*wanted} != {NO_CHECKS}:
-                raise UsageError(f"--check {NO_CHECKS} cannot be combined with a property")
-            return []
-        return choose_properties(wanted, *self._subject, self.template)
+        """Return the properties that some arguments of ``--check`` select.
+
+        An argument may hold several names, separated by commas. Raises `UsageError` for an unknown
+        name, and for `NO_CHECKS` together with anything else.
+        """
+        arguments = [name for name in names if name != DEFAULT_CHECKS]
+        single_names = [name.strip() for argument in arguments for name in argument.split(",")]
+        if NO_CHECKS not in single_names:
+            return choose_properties(arguments, *self._registry_key, self.template)
+        if set(arguments) != {NO_CHECKS}:
+            raise UsageError(f"--check {NO_CHECKS} cannot be combined with a property")
+        return []
 
     @property
-    def _subject(self) -> tuple[int, str, Callable[[], Path]]:
-        file = _finder(self.lecture, self.exercises)
-        return self.lecture, self.stands_for or self.algorithm, file
+    def _registry_key(self) -> tuple[int, str, Callable[[], Path]]:
+        """The arguments that identify the algorithm to the functions of the property registry."""
+        find_file = _exercise_file_finder(self.lecture, self.exercises)
+        return self.lecture, self.stands_for or self.algorithm, find_file
 
     @property
     def heading(self) -> str:
-        """What runs, as in ``Lecture 42, Largest`` or ``raft.py, Raft``."""
-        where = self.exercises.name if self.lecture == NO_LECTURE else f"Lecture {self.lecture}"
-        return f"{where}, {self.algorithm}"
+        """The title of the run, as in ``Lecture 42, Largest`` or ``raft.py, Raft``."""
+        origin = self.exercises.name if self.lecture == NO_LECTURE else f"Lecture {self.lecture}"
+        return f"{origin}, {self.algorithm}"
+
+    @property
+    def starts_in_rounds(self) -> bool:
+        """Whether the network is synchronous at the start. While stepping, a user can change it."""
+        if self.type == "stepping":
+            return self.synchronous
+        return self.type == "sync"
 
     @property
     def limits(self) -> Limits:
-        """The limits of this run, or else those of its lecture."""
-        default = current_course().get(self.lecture, Lecture()).limits
-        in_rounds = self.type == "sync" or (self.type == "stepping" and self.synchronous)
-        rounds = default.rounds if in_rounds and self.max_time is None else None
-        time = None if in_rounds else default.time
-        if self.type in ("async", *REAL_PROCESS_TYPES) and self.max_rounds is not None:
-            time = self.max_rounds * seconds(ROUND)  # a round is only a measure of time there
-        return Limits(
-            rounds=rounds if self.max_rounds is None else self.max_rounds,
-            time=time if self.max_time is None else self.max_time,
-            messages=default.messages if self.max_messages is None else self.max_messages,
-        )
+        """The limits of this run. Those that it does not set come from its lecture."""
+        defaults = current_course().get(self.lecture, Lecture()).limits
+        in_rounds = self.starts_in_rounds
+
+        rounds = self.max_rounds
+        if rounds is None and self.max_time is None and in_rounds:
+            rounds = defaults.rounds
+
+        time: float | None
+        if self.max_time is not None:
+            time = self.max_time
+        elif self.max_rounds is not None and self.type in ("async", *REAL_PROCESS_TYPES):
+            # These networks have no rounds, so a round is only a unit of time.
+            time = self.max_rounds * seconds(ROUND)
+        elif in_rounds:
+            time = None
+        else:
+            time = defaults.time
+
+        messages = defaults.messages if self.max_messages is None else self.max_messages
+        return Limits(rounds=rounds, time=time, messages=messages)
 
     def for_stepping(self) -> RunConfig:
-        """Return the configuration of the same run, seen step by step."""
-        synchronous = self.synchronous if self.type == "stepping" else self.type == "sync"
-        counts = self.counts_operations
-        return replace(self, type="stepping", synchronous=synchronous, operation_steps=counts)
+        """Return the configuration for stepping through the same run."""
+        return replace(
+            self,
+            type="stepping",
+            synchronous=self.starts_in_rounds,
+            operation_steps=self.counts_operations,
+        )
 
     def emulator_options(self) -> dict[str, Any]:
-        """Return the arguments for the constructor of the emulator."""
+        """Return the keyword arguments for the emulator. A recording's header stores them too."""
         options: dict[str, Any] = {"fifo": self.fifo}
         if self.type != "sync":
             options["latency"] = self.latency
@@ -225,26 +257,28 @@ class RunConfig(ConfigOptions):
 
     @property
     def has_own_clocks(self) -> bool:
-        """Whether each device has a clock of its own, and steps say what happens."""
+        """Whether each device has its own clock, and an attack's steps decide what happens."""
         return isinstance(self.schedule, OwnClocksSchedule)
 
     def emulator_factory(self) -> EmulatorFactory:
         """Return the constructor of an emulator with the timing and the options of this run."""
-        actions = {"actions": self.actions} if self.type == "stepping" else {}
-        return partial(
-            self.schedule.emulator_factory(self.type), **self.emulator_options(), **actions
-        )
+        constructor = self.schedule.emulator_factory(self.type)
+        options = self.emulator_options()
+        if self.type == "stepping":
+            options["actions"] = self.actions
+        return partial(constructor, **options)
 
     def create_scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a new scheduler for this type of run."""
         return self.schedule.create_scheduler(choices)
 
     def decision_source(self, drawn: DecisionSource) -> DecisionSource:
-        """Return the source of decisions: first the given ones, then random ones."""
+        """Return a source that yields the prescribed `decisions` first, then those of `drawn`."""
         return PrescribedThenRandom(self.decisions, drawn) if self.decisions else drawn
 
 
-allow_positional_fields(  # as programs of earlier releases may give them
+# Scripts written for earlier releases may pass these fields by position.
+allow_positional_fields(
     RunConfig,
     "max_rounds max_time max_messages latency fifo settings actions synchronous steps "
     "first_release checks network real_run plan decisions second_release must_end stands_for "
@@ -254,10 +288,11 @@ allow_positional_fields(  # as programs of earlier releases may give them
 
 def lecture_of(number: int) -> Lecture:
     """Return a lecture of the course. Raises `UsageError` if it is missing or has no exercise."""
-    return _with_exercise(current_course().lecture(number))
+    return _require_exercise(current_course().lecture(number))
 
 
-def _with_exercise(lecture: Lecture) -> Lecture:
+def _require_exercise(lecture: Lecture) -> Lecture:
+    """Return the lecture, or raise `UsageError` if it has no exercise."""
     if not lecture.file:
         raise UsageError(f"{lecture} has no exercise in this framework: {lecture.title}")
     return lecture
@@ -265,22 +300,26 @@ def _with_exercise(lecture: Lecture) -> Lecture:
 
 def exercise_file(config: RunConfig) -> Path:
     """Return the path of the exercise file of a run. Raises `UsageError` if there is none."""
-    return _exercise_file(config.lecture, config.exercises)
+    return _find_exercise_file(config.lecture, config.exercises)
 
 
 @cached_while_files_unchanged
-def _finder(lecture: int, exercises: Path) -> Callable[[], Path]:
-    """Return a function that finds an exercise file; the same one, for those who remember it."""
-    return partial(_exercise_file, lecture, exercises)
+def _exercise_file_finder(lecture: int, exercises: Path) -> Callable[[], Path]:
+    """Return a function that finds the exercise file when it is called.
+
+    The function itself is cached, because it becomes part of the keys of other caches.
+    """
+    return partial(_find_exercise_file, lecture, exercises)
 
 
 @cached_while_files_unchanged
-def _exercise_file(lecture: int, exercises: Path) -> Path:
+def _find_exercise_file(lecture: int, exercises: Path) -> Path:
+    """Return `exercises` if it is a Python file, and else the lecture's file in that folder."""
     if exercises.suffix == ".py" and exercises.is_file():
         if lecture != NO_LECTURE:
-            current_course().lecture(lecture)
+            current_course().lecture(lecture)  # raises if there is no such lecture
         return exercises
-    declaration = _with_exercise(_declaration(lecture, exercises))
+    declaration = _require_exercise(_find_lecture(lecture, exercises))
     path = current_course().exercise_file(declaration, exercises)
     if path.is_file():
         return path
@@ -289,59 +328,25 @@ def _exercise_file(lecture: int, exercises: Path) -> Path:
     raise UsageError(f"there is no file {path}, which lecture {lecture} needs")
 
 
-def _declaration(lecture: int, exercises: Path) -> Lecture:
-    if lecture == NO_LECTURE and exercises.is_file():
-        return Lecture(docstring_title(exercises) or exercises.name, file=exercises.stem)
-    return current_course().lecture(lecture, exercises)
+def _find_lecture(number: int, exercises: Path) -> Lecture:
+    """Return a lecture of the course, or a minimal one for a file that belongs to no lecture."""
+    if number == NO_LECTURE and exercises.is_file():
+        title = docstring_title(exercises) or exercises.name
+        return Lecture(title, file=exercises.stem)
+    return current_course().lecture(number, exercises)
 
 
 def exercise_arguments(exercises: Path) -> list[str]:
-    """Return the options that name a folder of exercise files or one file, for a hint."""
+    """Return the command-line arguments that select this file or folder. The default needs none."""
     if exercises == default_exercises_folder():
         return []
-    return ["--file" if exercises.is_file() else "--exercises", display_path(str(exercises))]
-
-
-def validate_options(config: RunConfig) -> None:
-    """Raise `UsageError` for the mistakes in a configuration that no exercise file can cause."""
-    if config.type not in (types := (*SIMULATED_TYPES, *REAL_PROCESS_TYPES)):
-        hint = closest_match(config.type, types)
-        raise UsageError(
-            f"there is no network type {config.type!r}; choose from {', '.join(types)}"
-            + (f"; did you mean {hint}?" if hint else "")
-        )
-    if config.devices < 2:
-        raise UsageError(f"a network needs at least 2 devices, not {config.devices}")
-    if config.devices > input_limits.MAX_DEVICES:
-        raise UsageError(
-            f"a network has at most {input_limits.MAX_DEVICES:,} devices, not {config.devices}"
-        )
-    input_limits.check_memory(config.devices)
-    for option in options_of(ConfigOptions).values():
-        _check_declared(config, option)
-    if config.network is not None:
-        config.network.validate(config.devices)
-
-
-def _check_declared(config: RunConfig, option: Option) -> None:
-    """Raise `UsageError` if an option is not for this type of network, or fails its own check."""
-    if option.is_default(value := getattr(config, option.name)):
-        return
-    if (
-        kind := REAL_PROCESSES if config.type in REAL_PROCESS_TYPES else config.type
-    ) in option.not_for:
-        fitting = " or ".join(other for other in ("sync", "async") if other not in option.not_for)
-        needed = "a simulated network" if kind == REAL_PROCESSES else "another type of network"
-        raise UsageError(
-            f"{' '.join(option.to_arguments(value))} needs {needed}: choose --type {fitting}"
-        )
-    if option.check and (problem := option.check(value, config)):
-        raise UsageError(f"{option.flag}: {problem}")
+    flag = "--file" if exercises.is_file() else "--exercises"
+    return [flag, display_path(str(exercises))]
 
 
 def program_digest(config: RunConfig) -> str:
-    """Return a hash of the exercise file, equal on every platform."""
-    text = input_limits.read_bytes(exercise_file(config), "exercise file").replace(b"\r\n", b"\n")
+    """Return a hash of the exercise file that does not depend on the platform's line endings."""
     from hashlib import sha256
 
-    return sha256(text).hexdigest()[:16]
+    source = input_limits.read_bytes(exercise_file(config), "exercise file")
+    return sha256(source.replace(b"\r\n", b"\n")).hexdigest()[:_DIGEST_LENGTH]

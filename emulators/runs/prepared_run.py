@@ -24,8 +24,8 @@ from emulators.properties.property import Property
 from emulators.properties.violation import Violation
 from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig
 from emulators.runs.loaded_run import LoadedRun, ensure_seed
-from emulators.runs.program import validate_config
 from emulators.runs.recording_header import build_header, config_of
+from emulators.runs.validation import validate_config
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output

@@ -2,10 +2,11 @@
 
 from emulators.runs.config import EXERCISES, RunConfig, program_digest
 from emulators.runs.prepared_run import Result, Run, prepared
-from emulators.runs.program import load, validate_config
+from emulators.runs.program import load
 from emulators.runs.recording_header import build_header, config_of
 from emulators.runs.schedule import SIMULATED_TYPES, emulator_class
 from emulators.runs.stepping.run_in_steps import in_steps, open_recording, save_recording
+from emulators.runs.validation import validate_config
 
 __all__ = [
     "EMULATORS",

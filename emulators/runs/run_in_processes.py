@@ -41,11 +41,11 @@ from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
 from emulators.runs.default_checks import uncheckable_property
 from emulators.runs.loaded_run import LoadedRun
 from emulators.runs.prepared_run import open_recording_for_writing
-from emulators.runs.program import validate_config
 from emulators.runs.recording_reader import with_recorded_decisions
 from emulators.runs.run import Result, build_header, config_of
 from emulators.runs.run import prepared as simulated
 from emulators.runs.schedule import RealRunSchedule
+from emulators.runs.validation import validate_config
 from emulators.scenarios.latency import Latency
 from emulators.scenarios.network import Network
 from emulators.stand_ins.output_capture import suppress_output

@@ -11,10 +11,11 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.course.declaration import Assumptions
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
-from emulators.runs.config import NO_CHECKS, RunConfig, validate_options
+from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.edge_cases import eligible_edge_cases
 from emulators.runs.failure_model import FailureModel, build_failure_model
-from emulators.runs.program import constant_of, default_device_count, load, validate_config
+from emulators.runs.program import constant_of, default_device_count, load
+from emulators.runs.validation import validate_config, validate_options
 from emulators.scenarios.fault_kinds import MODEL_FAULTS
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output

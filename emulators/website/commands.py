@@ -24,7 +24,7 @@ from emulators.export.repeated_run import replayed
 from emulators.properties.property_verdict import BAD, GOOD, OPEN
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import RunConfig
-from emulators.runs.program import UnknownAlgorithm
+from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.verdict import verdict_of
 from emulators.website.handles import MOST_SHOWN, handle_of, live_handle
 from emulators.website.messages import Command, CommandNews, Options, Outcome, Row, Table, Tell

@@ -110,8 +110,8 @@ def _parts(lecture: Lecture, classes: list[str], roles: dict[str, str]) -> dict[
 
 def _print_declared(config: RunConfig) -> None:
     """Print what a lecture says about one algorithm."""
-    from emulators.runs.program import validate_config
     from emulators.runs.unsuitable_runs import describe_role_only
+    from emulators.runs.validation import validate_config
 
     validate_config(config)
     lecture, known = config.declared_lecture, config.declared_algorithm

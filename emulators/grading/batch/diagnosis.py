@@ -14,7 +14,8 @@ from emulators.grading.verdict import Verdict
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
-from emulators.runs.program import UnloadableFile, load
+from emulators.runs.load_errors import UnloadableFile
+from emulators.runs.program import load
 from emulators.stand_ins.output_capture import capture_output
 
 

@@ -14,13 +14,13 @@ from emulators.kernel.decisions import Seeded
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.loaded_run import LoadedRun, ensure_seed
 from emulators.runs.prepared_run import prepared
-from emulators.runs.program import validate_config
 from emulators.runs.recording_header import config_of, with_recorded_violation
 from emulators.runs.recording_reader import (
     raise_if_damaged,
     read_recording,
     with_recorded_decisions,
 )
+from emulators.runs.validation import validate_config
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output

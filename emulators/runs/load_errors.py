@@ -1,0 +1,157 @@
+"""The errors that a student sees when an exercise file cannot be loaded, or lacks the algorithm."""
+
+from __future__ import annotations
+
+import contextlib
+from pathlib import Path
+
+from emulators.base.errors import (
+    SourceLocation,
+    UsageError,
+    describe,
+    explain_missing_package,
+    find_file_shadowing_stdlib,
+    location_of_error,
+)
+from emulators.base.usage_error import closest_match
+from emulators.course.catalog import current_course
+from emulators.course.declaration import Lecture
+from emulators.course.roles import roles_in
+from emulators.inspection.device_classes import find_algorithms
+from emulators.runs.config import RunConfig, exercise_file
+
+
+class UnknownAlgorithm(UsageError):
+    """Raised if an exercise file has no class with the name of the algorithm."""
+
+
+class Misfit(UsageError):
+    """Raised if an algorithm cannot run with this number of devices.
+
+    `requirement` is the part of the message that says what the algorithm needs.
+    """
+
+    def __init__(self, need: str, devices: int) -> None:
+        super().__init__(f"{need}; this run has {devices}")
+        self.requirement = need
+
+
+class UnloadableFile(UsageError):
+    """Raised if an exercise file cannot be parsed or executed. `location` is the line at fault."""
+
+    def __init__(self, text: str, place: SourceLocation | None = None) -> None:
+        super().__init__(text)
+        self.location = place
+
+
+def empty_file_error(path: Path) -> UsageError:
+    """Return the error for an exercise file with nothing in it."""
+    return UsageError(f"{_shorten_path(path)} is empty: save it in your editor, then try again")
+
+
+def unparsable_file_error(path: Path, error: SyntaxError) -> UnloadableFile:
+    """Return the error for a file with a syntax error. It quotes the offending line."""
+    file = _shorten_path(path)
+    if error.lineno:
+        where = f"{file}, line {error.lineno}"
+        location = SourceLocation(file, error.lineno, "the file")
+    else:
+        where = file
+        location = None
+
+    excerpt = (error.text or "").strip()
+    if _looks_truncated(path, error):
+        excerpt += " (the file ends here: was it saved completely?)"
+    message = f"{where}: syntax error: {error.msg}"
+    if excerpt:
+        message += f": {excerpt}"
+    return UnloadableFile(message, location)
+
+
+def _looks_truncated(path: Path, error: SyntaxError) -> bool:
+    """Return whether a syntax error suggests that only a part of the file was saved."""
+    try:
+        source = path.read_bytes()
+    except OSError:
+        return False
+    if "null bytes" in error.msg:
+        return True
+    last_line = source.rstrip().count(b"\n") + 1
+    is_at_end = (error.lineno or 0) >= last_line
+    ends_abruptly = "indented block" in error.msg or not source.endswith(b"\n")
+    return is_at_end and ends_abruptly
+
+
+def execution_error(path: Path, error: BaseException) -> UnloadableFile:
+    """Return the error for a file whose top-level code raised an exception."""
+    location = location_of_error(error)
+    missing_package = explain_missing_package(error)
+    if missing_package and location:
+        return UnloadableFile(f"{location.file}, line {location.line}: {missing_package}", location)
+
+    where = str(location) if location else _shorten_path(path)
+    problem = describe(error)
+    if hint := _import_hint(error):
+        problem += f"; {hint}"
+    if location and "input(" in location.source:
+        problem += "; input() does not work here: write the value into the file"
+    return UnloadableFile(f"{where}: the file cannot be loaded: {problem}", location)
+
+
+def _import_hint(error: BaseException) -> str:
+    """Return advice on an import that failed, or an empty string if there is none."""
+    if shadowing_file := find_file_shadowing_stdlib(error):
+        return f"rename {shadowing_file}: Python has a module with the same name"
+    if not isinstance(error, ModuleNotFoundError) or not error.name:
+        return ""
+    # The modules that students import are those with a capital letter, such as `Device`.
+    framework_folder = Path(__file__).parents[1]
+    student_modules = [path.stem for path in framework_folder.glob("[A-Z]*.py")]
+    missing_module = error.name.rpartition(".")[2]
+    suggestion = closest_match(missing_module, student_modules)
+    return f"did you mean emulators.{suggestion}?" if suggestion else ""
+
+
+def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> UnknownAlgorithm:
+    """Return the error for an algorithm that is not among the `algorithms` of the exercise file.
+
+    It names the lecture that has the algorithm, or else suggests the most similar name.
+    """
+    name = config.algorithm
+    searched = config.exercises.name if config.exercises.is_file() else f"lecture {config.lecture}"
+    other_lecture = _find_lecture_with_class(name, config) if name else None
+
+    # A role, such as a server, cannot run alone. Offer roles only if there is nothing else.
+    roles = roles_in(current_course().get(config.lecture, Lecture()), exercise_file(config))
+    runnable = [algorithm for algorithm in algorithms if algorithm not in roles]
+    choices = runnable or algorithms
+
+    message = f"{searched} has no algorithm {name!r}"
+    if other_lecture is not None:
+        message += f": it belongs to lecture {other_lecture.number} ({other_lecture.file}.py)"
+    elif suggestion := closest_match(name, choices):
+        message += f" (did you mean {suggestion}?)"
+    if choices:
+        message += f"; there are {', '.join(choices)}"
+    else:
+        message += ", nor any other device class: is the file saved?"
+    return UnknownAlgorithm(message)
+
+
+def _find_lecture_with_class(name: str, config: RunConfig) -> Lecture | None:
+    """Return another lecture whose exercise file has a class with this name, or None."""
+    for lecture in current_course().valid_lectures():
+        path = config.exercises / f"{lecture.file}.py"
+        if lecture.file and lecture.number != config.lecture and path.is_file():
+            with contextlib.suppress(SyntaxError):
+                if name in find_algorithms(path):
+                    return lecture
+    return None
+
+
+def _shorten_path(path: Path) -> str:
+    """Return a path relative to the working directory if it lies inside, and else unchanged."""
+    try:
+        return path.resolve().relative_to(Path.cwd()).as_posix()
+    except ValueError:
+        return str(path)
