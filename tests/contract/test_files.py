@@ -23,7 +23,7 @@ from tests.contract.published import (
     published,
     words_of,
 )
-from tests.framework.commands import ROOT, Answer, command, process
+from tests.framework.command_line import ROOT, Answer, command, process
 
 RECORDINGS = {**COMMANDS["recordings"], **COMMANDS["files"]}
 

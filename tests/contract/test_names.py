@@ -11,7 +11,7 @@ import msgspec
 import pytest
 
 from tests.contract.published import FOLDER, published
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 
 NAMES = msgspec.toml.decode((FOLDER / "names.toml").read_bytes())
 ATTRIBUTES = [(owner, name) for owner, names in NAMES.pop("attributes").items() for name in names]

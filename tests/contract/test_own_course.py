@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.framework.commands import ROOT, command, process, refusal, words_of
+from tests.framework.command_line import ROOT, command, process, refusal, words_of
 from tests.framework.export.told_runs import story_in
 
 COURSE = Path(__file__).with_name("own_course")

@@ -18,7 +18,7 @@ from emulators.options.declaration import options_of
 from tests.contract.published import FOLDER, RELEASES, published
 from tests.contract.released_names import entries_in, imports_in
 from tests.contract.test_names import IN_ORDER, assert_takes, parameters
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 
 RECORDS = {
     file.name.partition(".")[0]: json.loads(lzma.decompress(file.read_bytes()))

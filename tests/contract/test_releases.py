@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from tests.contract.published import COMMANDS, RELEASES, answer, keys_in, published, words_of
-from tests.framework.commands import ROOT, command
+from tests.framework.command_line import ROOT, command
 
 COMMITS = sorted(file.name.partition(".")[0] for file in RELEASES.glob("*.tar.xz"))
 OF_THE_RELEASE = "the release that made this recording was at fault"

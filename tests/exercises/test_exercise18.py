@@ -16,7 +16,7 @@ from emulators.scenarios.network import Network
 from emulators.visualization.sentences import plain
 from lectures.lecture18_raft.logs import ServerState, logs_of, side_by_side
 from lectures.lecture18_raft.messages import Entry
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.running import run
 
 SPLIT = {"partition": [{"groups": [[0, 3], [1, 2, 4]], "start": "1.7s", "heal": "4.7s"}]}

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.scenarios.network import Network
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.running import SOLUTIONS, run
 
 DOWN = {"crash": [{"device": 0, "at": 3}]}

@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.scenarios.network import Network
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.framework.grading.suites import judging
 from tests.running import SOLUTIONS, run
 

@@ -7,7 +7,7 @@ import pytest
 
 from docs.lectures.pictures.draw_experiments import GIVEN, HERE, SOLVED, sweeps
 from emulators.course.catalog import BUILTIN_COURSE
-from tests.framework.commands import in_one_process
+from tests.framework.command_line import in_one_process
 
 SWEEPS = sweeps()
 TEXTS = {int(path.stem): path.read_text("utf-8") for path in HERE.parent.glob("[0-9][0-9].md")}

@@ -10,7 +10,7 @@ from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.roles import roles_in
 from emulators.inspection.device_classes import find_algorithms
 from tests.exercises.pasting import pasted
-from tests.framework.commands import ROOT, refusal
+from tests.framework.command_line import ROOT, refusal
 from tests.running import EXERCISES, run
 from tests.untouched import changed
 

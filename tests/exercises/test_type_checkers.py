@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.framework.commands import ROOT, command
+from tests.framework.command_line import ROOT, command
 from tests.framework.handout.courses import hand_out
 from tests.framework.type_checkers import CHECKERS, errors
 from tests.untouched import changed, published

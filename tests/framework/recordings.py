@@ -11,7 +11,7 @@ from typing import NamedTuple
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.run import RunConfig, prepared
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 from tests.untouched import changed
 
 FOLDERS = {"template": ROOT / "exercises", "solution": ROOT / "tests" / "solutions"}

@@ -12,7 +12,7 @@ from emulators.api import scripts
 from emulators.course.declaration import NO_LECTURE
 from emulators.explore.run_search import explore as search
 from emulators.website import answer
-from tests.framework.commands import command, process, words_of
+from tests.framework.command_line import command, process, words_of
 from tests.framework.website.conftest import course, write  # noqa: F401
 from tests.framework.website.page import ask, do
 

@@ -10,7 +10,7 @@ import pytest
 
 from emulators.processes.process_tree import ProcessTree
 from emulators.simulation import memory
-from tests.framework.commands import PING, ROOT, command, process, write_exercise
+from tests.framework.command_line import PING, ROOT, command, process, write_exercise
 
 # -- text files
 

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.handout.folder import changes_in, write_handout
 from emulators.handout.student_files import student_files
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 from tests.manual.reader import Reader
 from tests.untouched import skip_changed
 

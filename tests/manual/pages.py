@@ -20,7 +20,7 @@ from textwrap import dedent
 from typing import NamedTuple
 
 from emulators.handout.markdown import parsed
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 
 _BLOCK = re.compile(
     r"^(?P<indent> *)```(?P<info>.*)\n(?P<body>(?:.*\n)*?)(?P=indent)```$", re.MULTILINE

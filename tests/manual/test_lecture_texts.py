@@ -12,7 +12,7 @@ from functools import cache
 
 import pytest
 
-from tests.framework.commands import ROOT, command
+from tests.framework.command_line import ROOT, command
 from tests.manual.pages import LECTURE_PAGES, blocks_of, is_part_of, text_of
 
 _WRITES = ("--record", "--replay", "--save", "--html", "--to", "export")

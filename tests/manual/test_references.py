@@ -11,7 +11,7 @@ from emulators.experiments.measures import BUILTIN_MEASURES
 from emulators.handout import links
 from emulators.runs.stepping.breakpoints import CONDITION_NAMES, parse_condition, parse_mark_name
 from emulators.scenarios.network import Network
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 from tests.framework.walking import stepper
 from tests.manual.pages import (
     LECTURE_PAGES,

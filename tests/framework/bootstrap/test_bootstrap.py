@@ -30,8 +30,8 @@ from emulators.bootstrap.required_packages import (
     AUTO_INSTALLED_PACKAGES,
     PACKAGE_GROUPS,
 )
-from tests.framework.commands import PING
-from tests.framework.commands import process as run_python
+from tests.framework.command_line import PING
+from tests.framework.command_line import process as run_python
 
 ROOT = Path(__file__).resolve().parents[3]
 SCRIPT = """

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.framework.commands import process, write_exercise
+from tests.framework.command_line import process, write_exercise
 
 EXERCISE = """
 import os, sys

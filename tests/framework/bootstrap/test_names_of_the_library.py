@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from tests.framework.commands import PING, ROOT, command, process, write_exercise
+from tests.framework.command_line import PING, ROOT, command, process, write_exercise
 
 HELPER = """
 from queue import Inbox

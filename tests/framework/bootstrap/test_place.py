@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from emulators.bootstrap.file_locations import format_command_line
-from tests.framework.commands import ROOT, refusal
+from tests.framework.command_line import ROOT, refusal
 from tests.manual.pages import LINK
 
 

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 import exercise_runner_pytest as plugin
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 
 OUR_EXERCISE = "from emulators.Device import Device\n"
 FOREIGN_EXERCISE = "def add(a, b):\n    return a + b\n"

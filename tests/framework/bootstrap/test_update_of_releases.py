@@ -11,7 +11,7 @@ import pytest
 from emulators import __version__
 from tests.framework.bootstrap.test_installed import Student
 from tests.framework.bootstrap.test_place import installed  # noqa: F401
-from tests.framework.commands import ROOT, command
+from tests.framework.command_line import ROOT, command
 
 pytestmark = pytest.mark.slow
 WORK = b"\n\ndef my_helper():\n    return 42\n"

@@ -10,7 +10,7 @@ from emulators.checklists.program_version import ProgramVersion
 from emulators.checklists.results import CaseNews, Verdict
 from emulators.course.catalog import current_course, using_course
 from tests.framework.checklists.small_course import RIGHT, SUITE, WRONG, write_course
-from tests.framework.commands import command
+from tests.framework.command_line import command
 
 ALL = ["two", "three", "listens", "more"]
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.framework.commands import (
+from tests.framework.command_line import (
     PING,
     PYTHON,
     ROOT,

@@ -15,7 +15,7 @@ import pytest
 from emulators.cli.main import main
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.simulation import watchdog
-from tests.framework.commands import FAILURES, PING, ROOT, command, process, write_exercise
+from tests.framework.command_line import FAILURES, PING, ROOT, command, process, write_exercise
 
 EXERCISE = """
 import signal

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.framework.commands import command, write_exercise
+from tests.framework.command_line import command, write_exercise
 
 # -- --check-determinism
 

@@ -8,7 +8,7 @@ import json
 import pytest
 
 from emulators.explanation.answer import Why
-from tests.framework.commands import PING, ROOT, command, process
+from tests.framework.command_line import PING, ROOT, command, process
 from tests.framework.export.told_runs import story_in
 
 SOLVED = ("--exercises", ROOT / "tests/solutions")

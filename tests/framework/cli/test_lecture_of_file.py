@@ -4,7 +4,7 @@ import pytest
 
 from emulators.commands.lecture_detection import lecture_of_file
 from tests.exercises.pasting import pasted
-from tests.framework.commands import command
+from tests.framework.command_line import command
 
 
 @pytest.mark.parametrize("name", ["exercise18.py", "Exercise_18 (1).py", "anna.py"])

@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from tests.framework.commands import ROOT, command, course_on_paper
+from tests.framework.command_line import ROOT, command, course_on_paper
 
 
 def test_every_lecture_is_listed_with_its_title_and_classes():

@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 
 
 def new(folder, number=42, title="The largest number"):

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.framework.commands import COMMANDS, PING, command, refusal
+from tests.framework.command_line import COMMANDS, PING, command, refusal
 
 GOAL = ("explore", *PING, "--goal", "True")
 GRADE = ("grade", "--lecture", 7, "--seeds", 1)

@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 
-from tests.framework.commands import ROOT, command, refusal
+from tests.framework.command_line import ROOT, command, refusal
 
 FILE = ("--file", "my-ping.py")
 PROGRAM = (*FILE, "--algorithm", "PingPong")

@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from emulators.cli.main import main
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 from tests.framework.handout.courses import (
     files_in,
     files_of_site,

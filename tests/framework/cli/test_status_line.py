@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-from tests.framework.commands import ROOT, write_exercise
+from tests.framework.command_line import ROOT, write_exercise
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no pseudo-terminals")
 

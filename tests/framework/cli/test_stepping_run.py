@@ -9,7 +9,7 @@ import sys
 import pytest
 
 from emulators.cli.terminal import display_check
-from tests.framework.commands import PING, command, write_exercise
+from tests.framework.command_line import PING, command, write_exercise
 
 BASE = " ".join(PING)
 DEVICE = "from emulators.Device import Device\nclass Mine(Device):\n"

@@ -11,7 +11,7 @@ import pytest
 from emulators.explanation.answer import Why, WhyStep
 from emulators.processes import child_process
 from emulators.stress.series_runner import SeriesRunner
-from tests.framework.commands import ROOT, command, refusal
+from tests.framework.command_line import ROOT, command, refusal
 
 VARIANTS = '''
 import os

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 
 FILE = "exercises/exercise1.py"
 GIVEN = b'"""Gosip."""\n\nLIMIT = 3\n\n\ndef run():\n    todo()\n'

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.framework.commands import command
+from tests.framework.command_line import command
 
 GIVEN = """
 import random

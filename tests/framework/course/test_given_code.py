@@ -7,7 +7,7 @@ import pytest
 
 from tests import untouched
 from tests.exercises.pasting import pasted
-from tests.framework.commands import ROOT, command, process
+from tests.framework.command_line import ROOT, command, process
 
 TEMPLATE = '''
 from emulators.Device import Device

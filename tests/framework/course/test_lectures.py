@@ -4,7 +4,7 @@ import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.inspection.device_classes import find_algorithms
-from tests.framework.commands import ROOT, refusal
+from tests.framework.command_line import ROOT, refusal
 from tests.untouched import published
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.framework.commands import ROOT, command, process, refusal
+from tests.framework.command_line import ROOT, command, process, refusal
 
 TICKETS = ("--file", ROOT / "docs/examples/tickets.py", "--algorithm", "Tickets")
 GIVEN = """

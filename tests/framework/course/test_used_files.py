@@ -12,7 +12,7 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.course.used_files import changed_paths, path_fingerprint
 from emulators.runs.config import RunConfig
 from emulators.workers.file_bundle import BundleSender, FileBundle
-from tests.framework.commands import ROOT, command, process
+from tests.framework.command_line import ROOT, command, process
 from tests.framework.handout.courses import SUITE, append, hand_out, own_course
 
 OBSERVED = """

@@ -1,6 +1,6 @@
 """What is printed while a run goes on and written into files, and when it is coloured."""
 
-from tests.framework.commands import command, refusal, write_exercise
+from tests.framework.command_line import command, refusal, write_exercise
 from tests.framework.making import both, device, run
 
 # -- files

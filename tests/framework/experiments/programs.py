@@ -2,7 +2,7 @@
 
 import json
 
-from tests.framework.commands import in_one_process
+from tests.framework.command_line import in_one_process
 
 PING = ("--lecture", 0, "--algorithm", "PingPong")
 SOURCE = '''

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.framework.commands import refusal
+from tests.framework.command_line import refusal
 from tests.framework.experiments.programs import SOURCE, sweep, tree
 
 DECLARATION = """

@@ -3,7 +3,7 @@
 import pytest
 from scipy.special import stdtrit
 
-from tests.framework.commands import ROOT, command, refusal
+from tests.framework.command_line import ROOT, command, refusal
 from tests.framework.experiments.programs import PING, sweep, tree
 
 MUTEX = ("--lecture", 4, "--seeds", 2, "--max-rounds", 60)

@@ -14,7 +14,7 @@ from emulators.Device import Device
 from emulators.experiments.labels import shorten_labels
 from emulators.MessageStub import MessageStub
 from emulators.sweep import sweep as measure
-from tests.framework.commands import process
+from tests.framework.command_line import process
 from tests.framework.experiments.programs import PING, sweep
 
 

@@ -5,7 +5,7 @@ import statistics
 
 import pytest
 
-from tests.framework.commands import FAILURES, command, refusal, words_of
+from tests.framework.command_line import FAILURES, command, refusal, words_of
 from tests.framework.experiments.programs import PING, sweep, tree
 
 SANDERS = ("--lecture", 16, "--algorithm", "Sanders", "--max-rounds", 100)

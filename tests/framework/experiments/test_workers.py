@@ -10,7 +10,7 @@ from emulators.cli.handlers.sweep import parser, request_of
 from emulators.commands.sweep_plan import plan_for
 from emulators.experiments.journal import ExperimentJournal
 from emulators.experiments.sampler import Sample
-from tests.framework.commands import ROOT, command, process
+from tests.framework.command_line import ROOT, command, process
 from tests.framework.handout.courses import append
 
 NOISY = ("--devices", "3:5", "--seeds", 4, "--measures", "messages,last,hops", "--json")

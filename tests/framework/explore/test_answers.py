@@ -11,7 +11,7 @@ from emulators.explore import answer as verdicts
 from emulators.explore.answer import HOLDS
 from emulators.explore.device import value_stack as stack
 from emulators.explore.search import strategies as search
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 from tests.framework.explore.asking import LOSS, ask, ask_about, written
 
 PROGRAMS = r"""

@@ -5,7 +5,7 @@ import shlex
 import pytest
 
 from emulators.grading.mutants import SOLUTIONS
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.framework.explore.programs import edited
 
 pytestmark = pytest.mark.slow

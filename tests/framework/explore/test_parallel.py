@@ -6,7 +6,7 @@ from typing import ClassVar
 import pytest
 
 from emulators.explore.answer import BOUNDED, VIOLATED
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.framework.explore.asking import CRASH, ONCE, ask
 
 pytestmark = pytest.mark.slow

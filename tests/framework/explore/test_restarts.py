@@ -7,7 +7,7 @@ import pytest
 from emulators.explore.answer import HOLDS, UNKNOWN, VIOLATED
 from emulators.explore.fault_model import Faults
 from emulators.runs.run import open_recording
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.framework.explore.asking import ask_about, written
 from tests.framework.explore.programs import edited
 

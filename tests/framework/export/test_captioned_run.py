@@ -9,7 +9,7 @@ from emulators.cli.handlers.watch import config_of_watched
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.captioned_run import captioned_run, recording_of
 from emulators.export.watch_file import read_watch_file
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 
 WITH_A_PROGRAM = [number for number in BUILTIN_COURSE if BUILTIN_COURSE[number].file]
 

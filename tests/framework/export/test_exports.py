@@ -5,7 +5,7 @@ import csv
 import pytest
 
 from emulators.base.input_limits import MAX_PICTURE_PIXELS
-from tests.framework.commands import PING, command, write_exercise
+from tests.framework.command_line import PING, command, write_exercise
 
 TALKER = """
 from emulators.Device import Device

@@ -10,7 +10,7 @@ from emulators.api.scripts import RunConfig, in_steps, save_run
 from emulators.export.saved_run import story_of_file
 from emulators.runs.run import open_recording
 from emulators.visualization.slider_labels import Label, placed
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 
 PROGRAM = """
 from emulators.Device import Device

@@ -22,7 +22,7 @@ from emulators.visualization.failure.wording import headed_by_failure, heading_o
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.packing import unpacked
 from emulators.visualization.step_filter import StepFilter
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 
 RUN = re.compile(r'<script type="application/json" id="run">(.*?)</script>', re.DOTALL)
 KINDS = [kind for kind in (vars(description) | vars(story)).values() if isinstance(kind, type)]

@@ -9,7 +9,7 @@ import sys
 import pytest
 
 from tests.framework.cli.test_status_line import in_terminal
-from tests.framework.commands import ROOT, process
+from tests.framework.command_line import ROOT, process
 from tests.framework.grading.submitting import GREETER, HEAD
 from tests.framework.workers.watching import children, state, until
 

@@ -4,7 +4,7 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.grading.suites import cases_in, load_suite
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 from tests.framework.handout.courses import SUITE, append, own_course
 
 HEAD = "import pytest\nfrom emulators.grading import case\n"

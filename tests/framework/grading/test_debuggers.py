@@ -7,8 +7,8 @@ import pytest
 from emulators.checklists.case_results import result_of
 from emulators.grading.grader import Judging
 from emulators.grading.outcome import Outcome
-from tests.framework.commands import command, write_exercise
-from tests.framework.grading.many.attacking import RIGHT
+from tests.framework.command_line import command, write_exercise
+from tests.framework.grading.batch.attacking import RIGHT
 from tests.framework.grading.submitting import handed_in, verdicts
 
 NOTE = "the call to a debugger in {}, line {} was skipped"

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.grading.mutants import mutants
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS
-from tests.framework.commands import command, process
+from tests.framework.command_line import command, process
 
 GRADE = ("grade", "--lecture", 4, "--seeds", 1)
 BULLY = (*GRADE, "--algorithm", "Bully")

@@ -10,7 +10,7 @@ from emulators.grading import Submission
 from emulators.grading.grader import judged
 from emulators.grading.mutants import mutants
 from emulators.grading.suites import lectures, suite
-from tests.framework.commands import command, words_of
+from tests.framework.command_line import command, words_of
 from tests.running import SOLUTIONS
 
 STEPS = ("--type", "stepping", "--no-gui")

@@ -18,7 +18,7 @@ from emulators.grading.reports.text_and_json import as_json
 from emulators.grading.suites import cases_of, suite
 from emulators.inspection.file_parts import split_into_parts
 from tests.contract.make_earlier_parts import fingerprints
-from tests.framework.commands import command
+from tests.framework.command_line import command
 
 TEMPLATE = '''
 import random

@@ -12,7 +12,7 @@ import pytest
 
 from emulators.grading.mutants import mutants
 from tests.exercises.pasting import pasted
-from tests.framework.commands import ROOT, command, words_of
+from tests.framework.command_line import ROOT, command, words_of
 from tests.framework.handout.courses import append, hand_out, own_course
 
 slow = pytest.mark.slow

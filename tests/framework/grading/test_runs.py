@@ -4,7 +4,7 @@ import pytest
 
 from emulators.grading.outcome import Failed
 from emulators.MessageStub import MessageStub
-from tests.framework.commands import command, words_of
+from tests.framework.command_line import command, words_of
 from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts
 
 

@@ -11,8 +11,8 @@ from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.mutants import mutants
 from emulators.grading.suites import lectures, suite
 from tests.exercises.pasting import pasted
-from tests.framework.commands import ROOT
-from tests.framework.grading.many.attacking import outcomes, words
+from tests.framework.command_line import ROOT
+from tests.framework.grading.batch.attacking import outcomes, words
 from tests.framework.grading.respelling import respelled
 from tests.framework.grading.suites import told
 

@@ -14,7 +14,7 @@ from emulators.grading.suites import cases_of
 from emulators.properties.property import Property
 from emulators.simulation import suite_time, watchdog
 from emulators.simulation.faults.adversary import Adversary
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.framework.grading.submitting import handed_in, verdicts
 from tests.framework.handout.courses import SUITE, append, own_course
 

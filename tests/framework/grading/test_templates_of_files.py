@@ -10,7 +10,7 @@ from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.template_detection import detect_template, has_original_template
 from emulators.grading.mutants import SOLUTIONS
 from tests.exercises.pasting import pasted
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 from tests.framework.grading.respelling import respelled
 
 ORIGINALS = Path(__file__).parent / "originals"

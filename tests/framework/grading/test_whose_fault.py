@@ -8,7 +8,7 @@ import pytest
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading.suites import lectures
 from tests.exercises.pasting import pasted
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.framework.grading.suites import Outcome, judging, told
 from tests.framework.handout.courses import hand_out, typed_in
 from tests.running import SOLUTIONS

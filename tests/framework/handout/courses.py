@@ -9,7 +9,7 @@ import subprocess
 import sys
 import zipfile
 
-from tests.framework.commands import ROOT, command
+from tests.framework.command_line import ROOT, command
 from tests.manual.pages import broken_links
 
 OWN_COURSE = ROOT / "tests" / "contract" / "own_course"

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.course.catalog import using_course
 from emulators.handout.student_files import student_files
-from tests.framework.commands import ROOT, command, refusal
+from tests.framework.command_line import ROOT, command, refusal
 from tests.framework.handout.courses import (
     OWN_COURSE,
     append,

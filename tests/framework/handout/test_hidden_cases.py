@@ -6,7 +6,7 @@ import pytest
 
 from emulators.course.catalog import using_course
 from emulators.handout.student_files import student_files
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 from tests.framework.handout.courses import SUITE, append, files_in, hand_out, own_course, typed_in
 
 GRADE = ("grade", "--lecture", 42, "--seeds", 1)

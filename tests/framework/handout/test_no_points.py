@@ -17,7 +17,7 @@ from emulators.grading import Submission
 from emulators.grading.grader import Judging
 from emulators.grading.suites import lectures, suite
 from emulators.inspection.device_classes import find_algorithms
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 from tests.framework.handout.courses import (
     dead_links,
     files_in,

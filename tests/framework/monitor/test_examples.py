@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.framework.commands import process
+from tests.framework.command_line import process
 
 EXAMPLES = {
     "producer_consumer": [

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.framework.commands import ROOT, Answer, command
+from tests.framework.command_line import ROOT, Answer, command
 
 TALKERS = Path(__file__).resolve().parent / "data"
 """A folder with the exercise file of lecture 0 that these tests run."""

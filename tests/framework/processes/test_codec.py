@@ -1,4 +1,4 @@
-"""Of bytes nothing comes back but messages. What arrives of these: trace/test_envelope.py."""
+"""Of bytes nothing comes back but messages. What arrives of these: events/test_envelope.py."""
 
 import collections
 import contextlib

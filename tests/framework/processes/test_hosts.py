@@ -13,7 +13,7 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from docs.examples.monitor.starting import free_addresses
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 from tests.framework.processes.real import TALKERS, started
 
 DEMO = ("--lecture", "0", "--algorithm", "PingPong", "--type", "zeromq")

@@ -9,9 +9,9 @@ import sys
 import pytest
 
 from emulators.processes import child_process, supervisor
-from tests.framework.commands import FAILURES, refusal, write_exercise
+from tests.framework.command_line import FAILURES, refusal, write_exercise
 from tests.framework.processes.real import TALKERS, real, started
-from tests.framework.test_student_failures import line_of
+from tests.framework.simulation.test_student_failures import line_of
 from tests.running import EXERCISES
 
 both = pytest.mark.parametrize("kind", ["process", "zeromq"])

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from emulators.properties.property import Property
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 from tests.running import run
 
 DATA = ROOT / "tests/framework/data"

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.framework.commands import command, write_exercise
+from tests.framework.command_line import command, write_exercise
 
 GREEDY = """
 from emulators.Device import WorkerDevice

@@ -13,7 +13,7 @@ from emulators.properties.mistakes import PropertyMistake
 from emulators.properties.property import Property
 from emulators.SyncEmulator import SyncEmulator
 from exercises.demo import PingPong
-from tests.framework.commands import command, process
+from tests.framework.command_line import command, process
 from tests.framework.making import loaded
 
 PROGRAM = """

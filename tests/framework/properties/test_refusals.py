@@ -5,7 +5,7 @@ import pytest
 from emulators.api.scripts import explore, run
 from emulators.operations import Invocation
 from emulators.properties.linearizability.linearizable import Linearizable
-from tests.framework.commands import in_one_process
+from tests.framework.command_line import in_one_process
 
 CLIENT = """
 from emulators.api.students import Device, invoke, refuse, respond

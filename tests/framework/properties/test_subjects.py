@@ -8,7 +8,7 @@ from emulators.grading.mutants import mutants
 from emulators.grading.runs import Runs
 from emulators.grading.suites import suite
 from emulators.properties import subjects as about
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 
 FOLDERS = ("emulators/properties/textbook", "lectures", "tests/lectures")
 

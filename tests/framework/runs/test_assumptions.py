@@ -9,7 +9,7 @@ from emulators.runs.default_checks import with_default_checks
 from emulators.runs.stepping.run_in_steps import config_of_branch, in_steps
 from emulators.runs.verdict import verdict_of
 from emulators.visualization.lookahead import result_so_far
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 
 RAFT = RunConfig(18, "Election", "async", 3, 1, ROOT / "tests/solutions", max_time=0.5)
 

@@ -18,7 +18,7 @@ from emulators.visualization.device_menu import offers, with_values
 from emulators.visualization.lookahead import Lookahead, NoChange, result_so_far
 from emulators.visualization.sentences import plain
 from emulators.visualization.step_filter import StepFilter
-from tests.framework.commands import PING, refusal
+from tests.framework.command_line import PING, refusal
 from tests.framework.walking import picture
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"

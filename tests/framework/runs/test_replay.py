@@ -9,7 +9,7 @@ import pytest
 from emulators.events.recording import RecordingHeader
 from emulators.events.recording_reader import Recorded
 from emulators.runs.run import RunConfig, build_header, config_of, prepared
-from tests.framework.commands import command, refusal, write_exercise
+from tests.framework.command_line import command, refusal, write_exercise
 from tests.framework.recordings import FOLDERS, cases, main_cases, record
 
 RUN = ("--lecture", "0", "--algorithm", "PingPong", "--type", "async")

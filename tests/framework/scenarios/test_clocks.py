@@ -7,7 +7,7 @@ from emulators.base.errors import UsageError
 from emulators.properties.property import Property
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
-from tests.framework.commands import command, write_exercise
+from tests.framework.command_line import command, write_exercise
 from tests.framework.making import Note, both, device, loaded, run
 
 FAST = {"clock": [{"offset": 10, "drift": 0.25}]}

@@ -11,7 +11,7 @@ import pytest
 
 from emulators.runs.run import RunConfig, in_steps
 from emulators.scenarios.network import Network, scenario_files, scenario_names
-from tests.framework.commands import command, refusal
+from tests.framework.command_line import command, refusal
 
 PING = ("--lecture", "0", "--algorithm", "PingPong", "--devices", "4", "--seed", "1")
 GOSSIP = ("--lecture", "1", "--algorithm", "Gossip", "--devices", "4", "--seed", "3")

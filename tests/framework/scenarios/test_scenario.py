@@ -5,7 +5,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.scenarios.byzantine import Liar
 from emulators.scenarios.network import SCENARIO_FOLDER, Network, scenario_names
-from tests.framework.commands import PING, refusal
+from tests.framework.command_line import PING, refusal
 from tests.manual.pages import blocks_of
 
 PROJECT = Path(__file__).resolve().parents[3]

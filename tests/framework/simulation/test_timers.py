@@ -5,7 +5,7 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
 from emulators.scenarios.network import Network
-from tests.framework.commands import command, write_exercise
+from tests.framework.command_line import command, write_exercise
 from tests.framework.making import both, run
 
 

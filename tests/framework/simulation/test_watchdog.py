@@ -18,8 +18,8 @@ from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code
 from emulators.simulation import watchdog
 from emulators.stand_ins.output_capture import capture_output
 from tests.framework import making
-from tests.framework.commands import FAILURES, process, refusal, write_exercise
-from tests.framework.test_student_failures import line_of, report_of, run
+from tests.framework.command_line import FAILURES, process, refusal, write_exercise
+from tests.framework.simulation.test_student_failures import line_of, report_of, run
 
 
 def impatience():

@@ -13,7 +13,7 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.stand_ins.loader import Loader
-from tests.framework.commands import PING, process
+from tests.framework.command_line import PING, process
 from tests.framework.making import both, loaded, run
 from tests.framework.stand_ins.within import program
 

@@ -7,7 +7,7 @@ import logging
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.framework.making import both, loaded, run
 from tests.framework.stand_ins.within import of, program
 

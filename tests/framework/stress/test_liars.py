@@ -18,7 +18,7 @@ from emulators.stress.search import stress
 from emulators.stress.series import Series, StressTally
 from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.trial import Trial
-from tests.framework.commands import in_one_process
+from tests.framework.command_line import in_one_process
 
 PROGRAMS = Path(__file__).with_name("byzantine_programs.py")
 CHECK = f"{PROGRAMS}:Consensus"

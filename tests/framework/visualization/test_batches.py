@@ -11,7 +11,7 @@ from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.narration import receive_batch
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 from tests.framework.export.told_runs import in_window, words
 
 PROGRAM = """

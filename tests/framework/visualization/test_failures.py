@@ -7,7 +7,7 @@ import pytest
 
 from emulators.runs.run import RunConfig
 from emulators.scenarios.network import Network
-from tests.framework.commands import ROOT, command
+from tests.framework.command_line import ROOT, command
 from tests.framework.export.told_runs import RUNS, in_window, page_of, story_in, words
 
 PROGRAM = '''

@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from emulators.course.catalog import using_course
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 
 
 @pytest.fixture

@@ -14,7 +14,7 @@ from emulators.grading.mutants import mutants
 from emulators.grading.submission import Submission
 from emulators.grading.suites import suite
 from emulators.website import answer
-from tests.framework.commands import ROOT, command
+from tests.framework.command_line import ROOT, command
 from tests.framework.website.page import data_of, lines_of, story
 
 SUITE = '''

@@ -9,7 +9,7 @@ from emulators.visualization.packing import unpacked
 from emulators.visualization.sentences import plain
 from emulators.visualization.story import Story
 from emulators.website import answer
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 from tests.framework.website.page import PING_PONG, ask, data_of, do, lines_of, said, story
 
 LARGEST = "--lecture 42 --algorithm Largest"

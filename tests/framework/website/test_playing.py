@@ -6,7 +6,7 @@ import random
 import pytest
 
 from emulators.website import answer
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 from tests.framework.website.page import PING_PONG, act, do, said, story
 
 SOLVED = f"--exercises '{ROOT / 'tests/solutions'}'"

@@ -29,7 +29,7 @@ from emulators.window.start.start_window import StartWindow
 from emulators.window.start.student_work import Origin
 from emulators.window.widgets.theme import settings
 from tests.framework.checklists.small_course import RIGHT, WRONG, write_course
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.framework.window.test_start_window import when_shown
 from tests.framework.window.walking import wait
 

@@ -17,7 +17,7 @@ import time
 import pytest
 
 from emulators.window.widgets.theme import VARIABLE
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 
 pytestmark = pytest.mark.slow
 PATIENCE = 30.0

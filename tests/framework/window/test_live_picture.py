@@ -6,7 +6,7 @@ import pytest
 
 from emulators.runs.run import RunConfig
 from emulators.visualization.sentences import plain
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 from tests.framework.window.walking import settled, started
 
 pytestmark = pytest.mark.usefixtures("app")

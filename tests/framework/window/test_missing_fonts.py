@@ -4,7 +4,7 @@ import io
 
 import pytest
 
-from tests.framework.commands import command, write_exercise
+from tests.framework.command_line import command, write_exercise
 from tests.framework.window.walking import wait
 
 RARE = "\U00030000"

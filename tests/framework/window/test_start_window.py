@@ -17,7 +17,7 @@ from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start.start_window import StartWindow
 from emulators.window.widgets.theme import settings
-from tests.framework.commands import command, course_on_paper
+from tests.framework.command_line import command, course_on_paper
 from tests.framework.window.walking import TALK, config, settled, wait
 
 

@@ -8,7 +8,7 @@ import pytest
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.scenarios.network import Network
 from emulators.visualization.block_tree import Block, rows_of
-from tests.framework.commands import command
+from tests.framework.command_line import command
 from tests.framework.window.walking import TALK, Heard, config, settled, started
 from tests.running import SOLUTIONS
 

@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from tests.framework.commands import ROOT
+from tests.framework.command_line import ROOT
 from tests.framework.workers.watching import children, state, until
 
 pytestmark = [

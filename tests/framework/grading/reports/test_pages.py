@@ -1,0 +1,216 @@
+"""A student's page tells each cause once, for the student's computer; the class's page groups."""
+
+import html
+import re
+import shlex
+import sys
+import tempfile
+import weakref
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from emulators.bootstrap.file_locations import format_command_line
+from emulators.grading.batch.isolated_process import Job, judge
+from emulators.grading.batch.submitted_files import Entry
+from emulators.grading.grader import Report
+from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.outcome import Evidence, Outcome
+from emulators.grading.reports import class_page, html_page
+from emulators.grading.submission import Submission
+from emulators.grading.suites import Case, suite
+from emulators.grading.verdict import Verdict
+from emulators.visualization.packing import packed
+from tests.framework.command_line import ROOT, command
+
+FIRST = Case("first", "The first holds.", print, "Gossip", points=2, hint="who begins?")
+SECOND = Case("second", "The second holds.", print, "Gossip", needs=("first",))
+THIRD = Case("third", "The third holds.", print, "RingGossip")
+CASES = [FIRST, SECOND, THIRD]
+RAISED = (
+    "Device {} failed at 0.5 virtual seconds: KeyError: {}, at submission/exercise1.py, line {}"
+)
+
+
+def failed(case, happened, hint=""):
+    played = {"story": packed((happened, "exercise1.py"))}
+    run = Evidence("Gossip, async", (happened,), Path("results/ida/run.jsonl"), played=played)
+    return Verdict(case, Outcome.FAILED, happened, hint=hint, evidence=run)
+
+
+def report_of(*verdicts):
+    known = {verdict.case.name: verdict for verdict in verdicts}
+    every = (known.get(case.name, Verdict(case, Outcome.PASSED)) for case in CASES)
+    return Report(Submission(1, Path("ida")), tuple(every))
+
+
+def grade_of(report, name="Ida", status=Status.GRADED, **more):
+    student = Student(f"{name}_1", name=name)
+    return Grade(student, status, report.most, report.points, **{"total": report.points, **more})
+
+
+def page_of(report, file="exercise1.py", **more):
+    return html_page.for_student(report, grade_of(report, **more), file)
+
+
+def read(page):
+    """The text that a page shows when all is unfolded."""
+    body = re.sub(r"<(script|style).*?</\1>|</?span.*?>", "", page, flags=re.DOTALL)
+    return " ".join(html.unescape(re.sub("<.*?>", " ", body)).split())
+
+
+def causes_in(page):
+    return page.count('class="case cause')
+
+
+def commands_in(page):
+    return [read(code) for code in re.findall("<code>(<span>.*?)</code>", page)]
+
+
+# -- the page of a student
+
+
+def test_a_file_that_does_not_load_is_said_once():
+    verdicts = (Verdict(case, Outcome.COULD_NOT_RUN, "line 3: invalid syntax") for case in CASES)
+    text = read(page_of(report_of(*verdicts)))
+    assert text.count("invalid syntax") == 1
+    assert text.index("invalid syntax") < text.index("3 cases did not") < text.index("The first")
+
+
+def test_a_case_that_could_not_run_is_folded_below_the_one_that_it_needs():
+    blocked = Verdict(SECOND, Outcome.COULD_NOT_RUN, "has to pass first")
+    page = page_of(report_of(failed(FIRST, "nobody sends"), blocked))
+    assert causes_in(page) == 1
+    assert re.search("costs 3 points.*1 more case.*The second.*The other cases", read(page))
+
+
+@pytest.mark.parametrize(("line", "causes"), [(20, 1), (21, 2)])
+def test_an_exception_at_one_line_is_one_cause(line, causes):
+    verdicts = failed(FIRST, RAISED.format(0, 1, 20)), failed(THIRD, RAISED.format(3, 4, line))
+    assert causes_in(page_of(report_of(*verdicts))) == causes
+
+
+def test_what_needs_a_look_has_the_reason_and_no_points():
+    report = report_of(*(Verdict(case, Outcome.COULD_NOT_RUN, "two versions") for case in CASES))
+    text = read(page_of(report, "", status=Status.NEEDS_A_LOOK, total=None, note="ask her"))
+    assert text.endswith(
+        "Ida No points yet: a person will look at what you handed in. Why: two versions"
+    )
+
+
+def test_the_header_has_what_a_person_decided_and_the_file_but_not_the_note():
+    page = page_of(report_of(), "a.zip/<b>.py", total=1.5, decision="late <i>", note="ask her")
+    assert re.search(r"Total: 1\.5 points.*late <i>.*counted: a\.zip/<b>\.py", read(page))
+    assert "ask her" not in page
+
+
+@pytest.mark.parametrize(
+    ("file", "option"),
+    [
+        ("code/exercise1.py", ""),
+        ("code.zip/src/exercise1 (1).py", ' --file "exercises/exercise1 (1).py"'),
+        ("$(mine).py", ""),
+        ("week.ipynb", ""),
+    ],
+)
+def test_commands_name_the_students_file_if_they_can(file, option):
+    report = report_of(failed(FIRST, "nobody sends"))
+    page = html_page.for_student(report, grade_of(report), file, 3, "ours")
+    assert commands_in(page) == [
+        f"python3 exercise_runner.py grade --lecture 1 --seeds 3 --template ours{option}",
+        f"python3 exercise_runner.py --replay grading/run.jsonl --gui{option}",
+    ]
+
+
+def test_a_hidden_case_has_no_command():
+    assert commands_in(page_of(report_of(failed(replace(FIRST, hidden=True), "no")))) == []
+
+
+@pytest.mark.parametrize("folder", [ROOT, sys.prefix, sys.base_prefix, tempfile.gettempdir()])
+def test_no_path_of_the_grader_is_in_the_page(folder):
+    path = Path(folder, "lib", "x.py")
+    options = format_command_line(["--course", folder, "--gui"])
+    said = f"in {folder}, {str(path)!r}, at submission/exercise1.py; {options}"
+    verdict = replace(failed(FIRST, said, said), details=(said,))
+    page = page_of(report_of(verdict), "mine.py")
+    assert not [
+        word for word in (str(folder), "submission/", "--course", "results") if word in page
+    ]
+    assert "x.py', at mine.py; --gui" in read(page)
+
+
+@pytest.mark.slow
+def test_the_commands_show_the_failure_with_an_own_class_in_an_own_file(tmp_path, monkeypatch):
+    template = (ROOT / "exercises" / "exercise1.py").read_text("utf-8")
+    program = re.sub(r"todo\(.*", "{}[7]", template.replace("class Gossip(", "class Mine("))
+    record = judge(Job(1, Entry("ida", (("exercise1.py", program.encode()),)), seeds=1))
+    report = record.report(suite(1), tmp_path / "results")
+    page = html_page.for_student(report, grade_of(report), "a.zip/my work.py", seeds=1)
+    (tmp_path / "exercises").mkdir()
+    (tmp_path / "exercises" / "my work.py").write_text(program, "utf-8")
+    monkeypatch.chdir(tmp_path)
+    for line in commands_in(page):
+        answer = command(*shlex.split(line.replace(" --gui", ""))[2:])
+        assert (answer.status, "KeyError: 7" in answer.out + answer.err) == (1, True)
+    assert len(commands_in(page)) == 2
+
+
+# -- the page of a class
+
+
+def overview_of(*reports):
+    overview = class_page.Overview(1, CASES)
+    for number, report in enumerate(reports):
+        overview.add(grade_of(report, f"S{number}"), report, b"", f"S #{number}.html")
+    return overview
+
+
+def test_reasons_that_differ_in_numbers_and_devices_are_one_group_with_one_run():
+    reasons = ("nobody sends", "device 0 lacks {1, 2}", "devices 3, 4 and 11 lacks {5}")
+    page = overview_of(*(report_of(failed(FIRST, text, "why?")) for text in reasons)).text()
+    who = "S1 device 0 lacks {1, 2} S2 devices 3, 4 and 11 lacks {5}"
+    comment = (
+        "Your program fails the case “The first holds”. Your report has the details. Hint: why?"
+    )
+    assert f"2 students who {who} comment {comment}" in read(page)
+    assert (page.count('class="run"'), page.count('id="player"')) == (2, 1)
+    assert 'href="S%20%231.html"' in page
+
+
+def test_an_exception_is_one_group_in_whatever_case_and_line():
+    verdicts = failed(FIRST, RAISED.format(0, 1, 20)), failed(THIRD, RAISED.format(3, 4, 77))
+    text = read(overview_of(*map(report_of, verdicts)).text())
+    assert "who S0 KeyError: 1 S1 KeyError: 4 comment Your program raises KeyError." in text
+
+
+def test_a_comment_quotes_a_reason_that_all_members_share():
+    reports = [report_of(failed(FIRST, "device 0 lacks 1"))] * 2
+    text = read(overview_of(*reports).text())
+    assert "“The first holds”. The grader reports: device 0 lacks 1. Copy" in text
+    assert "The mistakes behind one symptom may differ" in text
+
+
+def test_a_comment_has_no_hint_that_fits_only_some():
+    verdicts = failed(FIRST, "silence", "is it sent?"), failed(FIRST, "silence", "is it read?")
+    assert "Hint:" not in read(overview_of(*map(report_of, verdicts)).text())
+
+
+def test_who_needs_a_look_is_named_and_is_in_no_figure():
+    overview = overview_of(report_of(), report_of(failed(THIRD, "no")))
+    report = report_of(failed(FIRST, "no"))
+    unsure = grade_of(report, "<Ben>", Status.NEEDS_A_LOOK, total=None, note="two versions")
+    overview.add(unsure, report, b"", "")
+    text = read(overview.text())
+    assert re.search("2 graded · 1 needs a look.*<Ben> two versions.*Median 3.5", text)
+    assert re.search(r"The third holds\. third, .* 1 1 The first holds.* 2 The second", text)
+
+
+def test_only_the_largest_groups_keep_a_run():
+    overview, runs = class_page.Overview(1, CASES), []
+    for reason in [*("x" * length for length in range(1, 100)), "common", "common"]:
+        report = report_of(failed(FIRST, reason))
+        overview.add(grade_of(report, f"S{len(runs)}"), report, b"", "")
+        runs.append(weakref.ref(report.verdicts[0].evidence))
+    assert sum(run() is not None for run in runs) == 40
+    assert '"pool":["common",' in overview.text()
