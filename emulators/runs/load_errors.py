@@ -6,13 +6,13 @@ import contextlib
 from pathlib import Path
 
 from emulators.base.errors import (
-    SourceLocation,
     UsageError,
     describe,
     explain_missing_package,
     find_file_shadowing_stdlib,
     location_of_error,
 )
+from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import closest_match
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
