@@ -427,7 +427,7 @@ FORMER = {
     "runs.unpromised": "runs.untolerated_faults",
     "simulation.adversary": "simulation.faults.adversary",
     "simulation.attack_injector": "simulation.faults.attack_injector",
-    "simulation.building": "simulation.builder",
+    "simulation.building": "simulation.simulation",
     "simulation.cues": "simulation.faults.cues",
     "simulation.event_timing": "simulation.timing.event_timing",
     "simulation.failing_line": "simulation.hints.failing_line",
@@ -442,9 +442,11 @@ FORMER = {
     "simulation.hints_for_missing_values": "simulation.hints.missing_values",
     "simulation.hints_for_names": "simulation.hints.unknown_names",
     "simulation.judges": "simulation.property_checkers",
+    "simulation.medium_calls": "simulation.simulation",
     "simulation.mistake_hints": "simulation.hints.exceptions simulation.hints.shared_variables "
     "simulation.hints.suspicious_lines simulation.hints.address_checker",
     "simulation.own_clocks": "simulation.timing.own_clocks",
+    "simulation.reporting": "simulation.simulation",
     "simulation.round_timing": "simulation.timing.round_timing",
     "simulation.shared_variables": "simulation.hints.shared_variables",
     "simulation.suspicious_lines": "simulation.hints.suspicious_lines",
@@ -2088,9 +2090,6 @@ RENAMED = {
         "TopologyGraph.places": "layout",
         "read_edges": "read_edge_file",
     },
-    "simulation.builder": {
-        "SimulationBuilder.judge": "run_final_checks",
-    },
     "simulation.critical_section": {
         "OpenRequests": "WaitForGraph",
         "WaitForGraph.is_served_at_once": "entered_immediately",
@@ -2186,23 +2185,28 @@ RENAMED = {
     "simulation.port": {
         "Port.own_task": "current_task",
         "Port.work": "run_main",
-        "PortHost.checked_copy": "check_and_copy",
-        "PortHost.holds_back": "must_wait_for_pick",
-        "PortHost.stepped": "count_step",
     },
     "simulation.property_checkers": {
         "Judge": "PropertyChecker",
         "Judges": "PropertyCheckers",
         "traitors": "declared_faulty_devices",
     },
-    "simulation.reporting": {
-        "Reporting.place": "waiting_location",
-        "Reporting.when": "describe_time",
-    },
     "simulation.servers": {
         "ServerMonitor.are_alone": "only_servers_remain",
         "ServerMonitor.watch": "start_watching",
         "Servers": "ServerMonitor",
+    },
+    "simulation.simulation": {
+        "Simulation.checked_copy": "check_and_copy",
+        "Simulation.duplicate": "duplicate_message",
+        "Simulation.holds_back": "must_wait_for_pick",
+        "Simulation.judge": "run_final_checks",
+        "Simulation.keeps_order": "is_fifo_channel",
+        "Simulation.lose": "record_loss",
+        "Simulation.place": "waiting_location",
+        "Simulation.stepped": "count_step",
+        "Simulation.unfinished": "running_ports",
+        "Simulation.when": "describe_time",
     },
     "simulation.timing.event_timing": {
         "EventTiming.poll": "pause_between_polls",
@@ -2245,12 +2249,6 @@ RENAMED = {
         "UntimedTiming.timeouts": "enabled_timeouts",
         "representative": "representative_draw",
         "scheduled_emulator": "create_untimed_emulator",
-    },
-    "simulation.transport": {
-        "Transport.duplicate": "duplicate_message",
-        "Transport.keeps_order": "is_fifo_channel",
-        "Transport.lose": "record_loss",
-        "Transport.unfinished": "running_ports",
     },
     "simulation.watchdog": {
         "MOST_INTERRUPTS": "MAX_INTERRUPTS",

@@ -1,6 +1,16 @@
 """The simulation of a distributed system: devices, channels, timing and injected faults.
 
-The parts of a simulation, such as `DeviceLifecycle`, `FaultInjector` and `Findings`, do not know
-the `Simulation` class. Each declares the interface that it needs, or is given just the objects that
-it uses.
+Start with `simulation`, whose `Simulation` puts a run together from its parts. Then read `port`,
+which is the path of a message, and `timing.interface`, which decides when a message arrives.
+
+- `transport` counts the messages and knows which are in transit.
+- `device_lifecycle` constructs, crashes and restarts the devices.
+- `observers` and `property_checkers` pass the events on, and `diagnostics` collects the failures.
+- `deadlock`, `servers` and `watchdog` end a run that would not end by itself.
+- `stepping_emulator` is a simulation that stops after each step.
+- The subpackages hold the timing models (`timing`), the injected faults (`faults`), the runs that
+  wait for a user (`live`), and the hints that come with an error (`hints`).
+
+The parts that `Simulation` creates do not import it. Each is either given just the objects that it
+uses, or declares what it needs of its run as a protocol.
 """

@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from emulators.base import phrases
 from emulators.base.blame import OLD_RELEASE_BUG_HINT
 from emulators.base.errors import MutualExclusionViolated
-from emulators.base.phrases import devices as named
-from emulators.base.phrases import listed
 from emulators.events.envelopes import Envelope, RawEnvelope
 from emulators.events.model import Observer, RawEvent
 from emulators.simulation.observers import Observers
@@ -16,37 +15,56 @@ from emulators.simulation.port import Port, Transmit
 
 
 class CriticalSection:
-    """The critical section of a run. `requests` is None until a device asks for it.
+    """The critical section of a run, and the source of the work that devices do in it.
 
-    `is_low_load` means one request at a time; `has_drawn_work` tells whether that makes a difference.
-    `manual_work` has the work of a person by device: what to call when it is found. While all work
-    `is_manual`, there is no other.
+    - `inside`: the devices that are in the critical section.
+    - `requests`: who waits for whom. It is None until a device asks to enter.
+    - `is_low_load`: whether there is only one request at a time.
+    - `has_drawn_work`: whether a device has looked for random work, so that the load matters.
+    - `manual_work`: the work that the user has given to devices. Each value is called when its
+      device finds that work.
+    - `is_manual`: whether the user's work is the only work.
     """
 
     def __init__(self, observers: Observers) -> None:
         self._observers = observers
         self.inside: set[int] = set()
         self.requests: WaitForGraph | None = None
-        self.is_low_load = self.has_drawn_work = self.is_manual = False
+        self.is_low_load = False
+        self.has_drawn_work = False
         self.manual_work: dict[int, Callable[[], object]] = {}
+        self.is_manual = False
+
+    def take_manual_work(self, port: Port | None) -> bool:
+        """Hand a device the work that the user has given it, and return whether there was any."""
+        if port is None or port.index not in self.manual_work:
+            return False
+        on_found = self.manual_work.pop(port.index)
+        on_found()
+        return True
 
     def offers_work(self, draw: Callable[[int], int], devices: int) -> bool:
-        """Return whether an idle device gets work, by a number that it draws."""
+        """Decide at random whether an idle device gets work.
+
+        `draw(n)` returns a random integer below n, and `devices` is the number of devices.
+        """
         self.has_drawn_work = True
         if not self.is_low_load:
             return draw(2) == 1
-        is_wanted = self.inside or (self.requests is not None and self.requests.has_waiters)
-        return not is_wanted and draw(2 * devices) == 1  # seldom, so that it is not the first
+        if self.inside or (self.requests is not None and self.requests.has_waiters):
+            return False
+        # The chance is small, or else the work would mostly go to the first device that looks.
+        return draw(2 * devices) == 1
 
     def ask(self, index: int) -> None:
         """Record that a device wants to enter."""
-        if self.requests is None:
+        if self.requests is None:  # runs without a critical section do not pay for this observer
             self.requests = WaitForGraph()
             self._observers.add(self.requests)
         self._observers.emit("ask", index)
 
     def enter(self, index: int, sees_others: bool) -> None:
-        """Record that a device enters; raise an error if it sees another one inside."""
+        """Record that a device enters. If it `sees_others` and one is inside, raise an error."""
         other = min(self.inside - {index}, default=None)
         self._observers.emit("enter", index)
         if other is not None and sees_others:
@@ -64,98 +82,110 @@ class CriticalSection:
 
 
 class WaitForGraph(Observer):
-    """Observer that keeps the wait-for graph of mutual exclusion: requests without an answer.
+    """An observer that tracks which requests for the critical section have no answer yet.
 
-    What a device sends at the moment when it begins to want to enter are its requests. What it
-    sends later answers others.
+    It does not know the algorithm, so it goes by time. The messages that a device sends at the
+    moment when it asks to enter are its requests. Whatever it sends later is an answer.
+
+    `last_event_time` is when a device last asked, left, sent or received.
     """
 
     def __init__(self) -> None:
-        self._asked: dict[int, int] = {}
-        self._open: dict[int, dict[int, None]] = {}
-        self._answered: dict[int, dict[int, None]] = {}
+        self._asked_at: dict[int, int] = {}
+        self._waits_for: dict[int, set[int]] = {}  # has an entry for each device that waits
+        self._has_answered: dict[int, set[int]] = {}  # whom each has answered, until they enter
         self.last_event_time = 0
 
     @property
     def has_waiters(self) -> bool:
         """Whether some device waits for the critical section."""
-        return bool(self._open)
+        return bool(self._waits_for)
 
     @property
     def waiting_devices(self) -> list[int]:
         """The devices that wait for the critical section."""
-        return sorted(self._open)
+        return sorted(self._waits_for)
 
     def entered_immediately(self, device: int, time: int) -> bool:
-        """Return whether a device has asked at this time, and waits no more."""
-        return self._asked.get(device) == time and device not in self._open
+        """Return whether a device asked to enter at `time`, and is no longer waiting."""
+        return self._asked_at.get(device) == time and device not in self._waits_for
 
     def on_ask(self, event: RawEvent) -> None:
-        """Note when a device begins to wait for the critical section."""
-        _, self.last_event_time, device, _ = event
-        self._asked[device] = self.last_event_time
-        self._open[device] = {}
+        """Record that a device begins to wait for the critical section."""
+        _, time, device, _ = event
+        self.last_event_time = time
+        self._asked_at[device] = time
+        self._waits_for[device] = set()
 
     def on_send(self, event: RawEvent) -> None:
-        """Note that a request is sent to a device, which has to answer it."""
-        _, self.last_event_time, device, envelope = event
-        if device in self._open and self._asked[device] == self.last_event_time:
-            _, _, _, destination, _, _, _, _ = envelope
-            self._open[device][destination] = None
+        """If the message is a request, record that its sender waits for its destination."""
+        _, time, device, envelope = event
+        self.last_event_time = time
+        if device in self._waits_for and self._asked_at[device] == time:
+            _, _, _, destination, _, _, _, _ = envelope  # hot path: a plain tuple
+            self._waits_for[device].add(destination)
 
     def on_receive(self, event: RawEvent) -> None:
-        """Note that a request is answered."""
-        _, self.last_event_time, device, envelope = event
-        if device in self._open:
-            _, _, sender, _, _, _, _, sent = envelope
-            if self._asked.get(sender) != sent:
-                self._open[device].pop(sender, None)
-                self._answered.setdefault(sender, {})[device] = None
+        """If the message is an answer, record that its receiver no longer waits for its sender."""
+        _, time, device, envelope = event
+        self.last_event_time = time
+        if device in self._waits_for:
+            _, _, sender, _, _, _, _, sent_at = envelope  # hot path: a plain tuple
+            is_request = self._asked_at.get(sender) == sent_at
+            if not is_request:
+                self._waits_for[device].discard(sender)
+                self._has_answered.setdefault(sender, set()).add(device)
 
     def on_enter(self, event: RawEvent) -> None:
-        """Remove the requests of a device that enters the critical section."""
+        """Forget the requests of a device that enters the critical section, and their answers."""
         _, _, device, _ = event
-        self._open.pop(device, None)
-        for answered in self._answered.values():
-            answered.pop(device, None)
+        self._waits_for.pop(device, None)
+        for answered in self._has_answered.values():
+            answered.discard(device)
 
     def on_leave(self, event: RawEvent) -> None:
-        """Note when a device leaves the critical section."""
-        _, self.last_event_time, _, _ = event
+        """Record the time at which a device leaves the critical section."""
+        _, time, _, _ = event
+        self.last_event_time = time
 
     def on_crash(self, event: RawEvent) -> None:
-        """Remove the requests of a device that crashes."""
+        """Forget the requests of a device that crashes."""
         _, _, device, _ = event
-        self._open.pop(device, None)
+        self._waits_for.pop(device, None)
 
     def describe_waits(self) -> list[str]:
         """Return a line for each device that waits to enter, naming the devices it waits for."""
-        return [
-            f"device {index} wants to enter the critical section"
-            + (
-                f" and waits for an answer from {listed(map(self._name, sorted(who)))}"
-                if who
-                else ""
-            )
-            for index, who in sorted(self._open.items())
-        ]
+        lines = []
+        for index in self.waiting_devices:
+            line = f"device {index} wants to enter the critical section"
+            awaited = [self._describe_awaited(other) for other in sorted(self._waits_for[index])]
+            if awaited:
+                line += f" and waits for an answer from {phrases.listed(awaited)}"
+            lines.append(line)
+        return lines
 
-    def _name(self, device: int) -> str:
-        """Return a device that has not answered, and whom it has answered instead."""
-        others = [*self._answered.get(device, ())]
-        who = "itself" if others == [device] else named(others) if others else ""
-        return f"device {device}" + (f" (which has answered {who})" if who else "")
+    def _describe_awaited(self, device: int) -> str:
+        """Name a device that owes an answer, and say whom it has answered instead."""
+        answered = self._has_answered.get(device)
+        if not answered:
+            return f"device {device}"
+        whom = "itself" if answered == {device} else phrases.devices(answered)
+        return f"device {device} (which has answered {whom})"
 
 
 def with_second_release_bug(section: CriticalSection, transmit: Transmit) -> Transmit:
-    """Return `transmit` with the fault of the second release, for a recording that holds it."""
+    """Wrap `transmit` so that it has a bug of the second release, to replay a recording of it.
 
-    def failing(target: Port, raw: RawEnvelope) -> None:
-        envelope, requests = Envelope(*raw), section.requests
+    That release raised a `KeyError` when a device asked, entered and sent at one and the same time.
+    """
+
+    def transmit_or_fail(target: Port, raw: RawEnvelope) -> None:
+        envelope = Envelope(*raw)
+        requests = section.requests
         if requests is not None and requests.entered_immediately(envelope.sender, envelope.sent):
             error: Any = KeyError(envelope.sender)
             error.hint = OLD_RELEASE_BUG_HINT
             raise error
         transmit(target, raw)
 
-    return failing
+    return transmit_or_fail

@@ -1,240 +1,326 @@
-"""Deadlock detection: finds devices that wait for ever, and says for what each of them waits."""
+"""Deadlock detection: finds devices that wait forever, and says what each of them waits for.
+
+Devices that block are easy to notice, because the scheduler runs out of work. Devices that poll
+their inbox in a loop keep it busy, and are found by comparing states instead. A device is
+deterministic: if its variables have the same values at two times, and in between it has received
+nothing, read no clock and drawn no number, then it will repeat itself forever.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from types import FrameType
-from typing import Any
+from typing import TYPE_CHECKING, Any, Protocol
 
+from emulators.base import phrases
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure
-from emulators.base.phrases import devices as named
-from emulators.base.phrases import wait_or_waits
 from emulators.base.source_locations import SourceLocation, is_framework_file, is_library_file
-from emulators.kernel.coroutines import Coroutine
-from emulators.kernel.scheduler import Task
+from emulators.events.envelopes import as_envelope
+from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import NEVER, ticks
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
-from emulators.simulation.reporting import Reporting
+
+if TYPE_CHECKING:
+    from emulators.simulation.critical_section import CriticalSection
+    from emulators.simulation.device_lifecycle import DeviceLifecycle
+    from emulators.simulation.diagnostics import Diagnostics
+    from emulators.simulation.faults.fault_injector import FaultInjector
+    from emulators.simulation.port import Port
+    from emulators.simulation.servers import ServerMonitor
+    from emulators.simulation.transport import Transport
+
+    class _WatchedRun(Protocol):
+        """What the deadlock detector needs of its `Simulation`."""
+
+        scheduler: Scheduler
+        transport: Transport
+        lifecycle: DeviceLifecycle
+        diagnostics: Diagnostics
+        critical_section: CriticalSection
+        server_monitor: ServerMonitor
+        fault_injector: FaultInjector | None
+        ports: dict[Any, Port]
+        detects_deadlock: bool
+
+        def running_ports(self) -> list[Port]: ...
+        def describe_time(self) -> str: ...
+
 
 QUIET_PERIOD = ticks(5.0)
-"""Ticks without a message, 50 rounds, before somebody looks whether the devices wait for ever."""
-_TWO_WAITS = ticks(0.2)
-"""Ticks in which every device that looks for messages again and again has done so."""
+"""Ticks without a message (50 rounds) before the detector checks whether devices wait forever."""
+_SNAPSHOT_GAP = ticks(0.2)
+"""Ticks between two snapshots that are compared. Every polling device polls within that time."""
+_MAX_DESCRIBED_WAITS = 20
+_A_MESSAGE = "a message"
+"""What a device waits for, unless its task names something else."""
+
+_WaitingDevices = dict[tuple[str, SourceLocation | None], list[int]]
+"""The indices of waiting devices, grouped by what they wait for and the line at which they wait."""
 
 
 class DeadlockDetector:
-    """Detects that all devices look for messages in loops that never end.
+    """Detects that all devices poll for messages in loops that never end.
 
-    A device whose variables have the same values at two moments, and that has received nothing,
-    read no clock and drawn no number in between, repeats itself for ever. `check` compares two such
-    moments. It wants to be called at `next_check_time`, in ticks. It only reads the run, and
-    reports to its findings.
+    It only reads the run, until it reports a deadlock and stops it. The attributes are:
 
-    Devices that stand still are a deadlock if they `must_end`. `may_stop` is asked before one is
-    reported: a replay follows its recording.
+    - `next_check_time`: the time, in ticks, at which the timing model should call `check`.
+    - `must_end`: whether a standstill is always a deadlock, because the devices have to end.
+    - `may_stop`: asked before a deadlock is reported, so that a replay can follow its recording.
+    - `standstill`: whether all devices were found to wait forever.
+    - `deadlocked`: whether that was reported as a failure.
     """
 
-    def __init__(self, run: Reporting) -> None:
+    def __init__(self, run: _WatchedRun) -> None:
         self._run = run
+        self.next_check_time = QUIET_PERIOD if run.detects_deadlock else NEVER
         self.must_end = False
         self.may_stop: Callable[[], bool] = lambda: True
-        self.standstill = self.deadlocked = False
-        self._progress = (0, 0)
-        self._interval = QUIET_PERIOD
-        self._before: tuple[int, bytes] | None = None
-        self.next_check_time = QUIET_PERIOD if run.detects_deadlock else NEVER
+        self.standstill = False
+        self.deadlocked = False
+        self._last_activity = (0, 0)
+        self._check_interval = QUIET_PERIOD
+        self._first_snapshot: tuple[int, bytes] | None = None
 
     def schedule_check(self) -> None:
-        """Schedule `check` for the moment when no device is running."""
+        """Have the scheduler call `check` at the current time, when no device is running."""
         self.next_check_time = NEVER
-        self._run.scheduler.call_at(self._run.scheduler.now, self.check)
+        scheduler = self._run.scheduler
+        scheduler.call_at(scheduler.now, self.check)
 
     def check(self) -> bool:
-        """Stop the run if its devices are deadlocked; return whether they are.
-
-        Devices that have had messages, and wait for more, may be servers: they go on.
-        """
+        """Stop the run if its devices are deadlocked, and return whether they are."""
         run = self._run
         if not run.detects_deadlock or run.server_monitor.only_servers_remain:
             self.next_check_time = NEVER
             return False
-        return self._all_repeat() and self.handle_standstill()
+        return self._check_for_repetition() and self.handle_standstill()
 
     def handle_standstill(self) -> bool:
-        """Note that all devices wait for ever; stop the run, and return True, if that is wrong."""
+        """Record that all devices wait forever. If that is a deadlock, report it and stop the run.
+
+        Return whether the run is deadlocked. Devices that have exchanged messages and wait for more
+        may be servers, so they go on, unless they `must_end` or one has work left to do.
+        """
         run = self._run
         self.standstill = True
-        wants = any(getattr(port.device, "_has_work", False) for port in run.running_ports())
-        wrong = wants or self.must_end or not run.sent
-        if wrong and not run.todos and not run.critical_section.inside and self.may_stop():
+        has_work = any(getattr(port.device, "_has_work", False) for port in run.running_ports())
+        is_deadlock = has_work or self.must_end or run.transport.sent == 0
+        if is_deadlock and not self._is_waiting_excused() and self.may_stop():
             self.report()
             run.scheduler.stop("deadlock")
         return self.deadlocked
 
-    def is_stuck_at_limit(self) -> bool:
-        """Return whether a run reached its limit while devices wait for the critical section.
+    def _is_waiting_excused(self) -> bool:
+        """Return whether the exercise is unfinished, or a device is in the critical section."""
+        return bool(self._run.diagnostics.todos or self._run.critical_section.inside)
 
-        Devices that count rounds could still act: after `QUIET_PERIOD` ticks nobody expects it.
+    def is_stuck_at_limit(self) -> bool:
+        """Return whether the run reached its limit while devices wait in vain to enter.
+
+        Devices that count rounds never repeat their state, and could still act. But after a
+        `QUIET_PERIOD` without any event of the mutual exclusion, nobody expects them to.
         """
         run = self._run
-        asked, at_limit = (
-            run.critical_section.requests,
-            run.scheduler.stop_reason in ("rounds", "time"),
-        )
-        if (
-            asked is None
-            or not at_limit
-            or run.diagnostics.has_failed
-            or run.todos
-            or run.critical_section.inside
-        ):
+        requests = run.critical_section.requests
+        if requests is None or run.scheduler.stop_reason not in ("rounds", "time"):
             return False
-        is_quiet = (
-            run.scheduler.now - asked.last_event_time >= QUIET_PERIOD and not run.in_transit()
-        )
-        return is_quiet and asked.has_waiters and self.may_stop()
+        if run.diagnostics.has_failed or self._is_waiting_excused():
+            return False
+        quiet_for = run.scheduler.now - requests.last_event_time
+        if quiet_for < QUIET_PERIOD or run.transport.in_transit():
+            return False
+        return requests.has_waiters and self.may_stop()
 
     def report(self) -> None:
-        """Report a deadlock as a failure of the run, with where each device waits."""
-        run = self._run
+        """Report a deadlock as a failure of the run, with the line at which each device waits."""
         self.deadlocked = True
-        summary, details, hint = explain_standstill(run)
-        summary = f"Stopped: {summary}"
-        run.diagnostics.report(
-            Failure(
-                None,
-                run.describe_time(),
-                DEADLOCK_PROBLEM,
-                details=details,
-                hint=hint,
-                summary=summary,
-            )
+        summary, details, hint = explain_standstill(self._run)
+        failure = Failure(
+            device=None,
+            when=self._run.describe_time(),
+            problem=DEADLOCK_PROBLEM,
+            details=details,
+            hint=hint,
+            summary=f"Stopped: {summary}",
         )
+        self._run.diagnostics.report(failure)
 
-    def _expects_message(self) -> bool:
-        """Return whether a message is on its way, or the network plans something."""
-        run = self._run
-        network, now = run.fault_injector, run.scheduler.now
-        if run.lifecycle.pending_restarts or (
-            network and (network.has_pending_round_faults or network.held_messages())
-        ):
-            return True
-        ports = run.ports.values()
-        return any(
-            port.arriving or any(arrives > now for arrives, *_ in port.inbox) for port in ports
-        )
+    def _check_for_repetition(self) -> bool:
+        """Return whether all devices are proven to repeat themselves, and set `next_check_time`.
 
-    def _all_repeat(self) -> bool:
-        """Return whether all devices wait for ever."""
+        The proof takes two calls in a quiet period: one takes a snapshot, and the next compares it.
+        Snapshots are expensive, so the interval doubles with every attempt while the run is quiet.
+        """
         scheduler = self._run.scheduler
-        before, self._before = self._before, None
-        progress = (self._run.sent, scheduler.input_count)
-        if progress != self._progress:
-            self._progress, self._interval = progress, QUIET_PERIOD
-        elif before is None:
-            self._before = self.snapshot_state()
-            self._interval *= 2
-        elif (
-            all(serial > before[0] for _, serial, _ in scheduler.timers)
-            and self.snapshot_state(before[0]) == before
-        ):
+        first_snapshot = self._first_snapshot
+        self._first_snapshot = None
+        activity = (self._run.transport.sent, scheduler.input_count)
+        if activity != self._last_activity:
+            self._last_activity = activity
+            self._check_interval = QUIET_PERIOD
+        elif first_snapshot is None:
+            self._first_snapshot = self.snapshot_state()
+            self._check_interval *= 2
+        elif self._has_returned_to(first_snapshot):
             self.next_check_time = NEVER
             return True
-        self.next_check_time = scheduler.now + (_TWO_WAITS if self._before else self._interval)
+        delay = self._check_interval if self._first_snapshot is None else _SNAPSHOT_GAP
+        self.next_check_time = scheduler.now + delay
         return False
+
+    def _has_returned_to(self, snapshot: tuple[int, bytes]) -> bool:
+        """Return whether all sleeping tasks have run since a snapshot, yet the state is equal."""
+        snapshot_serial, _ = snapshot
+        all_have_run = all(serial > snapshot_serial for _, serial, _ in self._run.scheduler.timers)
+        return all_have_run and self.snapshot_state(snapshot_serial) == snapshot
 
     def snapshot_state(
         self, serial: int | None = None, is_live: bool = False
     ) -> tuple[int, bytes] | None:
-        """Return a value that is equal for equal states of all devices; None if a change is
-        expected.
+        """Return a serial number of the scheduler, and bytes that are equal for equal states.
 
-        `serial` is the number of the moment: what is planned later has a higher one. In a run that
-        `is_live`, a message that is held back may be held for ever.
+        Whatever is scheduled after the snapshot gets a higher serial number. To compare with an
+        earlier snapshot, pass its `serial`. The result is None if a timer or a message is about to
+        change the state, or if the state cannot be serialized. In a run that `is_live`, messages
+        are not waited for, because one that is held back may be held forever.
         """
-        run, scheduler = self._run, self._run.scheduler
-        timers = (item for _, _, item in scheduler.timers if type(item) is not Task)
-        if is_live:
-            if not all(timer.is_done for timer in timers):
-                return None
-        elif any(timers) or self._expects_message():
+        if self._expects_change(is_live):
             return None
-        frames = [
-            frame for task in scheduler.tasks if task.coroutine for frame in _frames(task.coroutine)
-        ]
-        code = [(id(frame.f_code), frame.f_lasti, _variables(frame)) for frame in frames]
-        own = (
-            frame for frame in frames if not (is_live and is_library_file(frame.f_code.co_filename))
-        )
-        homes = {id(frame.f_globals): frame.f_globals for frame in own}
-        classes = {
-            base for device in run.devices for base in type(device).__mro__ if base is not object
-        }
-        shared = [_values(home) for home in (*homes.values(), *map(vars, classes))]
-        inboxes = [len(port.inbox) for port in run.ports.values()]
         from emulators.simulation.state_bytes import serialize_state  # few runs come this far
 
-        if (state := serialize_state((code, shared, run.devices, inboxes))) is None:
+        state = serialize_state(self._collect_state(is_live))
+        if state is None:
             return None
-        return scheduler.next_serial() if serial is None else serial, state
+        if serial is None:
+            serial = self._run.scheduler.next_serial()
+        return serial, state
 
+    def _expects_change(self, is_live: bool) -> bool:
+        """Return whether a timer is pending or, unless the run `is_live`, a message is expected."""
+        timers = [item for _, _, item in self._run.scheduler.timers if type(item) is not Task]
+        if is_live:
+            return not all(timer.is_done for timer in timers)
+        return bool(timers) or self._expects_message()
 
-def _frames(coroutine: Coroutine) -> Iterator[FrameType]:
-    """Return the frames of student code in which a task is suspended."""
-    for frame in coroutine.frames():
-        if not is_framework_file(frame.f_code.co_filename):
-            yield frame
-
-
-def _variables(frame: FrameType) -> dict[str, Any]:
-    """Return the local variables of a frame, without those of a tracer."""
-    return {name: value for name, value in frame.f_locals.items() if name[:2] + name[-2:] != "____"}
-
-
-def _values(names: Mapping[str, Any]) -> list[Any]:
-    """Return the values of a module or class, without what Python itself puts there."""
-    return [value for name, value in names.items() if not name.startswith("__")]
-
-
-def explain_standstill(run: Reporting) -> tuple[str, list[str], str]:
-    """Return in words that all devices wait, where each of them waits, and what to try."""
-    places: dict[tuple[str, SourceLocation | None], list[int]] = {}
-    tasks = {port.index: port.main_task for port in run.running_ports()}
-    for index, place in run.standing.items():
-        task = tasks.get(index)
-        own = (
-            place
-            if run.closed
-            else run.waiting_location(run.ports[index], run.diagnostics.is_provided)
+    def _expects_message(self) -> bool:
+        """Return whether a message is on its way, or a restart or a fault is still to come."""
+        run = self._run
+        if run.lifecycle.pending_restarts or run.transport.held_messages():
+            return True
+        if run.fault_injector is not None and run.fault_injector.has_pending_round_faults:
+            return True
+        now = run.scheduler.now
+        return any(
+            port.arriving or any(as_envelope(envelope).arrives > now for envelope in port.inbox)
+            for port in run.ports.values()
         )
-        what = (task and task.wait_reason) or "a message"
-        places.setdefault((what, own), []).append(index)
-    standing = [index for devices in places.values() for index in devices]
-    who = f"all {len(standing)} devices" if len(standing) == len(run.ids) > 1 else named(standing)
-    reasons = {what for what, _ in places}
-    what = reasons.pop() if len(reasons) == 1 else "each other"
-    details = []
-    for (reason, place), devices in [*places.items()][:20]:
-        where = f" at {place}" if place else ""
-        details.append(f"{named(devices)} {wait_or_waits(devices)} for {reason}{where}")
-        details += [f"    {place.source}"] if place and place.source else []
-    details += ["…"] if len(places) > 20 else []
+
+    def _collect_state(self, is_live: bool) -> object:
+        """Return everything on which the future behavior of the devices depends.
+
+        That is the position and the variables of each suspended function, the variables of their
+        modules and of the devices' classes, the devices themselves, and the sizes of the inboxes.
+        """
+        run = self._run
+        devices = run.lifecycle.devices
+        frames = _suspended_frames(run.scheduler)
+        calls = [(id(frame.f_code), frame.f_lasti, _local_variables(frame)) for frame in frames]
+
+        if is_live:
+            frames = [frame for frame in frames if not is_library_file(frame.f_code.co_filename)]
+        modules = {id(frame.f_globals): frame.f_globals for frame in frames}
+        classes = {cls for device in devices for cls in type(device).__mro__ if cls is not object}
+        shared_values = [_defined_values(namespace) for namespace in modules.values()]
+        shared_values += [_defined_values(vars(cls)) for cls in classes]
+
+        inbox_sizes = [len(port.inbox) for port in run.ports.values()]
+        return calls, shared_values, devices, inbox_sizes
+
+
+def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:
+    """Return the frames in which the tasks are suspended, except those of the framework."""
+    frames: list[FrameType] = []
+    for task in scheduler.tasks:
+        if task.coroutine is not None:
+            frames += task.coroutine.frames()
+    return [frame for frame in frames if not is_framework_file(frame.f_code.co_filename)]
+
+
+def _local_variables(frame: FrameType) -> dict[str, Any]:
+    """Return the local variables of a frame, without the `__dunder__` names that a tracer adds."""
+    return {
+        name: value
+        for name, value in frame.f_locals.items()
+        if not (name.startswith("__") and name.endswith("__"))
+    }
+
+
+def _defined_values(namespace: Mapping[str, Any]) -> list[Any]:
+    """Return the values in a module or class, without those that Python itself puts there."""
+    return [value for name, value in namespace.items() if not name.startswith("__")]
+
+
+def explain_standstill(run: _WatchedRun) -> tuple[str, list[str], str]:
+    """Describe a run in which all devices wait.
+
+    Return a summary, the lines that say where each device waits, and a hint on what to try.
+    """
+    groups = _group_waiting_devices(run)
+    reasons = {reason for reason, _ in groups}
+    summary = _summarize_waits(groups, len(run.ports))
+    details = _describe_waits(groups)
     if run.critical_section.requests is not None:
         details += run.critical_section.requests.describe_waits()
-    hidden = hint_for_swallowed_error(run.devices)
-    hint = (
-        hidden
-        or "find the device that should have sent or released what the others are waiting for"
-    )
-    if "a message" not in {reason for reason, _ in places}:
-        return (
-            f"{who} {wait_or_waits(standing)} for {what}, and no device can continue",
-            details,
-            hint,
-        )
-    if not run.sent and len(run.ids) > 1:
-        details.append("no message was sent at all")
-        hint = (
-            hidden or "make a device send before it waits: no device reached a self.medium.send(…)"
-        )
-    return f"{who} {wait_or_waits(standing)} for {what}, and none is in transit", details, hint
+
+    hint = "find the device that should have sent or released what the others are waiting for"
+    if _A_MESSAGE in reasons:
+        summary += ", and none is in transit"
+        if run.transport.sent == 0 and len(run.ports) > 1:
+            details.append("no message was sent at all")
+            hint = "make a device send before it waits: no device reached a self.medium.send(…)"
+    else:
+        summary += ", and no device can continue"
+    return summary, details, hint_for_swallowed_error(run.lifecycle.devices) or hint
+
+
+def _group_waiting_devices(run: _WatchedRun) -> _WaitingDevices:
+    """Group the unfinished devices by what they wait for, and by the line at which they wait."""
+    groups: _WaitingDevices = {}
+    for index, location in run.lifecycle.waiting_locations().items():
+        port = run.ports[index]
+        if not run.lifecycle.closed:
+            # While the frames still exist, prefer the student's own line to one in provided code.
+            location = port.waiting_location(run.diagnostics.is_provided)  # noqa: PLW2901
+        reason = _A_MESSAGE
+        if not port.ended and port.main_task is not None and port.main_task.wait_reason:
+            reason = port.main_task.wait_reason
+        groups.setdefault((reason, location), []).append(index)
+    return groups
+
+
+def _summarize_waits(groups: _WaitingDevices, number_of_devices: int) -> str:
+    """Return a phrase such as "all 3 devices wait for a message"."""
+    waiting = [index for indices in groups.values() for index in indices]
+    if number_of_devices > 1 and len(waiting) == number_of_devices:
+        subject = f"all {number_of_devices} devices"
+    else:
+        subject = phrases.devices(waiting)
+    reasons = {reason for reason, _ in groups}
+    awaited = reasons.pop() if len(reasons) == 1 else "each other"
+    return f"{subject} {phrases.wait_or_waits(waiting)} for {awaited}"
+
+
+def _describe_waits(groups: _WaitingDevices) -> list[str]:
+    """Return a line for each group of waiting devices, followed by the code at which they wait."""
+    lines = []
+    for (reason, location), indices in list(groups.items())[:_MAX_DESCRIBED_WAITS]:
+        line = f"{phrases.devices(indices)} {phrases.wait_or_waits(indices)} for {reason}"
+        if location is None:
+            lines.append(line)
+            continue
+        lines.append(f"{line} at {location}")
+        if location.source:
+            lines.append(f"    {location.source}")
+    if len(groups) > _MAX_DESCRIBED_WAITS:
+        lines.append("…")
+    return lines

@@ -1,4 +1,4 @@
-"""Life cycle of devices: how each is constructed, ends, crashes, and restarts.
+"""The life cycle of devices: how each is constructed, ends, crashes, and restarts.
 
 An exception ends only its own device. The others continue for a few virtual seconds, which shows
 who waits for it and who notices. If a constructor fails, nothing runs, because the others would
@@ -20,13 +20,13 @@ from emulators.base.errors import (
     make_warning,
 )
 from emulators.base.phrases import describe_type
-from emulators.base.source_locations import location_of_function
-from emulators.Device import Device
+from emulators.base.source_locations import SourceLocation, location_of_function
+from emulators.Device import Device, serves
 from emulators.events.copies import deep_copy
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 from emulators.requests import LAST_REQUEST
 from emulators.simulation.critical_section import CriticalSection
-from emulators.simulation.diagnostics import Diagnostics
+from emulators.simulation.diagnostics import IN_CONSTRUCTOR, Diagnostics
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing
@@ -34,7 +34,7 @@ from emulators.simulation.timing.interface import Timing
 if TYPE_CHECKING:
 
     class _DeviceHost(Protocol):
-        """What the life cycle of devices needs of their run."""
+        """What the life cycle of devices needs of their `Simulation`."""
 
         scheduler: Scheduler
         observers: Observers
@@ -42,175 +42,212 @@ if TYPE_CHECKING:
         timing: Timing
         critical_section: CriticalSection
         ports: dict[Any, Port]
-        device_list: list[Device]
-        closed: bool
 
+        def running_ports(self) -> list[Port]: ...
         def check_thread(self) -> None: ...
         def leave_round(self, port: Port) -> None: ...
         def count_step(self, receiver: Port | None) -> None: ...
 
 
-_MADE_WITH = (
+_CONSTRUCTOR_HINT = (
     "the class that you run needs __init__(self, index, number_of_devices, medium); if a device "
     "needs more arguments, create it from another class and run that class"
 )
-_NOT_CALLED = "pass the function without (), or with a lambda: set_timer(5, lambda: self.ring(…))"
+_TIMER_HINT = "pass the function without (), or with a lambda: set_timer(5, lambda: self.ring(…))"
 
 
 class DeviceLifecycle:
-    """Constructs, crashes and restarts the devices of a run, and notes when they end.
+    """Constructs, crashes and restarts the devices of a run, and notices when they end.
 
     A device that crashes does nothing more: its tasks are ended, and what they do on their way out
-    reaches nobody. What its class declares as `stable` is kept for the next life.
+    reaches nobody. The attributes that its class declares as `stable` survive until its restart.
 
-    `class_overrides` has the devices that are of a class of their own. `before_restart` is called with the
-    port of a device that comes back, `on_devices_remaining` when one has gone and the run is not over.
+    `kind(index, number_of_devices, medium)` creates a device. The attributes are:
+
+    - `devices`: the devices that were constructed without an error, in index order.
+    - `crash_counts`: how often each device has crashed.
+    - `class_overrides`: the classes that replace `kind` for some devices, by index.
+    - `before_restart`: called with the port of a device that is about to restart.
+    - `on_devices_remaining`: called when a device has ended, but the run is not over.
+    - `stays_open`: whether the run goes on even when all devices have ended.
+    - `is_crashing_mid_step`: whether the crash in progress comes from `crash_after_send`.
+    - `closed`: whether the run is over, and all tasks have been ended.
     """
 
     def __init__(
         self, simulation: _DeviceHost, kind: Callable[..., Any], number_of_devices: int
     ) -> None:
         self._simulation = simulation
-        self._kind = kind
+        self._factory = kind
+        self.devices: list[Device] = []
         self.crash_counts = [0] * number_of_devices
         self.class_overrides: dict[int, type] = {}
         self.before_restart: Callable[[Port], object] = lambda port: None
         self.on_devices_remaining: Callable[[], object] = lambda: None
-        self.stays_open = False  # whether the run goes on although its devices have ended
-        self._returning = 0
-        self.is_crashing_mid_step = False  # whether a device is crashing in the middle of a step
-        self._stable: dict[int, dict[str, Any]] = {}
-        self._running: Port | None = None
+        self.stays_open = False
+        self.is_crashing_mid_step = False
+        self.closed = False
+        self._pending_restarts = 0
+        self._stable_storage: dict[int, dict[str, Any]] = {}
+        self._last_seen_running: Port | None = None
         self._timers: dict[Callable[[], object], TimerHandle] = {}
-        simulation.scheduler.on_task_end = self._task_ended
-        simulation.scheduler.on_refusal = self._refused
+        self._final_locations: dict[int, SourceLocation | None] = {}
+        simulation.scheduler.on_task_end = self._handle_task_end
+        simulation.scheduler.on_refusal = self._report_refusal
+
+    # -- construction
+
+    def construct_all(self) -> None:
+        """Create the devices that run in this process."""
+        for port in self._simulation.running_ports():
+            self.construct(port)
+        ports = self._simulation.ports.values()
+        self.devices = [port.device for port in ports if port.device is not None]
+
+    def start_all(self) -> None:
+        """Give each device that was constructed the task that will call its `run`."""
+        for port in self._simulation.running_ports():
+            self._spawn_main_task(port, port.run_main)
+
+    def _spawn_main_task(self, port: Port, function: Callable[[], object]) -> None:
+        port.main_task = self._simulation.scheduler.spawn(function, f"device {port.index}", port)
 
     @calls_program
     def construct(self, port: Port) -> None:
-        """Create one device; if its constructor fails, report that and mark it as ended."""
-        simulation, kind = self._simulation, self.class_overrides.get(port.index, self._kind)
+        """Create one device. If its constructor fails, report that and mark the device as ended."""
+        simulation = self._simulation
+        factory = self.class_overrides.get(port.index, self._factory)
         device = None
         with simulation.scheduler.on_behalf_of(port):
             try:
-                device = kind(port.index, len(simulation.ports), port.medium)
-                self._check_built(device)
+                device = factory(port.index, len(simulation.ports), port.medium)
+                self._check_constructed(device)
                 port.device = device
             except (Exception, Unresponsive, SystemExit) as error:
-                port.ended, port.device = True, None
+                port.ended = True
+                port.device = None
+                # A TypeError from no line of the student's means that the arguments do not fit.
                 if location_of_error(error) is None and isinstance(error, TypeError):
-                    error = StudentError(describe(error), _MADE_WITH)
-                place = location_of_function(self._maker(device))
-                simulation.diagnostics.report_error(port, error, "in its constructor", place)
+                    error = StudentError(describe(error), _CONSTRUCTOR_HINT)
+                location = location_of_function(self._find_constructor(device))
+                simulation.diagnostics.report_error(port, error, IN_CONSTRUCTOR, location)
 
-    def _maker(self, device: Any) -> Any:
-        """Return the function that constructed a device, to name its line in an error."""
+    def _find_constructor(self, device: Any) -> Any:
+        """Return the function to point at when the construction of a device has failed.
+
+        `device` is what the factory returned, or None if it raised an exception.
+        """
         if isinstance(device, Device):
             return type(device).__init__
-        if not isinstance(self._kind, type):
-            return self._kind
-        return self._kind.__init__ if issubclass(self._kind, Device) else self._kind.__new__
+        factory = self._factory
+        if not isinstance(factory, type):
+            return factory
+        # A class that is no device itself can only create devices in its `__new__`.
+        return factory.__init__ if issubclass(factory, Device) else factory.__new__
 
     @calls_program
-    def _check_built(self, device: Any) -> None:
+    def _check_constructed(self, device: Any) -> None:
+        """Raise an error unless the factory has returned an initialized `Device`."""
         if not isinstance(device, Device):
+            factory_name = getattr(self._factory, "__name__", "it")
             raise StudentError(
-                f"{getattr(self._kind, '__name__', 'it')} made {device!r}, which is not a Device",
+                f"{factory_name} made {device!r}, which is not a Device",
                 "make the class extend Device, or make its __new__ return a Device",
             )
-        device.index  # raises where __init__ of Device was not called  # noqa: B018
+        device.index  # raises if `Device.__init__` was not called  # noqa: B018
+
+    # -- timers
 
     def call_later(self, index: int, time: int, callback: Callable[[], Any]) -> None:
-        """Call `callback` as a task of a device at `time`, unless the device crashes before."""
+        """Call `callback` in a new task of device `index` at `time`, unless it crashes before."""
         self._simulation.check_thread()
-        scheduler, port = self._simulation.scheduler, self._simulation.ports[index]
-        crashes = self.crash_counts[index]
-        function = self._to_call(callback)
+        scheduler = self._simulation.scheduler
+        port = self._simulation.ports[index]
+        crashes_when_set = self.crash_counts[index]
+        function = self._check_callback(callback)
 
         @calls_program
-        def call() -> None:
-            if self.crash_counts[index] == crashes:
+        def call_unless_crashed() -> None:
+            if self.crash_counts[index] == crashes_when_set:
                 function()
 
-        def ring() -> None:
+        def expire() -> None:
             self._timers.pop(function, None)
-            scheduler.spawn(call, "timer", port)
+            scheduler.spawn(call_unless_crashed, "timer", port)
 
-        self._timers[function] = scheduler.call_at_for_owner(port, time, ring)
+        self._timers[function] = scheduler.call_at_for_owner(port, time, expire)
 
     def cancel_timer(self, callback: Callable[[], Any]) -> None:
-        """Cancel the last `call_later` of a function."""
-        if (timer := self._timers.pop(callback, None)) is not None:
+        """Cancel the latest `call_later` of `callback`, if it is still pending."""
+        timer = self._timers.pop(callback, None)
+        if timer is not None:
             self._simulation.scheduler.cancel(timer)
 
     def timer_callbacks(self) -> dict[object, Callable[[], object]]:
-        """Return the function of each timer that is running."""
-        return {timer: function for function, timer in self._timers.items()}
+        """Return the callback of each pending timer, by the timer's handle."""
+        return {timer: callback for callback, timer in self._timers.items()}
 
-    def _to_call(self, value: object) -> Callable[[], object]:
-        """Return the function of a timer. For any other value warn, and fail if the timer ends."""
+    def _check_callback(self, value: object) -> Callable[[], object]:
+        """Return the function to call for a timer that was set with `value`.
+
+        A value that is not callable causes a warning now, and an error if the timer expires.
+        """
         if callable(value):
             return value
-        findings = self._simulation.diagnostics
-        problem, place = (
-            f"set_timer takes a function, not {describe_type(value)}",
-            findings.current_location(),
-        )
-        told = make_warning(problem, place, _NOT_CALLED)
-        findings.warn(told)
+        diagnostics = self._simulation.diagnostics
+        problem = f"set_timer takes a function, not {describe_type(value)}"
+        location = diagnostics.current_location()
+        warning = make_warning(problem, location, _TIMER_HINT)
+        diagnostics.warn(warning)
 
         def fail() -> None:
-            findings.warnings[:] = [known for known in findings.warnings if known != told]
-            raise StudentError(problem, _NOT_CALLED, place)
+            diagnostics.warnings[:] = [other for other in diagnostics.warnings if other != warning]
+            raise StudentError(problem, _TIMER_HINT, location)
 
         return fail
 
-    def _refused(self, error: Exception) -> None:
-        """Report a refusal at once: an executor or an ``except`` may keep it from ending a task."""
-        simulation = self._simulation
-        task, port = simulation.scheduler.current_task(), simulation.scheduler.current_owner()
-        if port is None or simulation.closed or (task is not None and not task.alive):
+    # -- the end of a device, and of the run
+
+    def _report_refusal(self, error: Exception) -> None:
+        """Report that the running device has called a function that a run cannot offer.
+
+        This cannot wait until the task ends, because an executor or an ``except`` may catch it.
+        """
+        scheduler = self._simulation.scheduler
+        diagnostics = self._simulation.diagnostics
+        task = scheduler.current_task()
+        port = scheduler.current_owner()
+        is_being_killed = task is not None and not task.alive
+        if port is None or self.closed or is_being_killed:
             return
         if port.device is None:
-            simulation.diagnostics.report_error(port, error, "in its constructor")
+            diagnostics.report_error(port, error, IN_CONSTRUCTOR)
         else:
             where = "" if task is None or task is port.main_task else f"in its thread {task.name}"
-            begun = location_of_function(type(port.device).run)
-            simulation.diagnostics.report_error(port, error, where, begun)
+            diagnostics.report_error(port, error, where, _location_of_run(port))
 
-    def _task_ended(self, task: Task, error: BaseException | None) -> None:
-        simulation, port = self._simulation, task.owner
-        if simulation.closed:
+    def _handle_task_end(self, task: Task, error: BaseException | None) -> None:
+        """Report the error of a task, if any. The end of a main task is the end of its device."""
+        if self.closed:
             return
-        is_main = (
-            port is not None and task is port.main_task
-        )  # a file may start a thread of its own
+        simulation = self._simulation
+        port = task.owner  # None for a thread that a file has started outside all devices
+        if port is None or task is not port.main_task:
+            if error is not None:
+                simulation.diagnostics.report_error(port, error, f"in its thread {task.name}")
+            return
+
         if error is not None:
-            where = "" if is_main else f"in its thread {task.name}"
-            begun = None if where else location_of_function(type(port.device).run)
-            simulation.diagnostics.report_error(port, error, where, begun)
-        if is_main:
-            port.ended = True
-            port.device._finished = True
-            if error is None:
-                simulation.observers.emit("end", port.index)
-            simulation.timing.handle_device_end(port)
-            self.stop_if_all_ended()
-
-    @property
-    def pending_restarts(self) -> int:
-        """The number of restarts that are expected. The run does not end before they are over."""
-        return self._returning
-
-    def expect_restart(self) -> None:
-        """Keep the run going for a restart that is to come, even if all devices end before."""
-        self._returning += 1
-
-    def stop_expecting_restart(self) -> None:
-        """Undo one `expect_restart`, because the restart is due or will not happen."""
-        self._returning -= 1
+            simulation.diagnostics.report_error(port, error, place=_location_of_run(port))
+        port.ended = True
+        port.device._finished = True
+        if error is None:
+            simulation.observers.emit("end", port.index)
+        simulation.timing.handle_device_end(port)
+        self.stop_if_all_ended()
 
     def stop_if_all_ended(self) -> None:
-        """Stop the run if all devices have ended."""
+        """Stop the run if all devices have ended, unless it `stays_open`."""
         if self.stays_open:
             return
         if self.all_ended():
@@ -219,35 +256,71 @@ class DeviceLifecycle:
             self.on_devices_remaining()
 
     def all_ended(self) -> bool:
-        """Whether `run` of every device has returned or failed.
-
-        One device that still runs is remembered, so that most calls look at no other.
-        """
-        if self._returning:
+        """Return whether every device has returned, failed or crashed, and none will restart."""
+        if self._pending_restarts:
             return False
-        if self._running is None or self._running.ended:
-            left = (port for port in reversed(self._simulation.ports.values()) if not port.ended)
-            self._running = next(left, None)
-        return self._running is None
+        # Remembering one device that still runs saves most calls from looking at any other.
+        if self._last_seen_running is not None and not self._last_seen_running.ended:
+            return False
+        for port in reversed(self._simulation.ports.values()):
+            if not port.ended:
+                self._last_seen_running = port
+                return False
+        return True
+
+    def waiting_locations(self) -> dict[int, SourceLocation | None]:
+        """Return the line at which each unfinished device waits, by index. Servers are left out.
+
+        After `close`, these are the lines at which the devices waited when it was called.
+        """
+        if self.closed:
+            return self._final_locations
+        return {
+            port.index: port.waiting_location()
+            for port in self._simulation.running_ports()
+            if not serves(port.device)
+        }
+
+    def close(self) -> None:
+        """End all tasks, because the run is over. What they do on their way out reaches nobody."""
+        self._final_locations = self.waiting_locations()
+        self.closed = True
+        for port in self._simulation.ports.values():
+            port.disconnect_medium()
+        self._simulation.scheduler.kill_all()
+
+    # -- crashes and restarts
+
+    @property
+    def pending_restarts(self) -> int:
+        """The number of restarts that are expected. The run does not end before they are over."""
+        return self._pending_restarts
+
+    def expect_restart(self) -> None:
+        """Keep the run going for a restart that is to come, even if all devices end before."""
+        self._pending_restarts += 1
+
+    def stop_expecting_restart(self) -> None:
+        """Undo one `expect_restart`, because the restart is due or will not happen."""
+        self._pending_restarts -= 1
 
     def crash(self, port: Port) -> None:
-        """Stop a running device, as a crash does."""
+        """Crash a running device: save its stable attributes, and end its tasks and timers."""
         simulation = self._simulation
         simulation.leave_round(port)
-        self._keep_stable(port)
+        self._save_stable_attributes(port)
         port.disconnect_medium()
-        port.ended, port.main_task = True, None  # so that the end of its task is not its own end
-        port.waiters = []
+        port.ended = True
         self._kill_tasks(port)
         self.crash_counts[port.index] += 1
         for timer in self._timers.values():
-            if timer.owner is port:  # it rings in vain
-                timer.owner = None
+            if timer.owner is port:
+                timer.owner = None  # it still expires, but the new crash count disarms it
         simulation.critical_section.inside.discard(port.index)
         simulation.observers.emit("crash", port.index)
 
     def crash_and_continue(self, port: Port) -> None:
-        """Crash a device and leave its messages in transit; the run goes on if others do."""
+        """Crash a device, and leave its messages in transit. The run goes on if others do."""
         self.crash(port)
         self.stop_if_all_ended()
 
@@ -257,57 +330,60 @@ class DeviceLifecycle:
         if scheduler.current_task() is None:  # a constructor or a hook cannot be suspended
             scheduler.call_at(scheduler.now, crash)
             return
-        self._simulation.count_step(None)
+        self._simulation.count_step(None)  # the port will not get to count this message
 
-        def cut_short() -> None:
+        def crash_mid_step() -> None:
             self.is_crashing_mid_step = True
             crash()
             self.is_crashing_mid_step = False
 
-        scheduler.ready.appendleft(TimerHandle(cut_short))
+        scheduler.ready.appendleft(TimerHandle(crash_mid_step))
         scheduler.suspend()
 
     def restart(self, port: Port, stable: bool = True) -> None:
-        """Create a crashed device again, and start its `run` from the beginning."""
+        """Construct a crashed device again, and start its `run` from the beginning.
+
+        Its stable attributes are restored, unless `stable` is False.
+        """
         simulation = self._simulation
         self.before_restart(port)
         port.connect_medium()
         port.ended = False
         self.construct(port)
-        simulation.device_list = [
-            other.device for other in simulation.ports.values() if other.device
-        ]
-        kept = self._stable.pop(port.index, {})
-        if port.ended:
+        self.devices = [other.device for other in simulation.ports.values() if other.device]
+        saved_attributes = self._stable_storage.pop(port.index, {})
+        if port.ended:  # its constructor has failed
             return
         if stable:
-            for name, value in kept.items():
+            for name, value in saved_attributes.items():
                 setattr(port.device, name, value)
         simulation.observers.emit("restart", port.index)
-        port.main_task = simulation.scheduler.spawn(port.run_main, f"device {port.index}", port)
+        self._spawn_main_task(port, port.run_main)
         simulation.timing.join_round(port)
 
     def replace_main_task(self, port: Port, function: Callable[[], object]) -> None:
-        """End `run` of a device that waits or has ended, and let a function take its place."""
-        simulation = self._simulation
+        """End all tasks of a device that waits or has ended, and run `function` in their place."""
         if not port.ended:
-            simulation.leave_round(port)
-        port.ended, port.main_task, port.waiters = False, None, []
+            self._simulation.leave_round(port)
+        port.ended = False
         self._kill_tasks(port)
-        port.main_task = simulation.scheduler.spawn(function, f"device {port.index}", port)
-        simulation.timing.join_round(port)
+        self._spawn_main_task(port, function)
+        self._simulation.timing.join_round(port)
 
-    def _keep_stable(self, port: Port) -> None:
-        kept = self._stable[port.index] = {}
+    def _save_stable_attributes(self, port: Port) -> None:
+        """Copy the stable attributes of a device for its restart, and report those that resist."""
+        saved_attributes = self._stable_storage[port.index] = {}
         for name in stable_attributes(port.device):
             try:
-                kept[name] = deep_copy(getattr(port.device, name), {})
+                saved_attributes[name] = deep_copy(getattr(port.device, name), {})
             except Exception:
-                unfit = unstorable_attribute_error(port.device, name)
-                place = location_of_function(type(port.device).run)
-                self._simulation.diagnostics.report_error(port, unfit, place=place)
+                error = unstorable_attribute_error(port.device, name)
+                self._simulation.diagnostics.report_error(port, error, place=_location_of_run(port))
 
     def _kill_tasks(self, port: Port) -> None:
+        """End the main task and all threads of a device."""
+        port.main_task = None  # or the end of that task would count as the device's own end
+        port.waiters = []
         self.end_threads([task for task in self._simulation.scheduler.tasks if task.owner is port])
 
     def end_threads(self, tasks: list[Task]) -> None:
@@ -315,30 +391,42 @@ class DeviceLifecycle:
         scheduler = self._simulation.scheduler
         for task in tasks:
             scheduler.kill(task)
-        queued = [item for _, _, item in scheduler.timers] + [*scheduler.ready]
+
+        queued = [item for _, _, item in scheduler.timers] + list(scheduler.ready)
         dead = {item for item in queued if isinstance(item, Task) and not item.alive}
-        if dead:
-            scheduler.timers[:] = [entry for entry in scheduler.timers if entry[2] not in dead]
-            heapify(scheduler.timers)
-            alive = [item for item in scheduler.ready if item not in dead]
-            scheduler.ready.clear()
-            scheduler.ready.extend(alive)
+        if not dead:
+            return
+        # Both queues are changed in place, because the scheduler's loop holds on to them.
+        scheduler.timers[:] = [
+            (time, serial, item) for time, serial, item in scheduler.timers if item not in dead
+        ]
+        heapify(scheduler.timers)
+        still_ready = [item for item in scheduler.ready if item not in dead]
+        scheduler.ready.clear()
+        scheduler.ready.extend(still_ready)
+
+
+def _location_of_run(port: Port) -> SourceLocation | None:
+    """Return where the device's `run` is defined, for errors that have no line of their own."""
+    return location_of_function(type(port.device).run)
 
 
 def stable_attributes(device: Any) -> list[str]:
-    """Return the attributes of a device that its class declares as `stable`."""
-    names = getattr(type(device), "stable", ())
-    if not isinstance(names, (list, tuple)):
-        names = ()
-    return [
-        name for name in (*names, LAST_REQUEST) if isinstance(name, str) and hasattr(device, name)
-    ]
+    """Return the names of the attributes of a device that survive a crash.
+
+    They are those that its class lists in `stable`, and the record of its last request.
+    """
+    declared = getattr(type(device), "stable", ())
+    if not isinstance(declared, (list, tuple)):  # the student may use the name for something else
+        declared = ()
+    candidates = [*declared, LAST_REQUEST]
+    return [name for name in candidates if isinstance(name, str) and hasattr(device, name)]
 
 
 def unstorable_attribute_error(device: Any, name: str) -> StudentError:
     """Return the error for a stable attribute that cannot be saved for a restart."""
-    kind = type(getattr(device, name)).__name__
+    type_name = type(getattr(device, name)).__name__
     return StudentError(
-        f"its stable attribute {name!r} holds a {kind}, which cannot be saved across a crash",
+        f"its stable attribute {name!r} holds a {type_name}, which cannot be saved across a crash",
         "keep only data in stable storage: numbers, strings, lists, dictionaries",
     )

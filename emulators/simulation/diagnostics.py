@@ -1,4 +1,4 @@
-"""Findings of a run: its failures, warnings, and the parts of the exercise that are missing."""
+"""`Diagnostics`: the failures and warnings of a run, and the missing parts of its exercise."""
 
 from __future__ import annotations
 
@@ -31,15 +31,19 @@ from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port
 
 GRACE_PERIOD = ticks(5.0)
-"""Ticks that the others may go on after a device has failed: 50 rounds, 5 virtual seconds."""
+"""Ticks for which the others may go on after a device has failed: 50 rounds, 5 virtual seconds."""
+IN_CONSTRUCTOR = "in its constructor"
+"""The `where` of an error in a constructor. Its report names no time."""
 
 
 class Diagnostics:
-    """What has gone wrong in a run, in words for its reader.
+    """Collects what goes wrong in a run, as reports that a student can read.
 
-    It tells the `observers` of each failure, and has the `scheduler` end a run that cannot go on.
-    `when` returns the time in words. `message_limit_sender` is who has reached the limit of messages, and
-    where. What happens in code that `is_given` is told at the student's line that has called it.
+    It notifies the `observers` of each failure, and has the `scheduler` end a run that cannot go
+    on. `when()` returns the current time as a phrase. `is_given` recognizes provided code: an error
+    in there is reported at the student's line that called it.
+
+    `message_limit_sender` is the device that reached the message limit, and its line.
     """
 
     def __init__(
@@ -49,28 +53,29 @@ class Diagnostics:
         when: Callable[[], str],
         is_given: ProvidedCodeTest,
     ) -> None:
-        self.is_provided = is_given
         self._scheduler = scheduler
         self._observers = observers
         self.describe_time = when
+        self.is_provided = is_given
         self.failures: list[Failure] = []
         self.warnings: list[Failure] = []
         self.todos: list[str] = []
         self.message_limit_sender: tuple[int, SourceLocation | None] | None = None
         self.grace_period = GRACE_PERIOD
-        self._refusals: set[tuple[Port | None, str]] = set()
-        observers.on_observer_failure = self._report_ours
+        self._reported_refusals: set[tuple[Port | None, str]] = set()
+        observers.on_observer_failure = self._report_internal_failure
 
     @property
     def has_failed(self) -> bool:
-        """Whether there is a failure that changes the run, as that of an observer does not."""
-        is_stopped = self._scheduler.stop_reason == "fault"
-        return is_stopped or not all(failure.ours for failure in self.failures)
+        """Whether a failure has affected the run. That of an observer does not."""
+        if self._scheduler.stop_reason == "fault":  # a bug in the framework
+            return True
+        return any(not failure.ours for failure in self.failures)
 
     def report(self, failure: Failure) -> None:
-        """Add a failure to the report of the run, and tell the observers.
+        """Add a failure to the report of the run, and notify the observers.
 
-        After a fatal one the others go on, but not for ever.
+        After a fatal failure, the other devices go on for at most the `grace_period`.
         """
         self.failures.append(failure)
         if failure.fatal:
@@ -80,11 +85,11 @@ class Diagnostics:
 
     def warn(self, warning: Failure) -> None:
         """Add a warning, unless its line has one already."""
-        if all(known.place != warning.place for known in self.warnings):
+        if all(earlier.place != warning.place for earlier in self.warnings):
             self.warnings.append(warning)
 
     def current_location(self) -> SourceLocation | None:
-        """Return the student's own line that the running device has reached."""
+        """Return the line of the student's own code that the running device has reached."""
         return location_of_frame(sys._getframe(), self.is_provided)
 
     def report_error(
@@ -94,40 +99,56 @@ class Diagnostics:
         where: str = "",
         place: SourceLocation | None = None,
     ) -> None:
-        """Report an exception of a device's code; `where` names what was called, if not `run`.
+        """Report an exception that came out of the code of a device.
 
-        `place` is for one that no line of the student's code has raised. One that is a fault of the
-        framework stops the run, and no device is blamed.
+        `where` names the code, such as "in print_result", unless it is `run`. `place` is the line
+        to show if the traceback has none of the student's. If the framework is at fault, the run is
+        stopped and no device is blamed.
         """
-        if isinstance(error, Refusal):  # it comes when it is raised, and perhaps again and again
-            if (port, str(error)) in self._refusals:
+        if isinstance(error, Refusal):
+            # A refusal arrives here as soon as it is raised, and may then arrive again and again.
+            refusal = (port, str(error))
+            if refusal in self._reported_refusals:
                 return
-            self._refusals.add((port, str(error)))
+            self._reported_refusals.add(refusal)
         if is_framework_fault(error):
-            self._report_ours(framework_failure(error, self.describe_time()))
+            self._report_internal_failure(framework_failure(error, self.describe_time()))
             self._scheduler.stop("fault")
             return
         error = explain_missing_init(error)
-        own, raised = location_of_error(error, self.is_provided), location_of_error(error)
-        in_given = [f"in given code, at {raised}", f"    {raised.source}"] if raised else []
-        self.report(
-            Failure(
-                device=port.index if port else None,
-                when=f"{where} {self.describe_time()}".strip()
-                if where != "in its constructor"
-                else where,
-                problem=describe(error),
-                place=own or location_of_function(getattr(error, "method", None)) or place,
-                raised_in=raised.function if raised else "",
-                details=in_given if raised != own else [],
-                last_message=describe_last_message(port) if port else "",
-                hint=hint_for_error(error),
-            )
-        )
+        self.report(self._build_failure(port, error, where, place))
         if isinstance(error, PollingError):
             self._scheduler.stop("polling")
 
-    def _report_ours(self, failure: Failure) -> None:
+    def _build_failure(
+        self,
+        port: Port | None,
+        error: BaseException,
+        where: str,
+        default_location: SourceLocation | None,
+    ) -> Failure:
+        """Turn an exception for which a device is to blame into its report."""
+        student_line = location_of_error(error, self.is_provided)
+        raising_line = location_of_error(error)
+        details = []
+        if raising_line is not None and raising_line != student_line:
+            details = [f"in given code, at {raising_line}", f"    {raising_line.source}"]
+        # An error may name the method that it is about, in case it has no line.
+        method = getattr(error, "method", None)
+        when = where if where == IN_CONSTRUCTOR else f"{where} {self.describe_time()}".strip()
+        return Failure(
+            device=None if port is None else port.index,
+            when=when,
+            problem=describe(error),
+            place=student_line or location_of_function(method) or default_location,
+            raised_in="" if raising_line is None else raising_line.function,
+            details=details,
+            last_message="" if port is None else describe_last_message(port),
+            hint=hint_for_error(error),
+        )
+
+    def _report_internal_failure(self, failure: Failure) -> None:
+        """Report a failure of the framework or of an observer, for which no device is to blame."""
         self.failures.append(failure)
         self._observers.emit(INTERNAL_ERROR, None, failure)
 
@@ -139,5 +160,7 @@ class Diagnostics:
 
 
 def describe_last_message(port: Port) -> str:
-    """Return the last message that a device received, as text; empty if there was none."""
-    return safe_str(open_envelope(port.last_received)) if port.last_received else ""
+    """Return the last message that a device received as text, or "" if there was none."""
+    if port.last_received is None:
+        return ""
+    return safe_str(open_envelope(port.last_received))

@@ -1,24 +1,37 @@
 """Ports: the connection of each device to the network, with its inbox.
 
-A message takes the same path in every run: `Port.send`, its channel if that has faults, `put` and
-`take` of the timing model, `Port.receive`. This is the fast path, so the methods of a port are
-assigned to the medium of its device, and a function in an attribute is put into a variable before
-it is called: Python finds it much faster so.
+A message takes the same path in every run:
+
+1. `Port.send` copies its fields into an envelope, numbers it, and notifies the observers.
+2. Its channel may lose, duplicate or delay it. A run without faults has no channels.
+3. `Timing.put` stores it at the port of its destination.
+4. `Timing.take` hands it to `Port.receive` once it has arrived.
+5. `Port.deliver` notifies the observers, and builds the receiver's own copy.
+
+This is the hot path, which explains three oddities. The methods of a port are assigned directly to
+the medium of its device. Envelopes and events are plain tuples. And a function that is stored in an
+attribute is loaded into a variable before it is called, because Python calls it much faster so.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Coroutine, Generator, Iterable
 from inspect import iscoroutinefunction, isgeneratorfunction
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol, cast
 
 from emulators.base.blame import calls_program
 from emulators.base.errors import StudentError
 from emulators.base.phrases import describe_type
+from emulators.base.source_locations import (
+    ProvidedCodeTest,
+    SourceLocation,
+    location_of_frames,
+    never_provided,
+)
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.events.copies import copy_fields, copy_message_fields
-from emulators.events.envelopes import RawEnvelope, new_object, open_envelope
+from emulators.events.envelopes import Envelope, RawEnvelope, new_object, open_envelope
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Scheduler, Task
@@ -27,7 +40,7 @@ from emulators.MessageStub import MessageStub
 from emulators.scenarios.byzantine import Liar
 from emulators.simulation.observers import Observers
 
-if TYPE_CHECKING:  # interfaces of what a port uses, which cost a run nothing
+if TYPE_CHECKING:  # These parts import this module, so a port knows them only by protocols.
 
     class _PortTiming(Protocol):
         """What a port needs of a timing model; `Timing` describes the methods."""
@@ -50,237 +63,234 @@ if TYPE_CHECKING:  # interfaces of what a port uses, which cost a run nothing
         def wait_with_slowdown(self, port: Port) -> None: ...
 
     class _SenderCheck(Protocol):
-        """What a port needs of `AddressChecker`."""
+        """What a port needs of an `AddressChecker`."""
 
         def check_sender(self, kind: type, fields: dict[str, Any]) -> None: ...
 
+    class _PortTransport(Protocol):
+        """What a port needs of the `Transport`, which describes the members."""
+
+        ports: dict[Any, Port]
+        known_message_types: set[type]
+        sent: int
+        max_messages: int
+
+        @property
+        def address_checker(self) -> _SenderCheck: ...
+        def check_and_copy(self, index: int, message: MessageStub) -> dict[str, Any]: ...
+        def report_undeliverable(self, raw: RawEnvelope) -> None: ...
+        def stop_at_message_limit(self) -> None: ...
+
+    class _PortHost(Protocol):
+        """What a port needs of its `Simulation`, which describes the members."""
+
+        scheduler: Scheduler
+        observers: Observers
+        picked_serial: int
+
+        @property
+        def transport(self) -> _PortTransport: ...
+        @property
+        def fault_injector(self) -> _DeviceFaults | None: ...
+        @property
+        def in_rounds(self) -> bool: ...
+        @property
+        def ids(self) -> list[int]: ...
+        def neighbors(self, index: int) -> list[int]: ...
+        def now(self) -> float: ...
+        def log(self, index: int, text: str) -> None: ...
+        def check_thread(self) -> None: ...
+        def count_step(self, receiver: Port | None) -> None: ...
+        def must_wait_for_pick(self, port: Port) -> bool: ...
+
 
 Transmit = Callable[["Port", RawEnvelope], None]
-"""Takes a message to the port of its destination."""
-_MOST_CALLS_OF_DEAD = 10
-
-
-@calls_program
-def run_device(device: Device) -> None:
-    """Call `run` of a device; raise `StudentError` for a generator, which would never begin."""
-    unfinished: object = device.run()  # type: ignore[func-returns-value]
-    if isinstance(unfinished, (Coroutine, Generator)) and (
-        iscoroutinefunction(device.run) or isgeneratorfunction(device.run)
-    ):
-        unfinished.close()
-        raise StudentError(
-            "run() did not start, because it is a generator or a coroutine",
-            "write it as an ordinary method: without async, await and yield",
-        )
-
-
-def check_message(message: object) -> None:
-    """Raise an error if a device sends an object that is no message."""
-    if isinstance(message, type):
-        name = message.__name__
-        raise StudentError(
-            f"the class {name} was sent instead of a message", f"send an object: {name}(…)"
-        )
-    if not isinstance(message, MessageStub):
-        name = type(message).__name__
-        if type(message).__module__ == "builtins":
-            raise StudentError(
-                f"{describe_type(message)} was sent, which is not a message",
-                "send an object of a class that extends MessageStub",
-            )
-        raise StudentError(f"{name} must extend MessageStub", f"class {name}(MessageStub):")
-
-
-class PortHost(EmulatorStub):
-    """Interface of a run as its ports use it. `sent` counts the messages of all of them."""
-
-    scheduler: Scheduler
-    observers: Observers
-    ports: dict[Any, Port]
-    known_message_types: set[type]
-    sent: int
-    max_messages: int
-    address_checker: _SenderCheck
-    fault_injector: _DeviceFaults | None
-    in_steps = False
-    picked_serial = 0
-    """Number of the message that a person wants to be received next; 0 for none."""
-
-    def check_thread(self) -> None:
-        """Raise an error if a thread outside the simulation uses a medium."""
-        raise NotImplementedError
-
-    def check_and_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
-        """Check a message whose class is not among `known_message_types`; return a copy of its fields."""
-        raise NotImplementedError
-
-    def report_undeliverable(self, raw: RawEnvelope) -> None:
-        """Report a message to a device that does not exist."""
-        raise NotImplementedError
-
-    def stop_at_message_limit(self) -> None:
-        """Stop the run because its devices have sent `max_messages`."""
-        raise NotImplementedError
-
-    def count_step(self, receiver: Port | None) -> None:
-        """Count a message that was sent, or that `receiver` has received, in a run in steps."""
-
-    def must_wait_for_pick(self, port: Port) -> bool:
-        """Return whether a device has to wait until another one has the picked message."""
-        return False
+"""A stage on the path of a message. It is called with the destination's port and the envelope."""
+_MAX_CALLS_AFTER_STOP = 10
+"""How often a stopped device may swallow the exception that should end it."""
 
 
 class Port:
-    """Connection of one device to the network: it copies, numbers and reports messages."""
+    """The connection of one device to the network: it copies, numbers and reports messages.
+
+    The port outlives a crash of its device, and is the `owner` of all the device's tasks.
+    """
 
     __slots__ = (
-        "ticks_ahead",
         "arriving",
-        "has_started",
         "device",
+        "empty_polls",
         "ended",
-        "receive_listeners",
-        "send_listeners",
-        "is_on_run_thread",
+        "has_started",
         "inbox",
         "index",
+        "is_on_run_thread",
         "known_message_types",
+        "last_arrival_from",
         "last_received",
         "latency",
-        "last_arrival_from",
         "main_task",
         "medium",
         "polled_at",
-        "empty_polls",
         "reachable",
+        "receive_listeners",
         "scheduler",
+        "send_listeners",
         "simulation",
+        "ticks_ahead",
         "timeout",
         "timing",
         "transmit",
+        "transport",
         "waiters",
     )
 
-    def __init__(self, index: int, medium: Medium, simulation: PortHost) -> None:
+    def __init__(self, index: int, medium: Medium, simulation: _PortHost) -> None:
         self.index = index
         self.medium = medium
         self.simulation = simulation
+
+        # Shortcuts for the hot path. The collections are shared, and are never replaced.
         self.scheduler = simulation.scheduler
+        self.transport = simulation.transport
         self.send_listeners = simulation.observers.listeners["send"]
         self.receive_listeners = simulation.observers.listeners["receive"]
-        self.known_message_types = simulation.known_message_types
+        self.known_message_types = self.transport.known_message_types
         self.is_on_run_thread = self.scheduler.is_on_run_thread
-        self.reachable = simulation.ports
+
         self.device: Any = None
-        self.main_task: Task | None = None
+        self.main_task: Task | None = None  # the task that executes `run` of the device
+        self.has_started = False
+        self.ended = False
+        self.reachable = self.transport.ports  # the ports that it can send to, by index
+        self.last_received: RawEnvelope | None = None
+
+        # The rest is the state that the timing model keeps for each device.
         self.inbox: list[RawEnvelope] = []
-        self.arriving: list[RawEnvelope] = []
-        self.last_arrival_from: dict[Any, int] = {}
-        self.has_started = self.ended = False
+        self.arriving: list[RawEnvelope] = []  # messages that are not in the inbox yet
+        self.waiters: list[Task] = []  # the tasks that wait for a message
+        self.last_arrival_from: dict[Any, int] = {}  # by sender, to keep a FIFO channel in order
         self.empty_polls = 0  # how often the inbox was found empty in this round
         self.polled_at = -1  # when it was last found empty, where there are no rounds
         self.ticks_ahead = 0  # ticks that have passed for this device alone, in early timeouts
-        self.timeout: tuple[int, int] | None = None  # of `wait_for_message`: beginning, duration
-        self.waiters: list[Task] = []
-        self.last_received: RawEnvelope | None = None
+        self.timeout: tuple[int, int] | None = None  # start and duration, in `wait_for_message`
         self.connect_medium()
 
-    def connect(self, timing: _PortTiming, transmit: Transmit) -> None:
-        """Set the timing model, and the function that takes a message to another port."""
-        self.timing = timing
-        self.latency = timing.latency
-        self.transmit = transmit
-
-    def connect_medium(self) -> None:
-        """Connect the device's medium to this port."""
-        medium = self.medium
-        medium._emulator = self.simulation
-        medium.send = self.send  # type: ignore[method-assign]
-        medium.receive = self.receive  # type: ignore[method-assign]
-        medium.wait_for_next_round = self.wait_for_next_round  # type: ignore[method-assign]
-
-    def run_main(self) -> None:
-        """Run the device from its beginning: the function of its main task."""
-        self.has_started = True
-        try:
-            run_device(self.device)
-        except SystemExit as end:
-            if isinstance(end.code, str):  # that Python itself would print
-                self.simulation.log(self.index, end.code)
+    # -- the path of a message
 
     def send(self, message: MessageStub) -> None:
         """Send a message of this device: copy its fields, count it and pass it to its channel."""
-        simulation = self.simulation
-        is_at_home, latency, transmit = self.is_on_run_thread, self.latency, self.transmit
-        if not is_at_home():
-            simulation.check_thread()
+        # This is the hot path. It is one function, because each call would cost every message time.
+        transport = self.transport
+        is_on_run_thread = self.is_on_run_thread
+        draw_latency = self.latency
+        transmit = self.transmit
+        if not is_on_run_thread():
+            self.simulation.check_thread()
+
+        # Copy the fields. If all of them are immutable ("plain"), a shallow copy is enough.
         cls = type(message)
         if cls in self.known_message_types:
-            fields, plain = message.__dict__.copy(), True
-            for value in fields.values():  # a loop takes less time than a call
+            fields = message.__dict__.copy()
+            is_plain = True
+            for value in fields.values():
                 if type(value) not in IMMUTABLE_TYPES:
-                    fields, plain = copy_fields(fields), False
+                    fields = copy_fields(fields)
+                    is_plain = False
                     break
         else:
-            fields, plain = simulation.check_and_copy(self.index, message), False
-        simulation.sent = serial = simulation.sent + 1
+            fields = transport.check_and_copy(self.index, message)
+            is_plain = False
+
+        transport.sent = serial = transport.sent + 1
+        # `is` rather than `==`, so that True or 1.0 does not pass for the index 1.
         if fields.get("_source") is not self.index:
-            simulation.address_checker.check_sender(cls, fields)
+            transport.address_checker.check_sender(cls, fields)
         destination = fields.get("_destination")
         now = self.scheduler.now
-        arrives = now + latency()
-        envelope = (arrives, serial, self.index, destination, cls, fields, plain, now)
+        arrives = now + draw_latency()
+        envelope = (arrives, serial, self.index, destination, cls, fields, is_plain, now)
         try:
             target = self.reachable[destination]
-        except (KeyError, TypeError):  # no device, or not even something that could be an index
-            return simulation.report_undeliverable(envelope)
+        except (KeyError, TypeError):  # no such neighbor, or not even a possible index
+            transport.report_undeliverable(envelope)
+            return
+
         event = ("send", now, self.index, envelope)
         try:
-            for hear in self.send_listeners:
-                hear(event)
+            for listener in self.send_listeners:
+                listener(event)
         except Exception as error:
-            simulation.observers.handle_listener_error(hear, event, error)
+            self.simulation.observers.handle_listener_error(listener, event, error)
         transmit(target, envelope)
-        if serial >= simulation.max_messages:
-            simulation.stop_at_message_limit()
+        if serial >= transport.max_messages:
+            transport.stop_at_message_limit()
 
     def receive(self) -> MessageStub | None:
         """Return a message that has arrived at this device, or None."""
-        is_at_home = self.is_on_run_thread
-        if not is_at_home():
+        is_on_run_thread = self.is_on_run_thread  # hot path: a variable is faster to call
+        if not is_on_run_thread():
             self.simulation.check_thread()
         envelope = self.timing.take(self)
         return None if envelope is None else self.deliver(envelope)
 
     def receive_from(self, sources: Collection[int]) -> MessageStub | None:
-        """Return the first message that one of these devices has sent; all others stay."""
+        """Return the first message from one of `sources`, or None. All others stay in the inbox."""
         self.simulation.check_thread()
         envelope = self.timing.take_from(self, sources)
         return None if envelope is None else self.deliver(envelope)
 
     def deliver(self, envelope: RawEnvelope) -> MessageStub:
-        """Report that the device receives a message, and return its own copy."""
+        """Report that the device receives a message, and return its own copy of the message."""
         self.last_received = envelope
         event = ("receive", self.scheduler.now, self.index, envelope)
         try:
-            for hear in self.receive_listeners:
-                hear(event)
+            for listener in self.receive_listeners:
+                listener(event)
         except Exception as error:
-            self.simulation.observers.handle_listener_error(hear, event, error)
-        message: MessageStub  # the picture finds it in this variable
-        if not envelope[6] and envelope[4] not in self.known_message_types:
-            message = open_envelope(envelope)
+            self.simulation.observers.handle_listener_error(listener, event, error)
+
+        # This is the hot path, so the two usual cases of `open_envelope` are written out.
+        _, _, _, _, cls, fields, is_plain, _ = envelope
+        message: MessageStub  # `visualization.narration` reads this variable by its name
+        if is_plain:
+            message = new_object(cls)
+            message.__dict__ = fields.copy()
+        elif cls in self.known_message_types:
+            message = new_object(cls)
+            message.__dict__ = copy_fields(fields)
         else:
-            message = new_object(envelope[4])  # the same for the usual message, without calls
-            message.__dict__ = envelope[5].copy() if envelope[6] else copy_fields(envelope[5])
+            message = open_envelope(envelope)
         return message
+
+    # -- waiting
 
     def wait_for_next_round(self) -> None:
         """Suspend the running task of this device until its next round."""
-        task, is_at_home = self.main_task, self.is_on_run_thread
-        if task is None or self.scheduler.current is not task or not is_at_home():
+        # Hot path: the caller is nearly always the main task, which needs no `current_task`.
+        task = self.main_task
+        is_on_run_thread = self.is_on_run_thread
+        if task is None or self.scheduler.current is not task or not is_on_run_thread():
             task = self.current_task()
         self.timing.wait_for_round(self, task)
+
+    def current_task(self) -> Task:
+        """Return the running task. Raises `StudentError` unless it belongs to this device."""
+        # Hot path: the caller is nearly always the main task.
+        task = self.main_task
+        is_on_run_thread = self.is_on_run_thread
+        if task is not None and self.scheduler.current is task and is_on_run_thread():
+            return task
+
+        task = self.scheduler.current_task()
+        if task is None or task.owner is not self:
+            self.simulation.check_thread()
+            caller = "code outside its run()" if task is None else f"device {task.owner.index}"
+            raise StudentError(
+                f"the medium of device {self.index} is waited on by {caller}",
+                "a device may wait only on its own medium, and only inside run() or its threads",
+            )
+        return task
 
     def wake(self) -> None:
         """Wake the tasks that wait for a message."""
@@ -290,8 +300,43 @@ class Port:
             for task in waiters:
                 self.scheduler.wake(task)
 
+    def waiting_location(
+        self, is_provided: ProvidedCodeTest = never_provided
+    ) -> SourceLocation | None:
+        """Return the line of the student's code at which the main task is suspended, if any."""
+        task = self.main_task
+        if task is None or task.coroutine is None:
+            return None
+        return location_of_frames(task.coroutine.frames(), is_provided)
+
+    # -- the device and its medium
+
+    def run_main(self) -> None:
+        """Run the device from its beginning. This is the body of its main task."""
+        self.has_started = True
+        try:
+            run_device(self.device)
+        except SystemExit as exit_request:
+            # `sys.exit` ends only this device. Python would print a text that is passed to it.
+            if isinstance(exit_request.code, str):
+                self.simulation.log(self.index, exit_request.code)
+
+    def connect(self, timing: _PortTiming, transmit: Transmit) -> None:
+        """Set the timing model, and the function that takes a message to another port."""
+        self.timing = timing
+        self.latency = timing.latency
+        self.transmit = transmit
+
+    def connect_medium(self) -> None:
+        """Connect the medium to the run, and let its most frequent calls come straight here."""
+        medium = self.medium
+        medium._emulator = cast(EmulatorStub, self.simulation)
+        medium.send = self.send  # type: ignore[method-assign]
+        medium.receive = self.receive  # type: ignore[method-assign]
+        medium.wait_for_next_round = self.wait_for_next_round  # type: ignore[method-assign]
+
     def connect_medium_to(self, emulator: EmulatorStub) -> None:
-        """Connect the device's medium to another emulator."""
+        """Undo the shortcuts of `connect_medium`, and let all calls go to `emulator`."""
         self.medium._emulator = emulator
         for name in ("send", "receive", "wait_for_next_round"):
             vars(self.medium).pop(name, None)
@@ -300,61 +345,49 @@ class Port:
         """Let every further call of the device's medium end the task that makes it."""
         self.connect_medium_to(StoppedDeviceStub(self.simulation))
 
-    def current_task(self) -> Task:
-        """Return the running task, which must belong to this device."""
-        task, is_at_home = self.main_task, self.is_on_run_thread
-        if task is not None and self.scheduler.current is task and is_at_home():
-            return task
-        task = self.scheduler.current_task()
-        if task is None or task.owner is not self:
-            self.simulation.check_thread()
-            who = "code outside its run()" if task is None else f"device {task.owner.index}"
-            raise StudentError(
-                f"the medium of device {self.index} is waited on by {who}",
-                "a device may wait only on its own medium, and only inside run() or its threads",
-            )
-        return task
-
 
 class ControlledPort(Port):
-    """Port at which a run intervenes: it makes single steps, pauses the device or lets it lie."""
+    """A port at which the run intervenes: to count steps, to pause the device, or to let it lie.
+
+    It is a class of its own so that other runs do not pay for these checks.
+    """
 
     __slots__ = ("byzantine_behavior", "pause_injector")
 
-    def __init__(self, index: int, medium: Medium, simulation: PortHost) -> None:
+    def __init__(self, index: int, medium: Medium, simulation: _PortHost) -> None:
         super().__init__(index, medium, simulation)
+        self.byzantine_behavior: Liar | None = None
+        self.pause_injector: _DeviceFaults | None = None  # None if the device is never paused
         injector = simulation.fault_injector
-        self.byzantine_behavior = (
-            None if injector is None else injector.byzantine_behaviors.get(index)
-        )
-        self.pause_injector = (
-            injector if injector is not None and injector.has_pauses(index) else None
-        )
+        if injector is not None:
+            self.byzantine_behavior = injector.byzantine_behaviors.get(index)
+            if injector.has_pauses(index):
+                self.pause_injector = injector
 
     def run_main(self) -> None:
-        """Run the device, after its pause."""
+        """Run the device. If it starts out paused, wait until the pause is over."""
         if self.pause_injector is not None:
             self.pause_injector.wait_out_pause(self)
         super().run_main()
 
     def send(self, message: MessageStub) -> None:
-        """Send a message as one step of the run; a byzantine device may send others instead."""
+        """Send a message as one step of the run. A Byzantine device may send others instead."""
         simulation = self.simulation
         messages: Iterable[MessageStub] = (message,)
         if self.byzantine_behavior is not None:
             simulation.check_thread()
             check_message(message)
-            own = (0, 0, 0, None, type(message), copy_message_fields(message), False, 0)
-            messages = self.byzantine_behavior.sends(open_envelope(own))
-        for one in messages:
+            # The behavior may change the message, but the device's own object must stay as it is.
+            messages = self.byzantine_behavior.sends(_copy_message(message))
+        for outgoing in messages:
             if self.pause_injector is not None and not simulation.in_rounds:
                 self.pause_injector.wait_out_pause(self)
             self.timing.before_send(self)
-            super().send(one)
+            super().send(outgoing)
             simulation.count_step(None)
 
     def receive(self) -> MessageStub | None:
-        """Return a message, or None if there is none or a person has picked another one."""
+        """Return a message, or None if there is none or the user has picked another one."""
         simulation = self.simulation
         if self.pause_injector is not None and not simulation.in_rounds:
             self.pause_injector.wait_out_pause(self)
@@ -364,13 +397,13 @@ class ControlledPort(Port):
         return super().receive()
 
     def deliver(self, envelope: RawEnvelope) -> MessageStub:
-        """Return the device's copy of a message; receiving it is a step."""
+        """Return the device's copy of a message, and count its receipt as a step."""
         message = super().deliver(envelope)
         self.simulation.count_step(self)
         return message
 
     def wait_for_next_round(self) -> None:
-        """Wait for the next round; a slow device waits for several, a paused one longer."""
+        """Wait for the next round. A slow device waits for several, and a paused one for longer."""
         if self.pause_injector is None:
             super().wait_for_next_round()
         else:
@@ -378,23 +411,25 @@ class ControlledPort(Port):
 
 
 class StoppedDeviceStub(EmulatorStub):
-    """Emulator of a stopped device: every call ends the task that makes it.
+    """The emulator of a stopped device: every call that would have an effect ends the calling task.
 
-    A bare ``except:`` may swallow the exit again and again; after a few calls the task is parked.
+    A bare ``except:`` may swallow the exit again and again, so after a few calls the task is
+    suspended for good.
     """
 
-    def __init__(self, simulation: PortHost) -> None:
+    def __init__(self, simulation: _PortHost) -> None:
         self._simulation = simulation
         self._calls = 0
 
-    def _end(self, *arguments: Any, **named: Any) -> Any:
+    def _end_task(self, *arguments: Any, **keywords: Any) -> Any:
+        """End the calling task, or suspend it for good if it keeps swallowing `Killed`."""
         self._calls += 1
-        if self._calls <= _MOST_CALLS_OF_DEAD:
+        if self._calls <= _MAX_CALLS_AFTER_STOP:
             raise Killed
         return self._simulation.scheduler.suspend()
 
-    queue = dequeue = dequeue_from = await_message = await_from = done = _end
-    set_timer = log = note = draw = enter = _end
+    queue = dequeue = dequeue_from = await_message = await_from = done = _end_task
+    set_timer = log = note = draw = enter = _end_task
 
     def leave(self, index: int) -> None:
         """Do nothing: a stopped device is in no critical section."""
@@ -409,7 +444,7 @@ class StoppedDeviceStub(EmulatorStub):
         return self._simulation.in_rounds
 
     def now(self) -> float:
-        """Return the present time, as the running emulator does."""
+        """Return the number of the round, or the virtual time in seconds."""
         return self._simulation.now()
 
     @property
@@ -419,10 +454,60 @@ class StoppedDeviceStub(EmulatorStub):
 
 
 class Serializer(Protocol):
-    """Interface that carries messages as bytes, between devices that share no memory."""
+    """A stage that carries messages as bytes, between devices that share no memory."""
 
     def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
-        """Convert a message of a device to bytes; return its fields for the observers."""
+        """Convert a message of device `index` to bytes, and return its fields for the observers."""
 
     def transmit(self, target: Port, envelope: RawEnvelope) -> None:
         """Send the message that was packed last."""
+
+
+@calls_program
+def run_device(device: Device) -> None:
+    """Call `run` of a device. Raises `StudentError` if it is a generator or a coroutine.
+
+    Calling such a method executes none of its code, so the device would silently do nothing.
+    """
+    result: object = device.run()  # type: ignore[func-returns-value]
+    if not isinstance(result, (Coroutine, Generator)):
+        return
+    if iscoroutinefunction(device.run) or isgeneratorfunction(device.run):
+        result.close()  # or Python would warn that it was never awaited
+        raise StudentError(
+            "run() did not start, because it is a generator or a coroutine",
+            "write it as an ordinary method: without async, await and yield",
+        )
+
+
+def check_message(message: object) -> None:
+    """Raise `StudentError` unless the object that a device sends is a `MessageStub`."""
+    if isinstance(message, type):
+        name = message.__name__
+        raise StudentError(
+            f"the class {name} was sent instead of a message", f"send an object: {name}(…)"
+        )
+    if isinstance(message, MessageStub):
+        return
+    if type(message).__module__ == "builtins":
+        raise StudentError(
+            f"{describe_type(message)} was sent, which is not a message",
+            "send an object of a class that extends MessageStub",
+        )
+    name = type(message).__name__
+    raise StudentError(f"{name} must extend MessageStub", f"class {name}(MessageStub):")
+
+
+def _copy_message(message: MessageStub) -> MessageStub:
+    """Return a copy such as a receiver would get, by way of an envelope that is never sent."""
+    envelope = Envelope(
+        arrives=0,
+        serial=0,
+        sender=0,
+        destination=None,
+        cls=type(message),
+        fields=copy_message_fields(message),
+        plain=False,
+        sent=0,
+    )
+    return open_envelope(envelope)

@@ -1,124 +1,166 @@
-"""Servers: devices that need not end, and the end of a run in which only they are left."""
+"""Servers: devices that need not end, and the end of a run in which only they are left.
+
+Such a run ends as soon as nothing can happen any more. Servers that send heartbeats never reach
+that point, so they may linger for a limited time, which counts from the end of the last other
+device or of the last fault. While messages are in transit, that time is longer on slow links, and
+longer if there are no heartbeats.
+"""
 
 from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.Device import lingers, serves
 from emulators.events.envelopes import Envelope
 from emulators.events.model import Observer, RawEvent
 from emulators.kernel.time_units import ROUND, ticks
-from emulators.simulation.transport import Transport
 
-_WITHOUT_HEARTBEATS = 10
-"""The factor on the time to linger for servers that only react to messages."""
-_LAST = (1 << 40) + 1
-"""Rank of a look at the run: after the faults of the same moment."""
+if TYPE_CHECKING:
+    from emulators.kernel.scheduler import Scheduler
+    from emulators.simulation.device_lifecycle import DeviceLifecycle
+    from emulators.simulation.faults.attack_injector import AttackInjector
+    from emulators.simulation.faults.fault_injector import FaultInjector
+    from emulators.simulation.port import Port
+    from emulators.simulation.timing.interface import Timing
+
+    class _RunWithServers(Protocol):
+        """What the server monitor needs of its `Simulation`."""
+
+        scheduler: Scheduler
+        timing: Timing
+        lifecycle: DeviceLifecycle
+        fault_injector: FaultInjector | None
+        attack_injector: AttackInjector | None
+        ports: dict[Any, Port]
+        third_release: bool
+
+        def running_ports(self) -> list[Port]: ...
+
+
+_LINGER_FACTOR_WITHOUT_HEARTBEATS = 10
+"""Servers that only react to messages may linger this many times as long."""
+_CHECK_RANK = (1 << 40) + 1
+"""The rank of the monitor's checks for `Scheduler.call_first_at`: after the faults of that time."""
 
 
 class ServerMonitor(Observer):
-    """The servers of a run. Once only they are left, it ends the run when all is quiet.
+    """Ends a run in which only servers are left. It then checks the run once per round.
 
-    All is quiet when nothing can happen any more. Servers that send heartbeats never get there:
-    they may linger for a time after the last other device has ended and the last fault is over.
-    While messages are in transit that time is longer on slow links, and if there are no heartbeats.
-    `messages_cut_off` is the number of messages that were in transit when it was over.
+    - `indices`: the devices that are servers.
+    - `is_linger_over`: whether the monitor has decided to end the run.
+    - `messages_cut_off`: the number of messages that were in transit at that time.
     """
 
-    def __init__(self, run: Transport) -> None:
+    def __init__(self, run: _RunWithServers) -> None:
         self._run = run
         self.indices = frozenset(port.index for port in run.ports.values() if serves(port.device))
-        self._linger = ticks(max((lingers(run.device_at(at)) for at in self.indices), default=0))
-        self._calm_since = 0
-        self._is_looking = self.is_linger_over = False
-        self._received_at: dict[int | None, int] = {}
-        self._last_heartbeat = 0
-        self._slowest = ROUND
+        self.is_linger_over = False
         self.messages_cut_off = 0
+        declared_seconds = [lingers(run.ports[index].device) for index in self.indices]
+        self._declared_linger = ticks(max(declared_seconds, default=0))
+        self._lingering_since = 0
+        self._is_watching = False
+        self._last_receipts: dict[int | None, int] = {}  # the time, by device
+        self._last_heartbeat = 0
+        self._max_latency = ROUND
         run.lifecycle.on_devices_remaining = self.start_watching
 
     @property
     def only_servers_remain(self) -> bool:
         """Whether there are servers, and all other devices have ended."""
-        running = (port.index for port in self._run.running_ports())
-        return bool(self.indices) and self.indices.issuperset(running)
+        if not self.indices:
+            return False
+        return all(port.index in self.indices for port in self._run.running_ports())
 
     def on_crash(self, event: RawEvent) -> None:
-        """Let the time to linger begin anew."""
-        self._calm_since = event[1]
+        """Start the lingering time again, so that the servers can react to a fault or its end."""
+        _, time, _, _ = event
+        self._lingering_since = time
 
     on_restart = on_partition = on_heal = on_crash
 
     def on_receive(self, event: RawEvent) -> None:
-        """Note when a device has last received a message."""
-        self._received_at[event[2]] = event[1]
+        """Remember when a device last received a message."""
+        _, time, device, _ = event
+        self._last_receipts[device] = time
 
     def on_send(self, event: RawEvent) -> None:
-        """Note a message that is no reaction to another one."""
-        if self._received_at.get(event[2]) != event[1]:
-            self._last_heartbeat = event[1]
+        """Count a message as a heartbeat, unless its sender has just received one."""
+        _, time, device, _ = event
+        if self._last_receipts.get(device) != time:
+            self._last_heartbeat = time
 
     def start_watching(self) -> None:
-        """Begin to look for the end if only servers are left, and a common clock can tell it."""
-        run = self._run
-        if (
-            self.indices
-            and run.timing.has_common_clock
-            and not self._is_looking
-            and self.only_servers_remain
-        ):
-            self._is_looking, self._calm_since = True, run.scheduler.now
-            self._look_again()
-
-    def _look_again(self) -> None:
-        scheduler = self._run.scheduler
-        scheduler.call_first_at(scheduler.now + ROUND, _LAST, self._look)
-
-    def _look(self) -> None:
-        scheduler = self._run.scheduler
-        if (
-            not self.only_servers_remain or self._run.lifecycle.stays_open
-        ):  # a restart, or a live run
-            self._is_looking = False
+        """Start the lingering time if only servers are left, and a common clock can measure it."""
+        if self._is_watching or not self.indices:
             return
-        in_transit = self._in_transit()
-        ways = (sent.arrives - sent.sent for sent in in_transit if sent.arrives > scheduler.now)
-        self._slowest = max(self._slowest, *ways, 0)
+        if self._run.timing.has_common_clock and self.only_servers_remain:
+            self._is_watching = True
+            self._lingering_since = self._run.scheduler.now
+            self._schedule_check()
+
+    def _schedule_check(self) -> None:
+        scheduler = self._run.scheduler
+        scheduler.call_first_at(scheduler.now + ROUND, _CHECK_RANK, self._check)
+
+    def _check(self) -> None:
+        """End the run if the servers are idle or have lingered long enough, or else check later."""
+        if not self.only_servers_remain or self._run.lifecycle.stays_open:
+            self._is_watching = False  # another device has restarted, or the run has become live
+            return
+
+        now = self._run.scheduler.now
+        in_transit = self._messages_to_running_devices()
+        for envelope in in_transit:
+            if envelope.arrives > now:
+                self._max_latency = max(self._max_latency, envelope.arrives - envelope.sent)
+
         if self._expects_fault():
-            self._calm_since = scheduler.now
-        elif scheduler.now - self._calm_since >= self._patience(in_transit) or self._all_wait():
-            self.messages_cut_off = len(in_transit)
-            self.is_linger_over = True  # a step of its own, in which properties see a quiet network
-            scheduler.call_first_at(scheduler.now, _LAST, self._run.timing.finish_run)
+            self._lingering_since = now
+        elif now - self._lingering_since >= self._linger_limit(in_transit) or self._is_idle():
+            self._finish_run(messages_cut_off=len(in_transit))
             return
-        self._look_again()
+        self._schedule_check()
 
-    def _in_transit(self) -> list[Envelope]:
-        """Return the messages on their way to the devices that are running."""
+    def _finish_run(self, messages_cut_off: int) -> None:
+        """End the run in a step of its own, before which properties can see a quiet network."""
+        self.messages_cut_off = messages_cut_off
+        self.is_linger_over = True
+        scheduler = self._run.scheduler
+        scheduler.call_first_at(scheduler.now, _CHECK_RANK, self._run.timing.finish_run)
+
+    def _messages_to_running_devices(self) -> list[Envelope]:
         ports = self._run.running_ports()
-        return [Envelope(*envelope) for port in ports for envelope in (*port.inbox, *port.arriving)]
+        return [Envelope(*envelope) for port in ports for envelope in port.inbox + port.arriving]
 
-    def _patience(self, in_transit: list[Envelope]) -> int:
-        """Return for how long the servers may linger. The declared time is meant for fast links."""
+    def _linger_limit(self, in_transit: list[Envelope]) -> int:
+        """Return for how many ticks the servers may linger.
+
+        The time that their class declares is meant for links that take at most a round, so it grows
+        with the longest latency seen. Recordings of the first three releases need it unchanged.
+        """
         if not in_transit or self._run.third_release:
-            return self._linger
-        has_heartbeats = 2 * (self._run.scheduler.now - self._last_heartbeat) <= self._linger
-        factor = 1 if has_heartbeats else _WITHOUT_HEARTBEATS
-        return self._linger * factor * self._slowest // ROUND
+            return self._declared_linger
+        since_heartbeat = self._run.scheduler.now - self._last_heartbeat
+        has_heartbeats = 2 * since_heartbeat <= self._declared_linger
+        factor = 1 if has_heartbeats else _LINGER_FACTOR_WITHOUT_HEARTBEATS
+        return self._declared_linger * factor * self._max_latency // ROUND
 
     def _expects_fault(self) -> bool:
         """Return whether a fault is still to begin or to end."""
         run = self._run
-        injectors = (run.fault_injector, run.attack_injector)
-        is_planned = any(
-            injector is not None and injector.has_pending_faults for injector in injectors
-        )
-        return is_planned or run.lifecycle.pending_restarts > 0
+        for injector in (run.fault_injector, run.attack_injector):
+            if injector is not None and injector.has_pending_faults:
+                return True
+        return run.lifecycle.pending_restarts > 0
 
-    def _all_wait(self) -> bool:
-        """Return whether nothing can happen any more. Nobody knows that of an adversary."""
-        run, scheduler = self._run, self._run.scheduler
+    def _is_idle(self) -> bool:
+        """Return whether nothing can happen any more: no task, timer or message is left to act."""
+        run = self._run
+        if run.attack_injector is not None:
+            return False  # an adversary may act at any time
         return (
-            run.attack_injector is None
-            and all(task.wait_reason for task in scheduler.tasks)
-            and all(item.is_done for _, _, item in scheduler.timers)
+            all(task.wait_reason for task in run.scheduler.tasks)
+            and all(item.is_done for _, _, item in run.scheduler.timers)
             and not any(port.inbox or port.arriving for port in run.running_ports())
         )

@@ -1,4 +1,8 @@
-"""The state of a program as bytes, by which a run finds out that nothing changes any more."""
+"""Serializes the state of a program, so that a run can find out that nothing changes any more.
+
+The bytes are only compared, within one process, and never loaded. The deadlock detector imports
+this module when it first needs it, because `pickle` would slow down every start.
+"""
 
 from __future__ import annotations
 
@@ -17,27 +21,38 @@ from typing import Any
 from emulators.EmulatorStub import EmulatorStub
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
+from emulators.simulation.transport import Transport
+
+_CODE_TYPES = (
+    type,
+    ModuleType,
+    CodeType,
+    FunctionType,
+    BuiltinFunctionType,
+    MemberDescriptorType,
+    GetSetDescriptorType,
+    property,
+    classmethod,
+    staticmethod,
+)
+_FRAMEWORK_TYPES = (EmulatorStub, Transport, Medium, Scheduler, Task)
+_OPAQUE_TYPES = _CODE_TYPES + _FRAMEWORK_TYPES
+"""The types whose contents are not part of the program's state."""
 
 
 def serialize_state(state: object) -> bytes | None:
-    """Return bytes that are equal for equal states, or None if a value hides its state."""
-    file = io.BytesIO()
+    """Return bytes that are equal for equal states, or None if a value cannot be pickled."""
+    buffer = io.BytesIO()
     try:
-        _StateWriter(file, pickle.HIGHEST_PROTOCOL).dump(state)
-    except Exception:
+        _StatePickler(buffer, pickle.HIGHEST_PROTOCOL).dump(state)
+    except Exception:  # pickling calls methods of the program, which may raise anything
         return None
-    return file.getvalue()
+    return buffer.getvalue()
 
 
-class _StateWriter(pickle.Pickler):
-    """Writes values; what cannot change, or belongs to the framework, by its address."""
-
-    _fixed = (
-        *(type, ModuleType, CodeType, FunctionType, BuiltinFunctionType, MemberDescriptorType),
-        *(GetSetDescriptorType, property, classmethod, staticmethod),
-        *(EmulatorStub, Medium, Scheduler, Task),
-    )
+class _StatePickler(pickle.Pickler):
+    """A pickler that writes only the address of code and of the framework's objects."""
 
     def persistent_id(self, value: Any) -> int | None:
-        """Return the address of such a value."""
-        return id(value) if isinstance(value, self._fixed) else None
+        """Return the address to write instead of an opaque value, or None to pickle it as usual."""
+        return id(value) if isinstance(value, _OPAQUE_TYPES) else None

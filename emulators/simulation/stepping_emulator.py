@@ -328,7 +328,7 @@ class SteppingEmulator(Simulation):
 
     def _do_deliver(self, serial: int) -> None:
         """Choose the message that is received next, where a schedule decides."""
-        port, place, number = self.locate_message(serial)
+        port, place, number = self.transport.locate_message(serial)
         self.observers.emit("pick", port.index, place[number])
         self.picked_serial, self._picked_for = serial, port
         self._held_until = self.scheduler.now + _LONGEST_HELD

@@ -54,7 +54,7 @@ _CHECKING_PARTS = (
 """The parts of the framework that call properties and stories."""
 _RUNNING_PARTS = (
     *("explore/", "experiments/", "export/", "runs/", "stress/", "explanation/", "grading/runs.py"),
-    *("simulation/builder.py", "simulation/simulation.py", "stand_ins/loader.py"),
+    "stand_ins/loader.py",
 )
 """The parts that a case enters to have the program run. Their time is not the suite's."""
 
@@ -64,6 +64,7 @@ sandbox can read it without calling Python code that a submission may have repla
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
 _callers_of_suites: set[CodeType] = set()
+_runners_of_programs: set[CodeType] = set()
 
 
 def program_time() -> float:
@@ -79,6 +80,12 @@ def program_real_time() -> float:
 def calls_suite(function: _Function) -> _Function:
     """Decorator: whatever the function calls is the work of the suite, wherever it is defined."""
     _callers_of_suites.add(function.__code__)
+    return function
+
+
+def runs_program(function: _Function) -> _Function:
+    """Decorator: the function has the program run, so its time is not that of a calling suite."""
+    _runners_of_programs.add(function.__code__)
     return function
 
 
@@ -227,7 +234,7 @@ class SuiteTimer:
         code = frame.f_code
         if code in _callers_of_suites:
             return _Role.CALLS_SUITE
-        if is_caller_of_program(code):
+        if code in _runners_of_programs or is_caller_of_program(code):
             return _Role.RUNS_PROGRAM
         file = code.co_filename
         if file not in self._roles:

@@ -27,6 +27,7 @@ from emulators.simulation.port import Port, Transmit
 from emulators.simulation.timing.interface import Timing
 
 if TYPE_CHECKING:
+    from emulators.simulation.transport import Transport
 
     class _FaultyRun(Protocol):
         """What those who cause faults need of a run."""
@@ -37,7 +38,7 @@ if TYPE_CHECKING:
         lifecycle: DeviceLifecycle
         limits: Limits
         ports: dict[Any, Port]
-        due_rounds: dict[int, int]
+        transport: Transport
         number_of_rounds: int
         fault_injector: FaultInjector | None
 
@@ -132,7 +133,7 @@ class Channel:
             due = self.last_arrival = max(due, self.last_arrival)
         if due <= simulation.number_of_rounds + 1:
             return envelope
-        simulation.due_rounds[envelope[1]] = due
+        simulation.transport.due_rounds[envelope[1]] = due
         late = (due - simulation.number_of_rounds - 1) * ROUND
         return (envelope[0] + late, *envelope[1:])
 

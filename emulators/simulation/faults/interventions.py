@@ -23,7 +23,7 @@ from emulators.simulation.faults import cues
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.faults.held_messages import HeldMessages
 from emulators.simulation.port import ControlledPort, Port
-from emulators.simulation.transport import Transport
+from emulators.simulation.simulation import Simulation
 
 
 class Interventions:
@@ -33,7 +33,7 @@ class Interventions:
     whose devices had all ended.
     """
 
-    def __init__(self, run: Transport, sent: list[RawEvent], reopen: Callable[[], object]) -> None:
+    def __init__(self, run: Simulation, sent: list[RawEvent], reopen: Callable[[], object]) -> None:
         self._run, self._sent, self._reopen = run, sent, reopen
         self._rules: list[Action] = []
         self._held: dict[int, tuple[Action, RawEnvelope]] = {}
@@ -42,7 +42,7 @@ class Interventions:
 
     def take_message(self, serial: int) -> tuple[Port, RawEnvelope]:
         """Take a message out of the network; if it was held, those behind it go on."""
-        taken = self._run.remove_in_transit(serial)
+        taken = self._run.transport.remove_in_transit(serial)
         if serial in self._held:
             self._let_go(serial)
         return taken
@@ -55,7 +55,7 @@ class Interventions:
     def duplicate(self, action: Action) -> None:
         """Put a copy of a message beside it, which arrives when it does."""
         run = self._run
-        port, place, number = run.locate_message(action.subject)
+        port, place, number = run.transport.locate_message(action.subject)
         place.append(run.duplicate_message(Envelope(*place[number]).destination, place[number]))
         if not run.in_rounds:
             heapify(port.inbox)
@@ -82,7 +82,7 @@ class Interventions:
         """Put a value into a field of a message."""
         run, serial = self._run, action.subject
         held = {} if run.fault_injector is None else run.fault_injector.held_by_serial
-        place, key = (held, serial) if serial in held else run.locate_message(serial)[1:]
+        place, key = (held, serial) if serial in held else run.transport.locate_message(serial)[1:]
         envelope = Envelope(*place[key])
         paths = {
             ".".join(str(part).lstrip("_") for part in path): path
@@ -108,7 +108,7 @@ class Interventions:
         run, serial = self._run, action.subject
         if run.fault_injector is not None and serial in run.fault_injector.held_by_serial:
             raise UsageError(f"message {serial} is already held back")
-        port, place, number = run.locate_message(serial)
+        port, place, number = run.transport.locate_message(serial)
         sender = Envelope(*place[number]).sender
         self._end_later(action, partial(self._end, action))
         self._intercept()
@@ -170,7 +170,7 @@ class Interventions:
 
     def _before_channel(self, serial: int) -> RawEnvelope:
         """Take a message in transit back to where it is sent."""
-        envelope = Envelope(*self._run.remove_in_transit(serial)[1])
+        envelope = Envelope(*self._run.transport.remove_in_transit(serial)[1])
         return envelope._replace(arrives=max(envelope.arrives, envelope.sent))  # -1 if picked
 
     def _keep(self, cause: Action, raw: RawEnvelope) -> None:

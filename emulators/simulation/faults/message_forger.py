@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from emulators.kernel.scheduler import Scheduler
     from emulators.simulation.observers import Observers
     from emulators.simulation.port import Port, Transmit
+    from emulators.simulation.transport import Transport
 
     class _RunWithLiars(Protocol):
         """What an inventor needs of a run."""
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
         observers: Observers
         ports: dict[Any, Port]
         transmit: Transmit
-        sent: int
+        transport: Transport
 
         @property
         def liars(self) -> set[int]: ...
@@ -114,8 +115,8 @@ class MessageForger(Observer):
     def send(self, invention: ForgedMessage, made: RawEnvelope, latency: int) -> int:
         """Send the message that `build_envelope` has made of an invention; return its number."""
         run, now = self._run, self._run.scheduler.now
-        run.sent += 1
-        envelope = ForgedEnvelope(now + latency, run.sent, *made[2:7], now)
+        run.transport.sent += 1
+        envelope = ForgedEnvelope(now + latency, run.transport.sent, *made[2:7], now)
         envelope.invention = invention
         run.observers.emit("send", invention.sender, envelope)
         run.observers.emit("corrupt", invention.destination, envelope)

@@ -154,7 +154,7 @@ class RoundTiming(Timing):
         """Wake all tasks that wait for a round or message, before the run switches to `async`."""
         simulation, scheduler = self.simulation, self.scheduler
         scheduler.on_idle = None
-        simulation.due_rounds.clear()
+        simulation.transport.due_rounds.clear()
         if simulation.fault_injector is not None:
             simulation.fault_injector.convert_rounds_to_times()
         self.ports_with_mail.clear()
@@ -337,14 +337,14 @@ class RoundTiming(Timing):
         """Move the messages that are due in this round into the inboxes."""
         ports_with_mail, self.ports_with_mail = self.ports_with_mail, []
         for port in ports_with_mail:
-            if self.simulation.due_rounds:
+            if self.simulation.transport.due_rounds:
                 self._hand_out_what_is_due(port)
             else:
                 port.inbox += port.arriving
                 port.arriving.clear()
 
     def _hand_out_what_is_due(self, port: Port) -> None:
-        due, late = self.simulation.due_rounds, []
+        due, late = self.simulation.transport.due_rounds, []
         for envelope in port.arriving:
             if due.get(envelope[1], 0) > self.simulation.number_of_rounds:
                 late.append(envelope)
